@@ -4,6 +4,7 @@ using Broker.SchemaRegistry.Replication;
 using Broker.SchemaRegistry.Rest;
 using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.Validation;
+using Broker.Schemas;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Health;
@@ -16,7 +17,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.SchemaRegistry;
 
 /// <summary>Composes the registry of one run of a broker. It has no thread or state until it is first used.</summary>
-internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry
+internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchemaSource<ParsedSchema>
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly BrokerOptions _options;
@@ -42,6 +43,8 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry
     public Uri? Url { get; }
 
     public RegistryService? Service => _service;
+
+    public ISchemaReader<ParsedSchema>? Reader => _service is { } service ? new RegistryReader(service) : null;
 
     public ISchemaValidator? Validator { get; private set; }
 

@@ -1,8 +1,9 @@
+using Broker.Server.Routing.Schemas;
+
 namespace Broker.SchemaRegistry;
 
 /// <summary>A refused or failed request.</summary>
-/// <param name="code">Confluent's error code: the HTTP status, usually followed by two more digits.</param>
-internal sealed class RegistryException(int code, string message) : Exception(message)
+internal sealed class RegistryException(int code, string message) : SchemaRequestException(code, message)
 {
     public const int BadRequest = 400;
     public const int Denied = 40301;
@@ -29,10 +30,6 @@ internal sealed class RegistryException(int code, string message) : Exception(me
     public const int NotReady = 503;
 
     public const string NoContexts = "Schema contexts are not supported; use a plain subject name.";
-
-    public int Code => code;
-
-    public int Status => code < 1000 ? code : code / 100;
 
     public IReadOnlyList<Conflict> Conflicts { get; init; } = [];
 

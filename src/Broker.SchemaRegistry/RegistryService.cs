@@ -3,7 +3,6 @@ using Broker.SchemaRegistry.Replication;
 using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.State;
 using Broker.Schemas;
-using Broker.Server;
 using Broker.Server.Security;
 
 namespace Broker.SchemaRegistry;
@@ -21,9 +20,6 @@ internal sealed class RegistryService(
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan StaleReadDelay = TimeSpan.FromSeconds(3);
-
-    /// <summary>Null until the broker serves clients, and if it was composed without the registry.</summary>
-    public static RegistryService? Of(BrokerNode node) => node.Extensions?.Find<BrokerRegistry>()?.Service;
 
     /// <summary>Cheap enough to call for each record. A deletion on another broker may show a moment later.</summary>
     public async ValueTask<ParsedSchema> GetParsedAsync(CallContext call, int id)

@@ -118,7 +118,8 @@ public sealed class BrokerRegistryTests
         await cluster.CreateTopicAsync("orders", Validated, Token);
 
         // Id 2 is unknown, so its batches wait for the log. The others must not overtake them.
-        await RegistryService.Of(cluster[1].Node)!.RegisterAsync(RegistryBench.Caller, "orders-value", Record("R"));
+        await cluster[1].Node.Extensions!.Find<BrokerRegistry>()!.Service!
+            .RegisterAsync(RegistryBench.Caller, "orders-value", Record("R"));
         ProduceOutcome[] outcomes = await Task.WhenAll(Enumerable.Range(0, 30).Select(i =>
             SchemaValidatorTests.ProduceAsync(
                 cluster[1], "orders", [(null, i % 3 == 2 ? null : WireFormat.Frame(1 + (i % 3), []))])));

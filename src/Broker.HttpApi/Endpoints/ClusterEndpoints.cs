@@ -2,11 +2,11 @@ using System.Globalization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.RaftState;
+using Broker.HttpApi.Subjects;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Health;
-using Broker.SchemaRegistry;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Security;
@@ -48,7 +48,7 @@ internal static class ClusterEndpoints
             call.OperationsOn(Resource.Cluster),
             authorizer.Allows(call.Context, AclOperation.Create, Resource.Cluster)
             || authorizer.AllowsAnyTopic(call.Context, AclOperation.Create),
-            RegistryService.Of(call.Node) is not null, ProductVersion.Number);
+            RegistryAccess.Find(call) is not null, ProductVersion.Number);
     }
 
     internal static ClusterInfo DescribeCluster(ApiCall call)

@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol;
-using Broker.SchemaRegistry;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
@@ -28,7 +28,7 @@ internal sealed record Problem(string Title, int Status, string Code, string Det
             Results = known.Results,
         },
         AdminException failed => From(KafkaErrors.Of(failed.Code, failed.Message)),
-        RegistryException registry => RegistryAccess.ProblemOf(registry),
+        SchemaRequestException registry => RegistryAccess.ProblemOf(registry),
         BadHttpRequestException bad => Of(bad.StatusCode, "INVALID_REQUEST", bad.Message, KafkaErrors.InvalidRemedy),
         _ => CallerClient.ProblemOf(failure) is { } known ? From(known) : null,
     };

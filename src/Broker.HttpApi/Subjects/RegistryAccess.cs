@@ -1,16 +1,20 @@
 using Broker.HttpApi.Errors;
-using Broker.SchemaRegistry;
+using Broker.Schemas;
+using Broker.Server.Routing.Schemas;
 
 namespace Broker.HttpApi.Subjects;
 
 /// <summary>The broker's schema registry, and its errors in the form of this API.</summary>
 internal static class RegistryAccess
 {
-    public static RegistryService Of(ApiCall call) => RegistryService.Of(call.Node) ?? throw new ProblemException(
+    public static ISchemaReader<ParsedSchema>? Find(ApiCall call) =>
+        call.Node.Extensions?.Find<ISchemaSource<ParsedSchema>>()?.Reader;
+
+    public static ISchemaReader<ParsedSchema> Of(ApiCall call) => Find(call) ?? throw new ProblemException(
         503, "SCHEMA_REGISTRY_NOT_AVAILABLE", "This broker is stopping, or runs without a schema registry.",
         "Use another broker.");
 
-    public static Problem ProblemOf(RegistryException failure)
+    public static Problem ProblemOf(SchemaRequestException failure)
     {
         (int status, string code, string remedy) = (failure.Status, failure.Code) switch
         {

@@ -1,5 +1,4 @@
 using Broker.HttpApi.Errors;
-using Broker.SchemaRegistry;
 using Broker.Schemas;
 using Broker.Schemas.Records;
 
@@ -15,8 +14,7 @@ internal sealed class RegistryConverter(ApiCall call, string topic, bool isKey)
         await RegistryAccess.Of(call).GetParsedAsync(call.Context, id);
 
     protected override async Task<int> GetIdAsync(string subject, int? version, CancellationToken token) =>
-        (await RegistryAccess.Of(call).GetVersionAsync(call.Context, subject, version ?? RegistryService.Latest))
-            .Schema.Id;
+        (await RegistryAccess.Of(call).GetVersionAsync(call.Context, subject, version)).Schema.Id;
 
     protected override (string Reason, bool IsOutage)? Explain(Exception failure) =>
         Problem.From(failure) is { } problem ? (problem.Detail, problem.Status is 429 or >= 500) : null;

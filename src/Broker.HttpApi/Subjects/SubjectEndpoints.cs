@@ -4,9 +4,9 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
-using Broker.SchemaRegistry;
-using Broker.SchemaRegistry.Rest;
 using Broker.Schemas;
+using Broker.Server.Http;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -37,7 +37,7 @@ internal static class SubjectEndpoints
         ApiCall call, string? search, bool? deleted, string? after, int? limit)
     {
         string[] names = await RegistryAccess.Of(call)
-            .ListSubjectsAsync(call.Context, deleted == true ? Deleted.Include : Deleted.Exclude);
+            .ListSubjectsAsync(call.Context, deleted == true);
         Page<string> page = Paging.Of(names.Where(name => Paging.Matches(name, search)), name => name, after, limit);
         SubjectSummary[] items = await EachAsync(page.Items, name => DescribeAsync(call, name));
         return new(items, page.Total, page.Next);
@@ -45,55 +45,55 @@ internal static class SubjectEndpoints
 
     internal static async Task<SubjectSummary> DescribeAsync(ApiCall call, string subject)
     {
-        RegistryService registry = RegistryAccess.Of(call);
-        int[] all = await registry.ListVersionsAsync(call.Context, subject, Deleted.Include);
+        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        int[] all = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         int[]? live = await OptionalAsync(registry.ListVersionsAsync(call.Context, subject));
         int latest = (live ?? all).Max();
 
         // Tested first, because every denied request is audited.
         bool canRead = call.Services.Authorizer.Allows(call.Context, AclOperation.Read, Resource.Subject(subject));
-        VersionInfo? version = canRead
-            ? await OptionalAsync(registry.GetVersionAsync(call.Context, subject, latest, Deleted.Include))
+        VersionView? version = canRead
+            ? await OptionalAsync(registry.GetVersionAsync(call.Context, subject, latest, withDeleted: true))
             : null;
-        var config = await registry.GetConfigAsync(call.Context, subject, defaultToGlobal: true);
+        var config = await registry.GetConfigAsync(call.Context, subject);
         return new SubjectSummary(
-            subject, latest, (live ?? all).Length, live is null, version?.Schema.Format.Name(),
-            config.Compatibility!.Value.Name(), config.Mode!.Value.Name());
+            subject, latest, (live ?? all).Length, live is null, version?.Schema.Type,
+            config.Compatibility, config.Mode);
     }
 
     internal static async Task<Page<VersionSummary>> ListVersionsAsync(
         ApiCall call, string subject, string? after, int? limit)
     {
-        RegistryService registry = RegistryAccess.Of(call);
-        int[] numbers = await registry.ListVersionsAsync(call.Context, subject, Deleted.Include);
+        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        int[] numbers = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         Page<int> page = Paging.Of(
             numbers, number => number.ToString("D10", CultureInfo.InvariantCulture), after, limit, descending: true);
         VersionSummary[] items = await EachAsync(page.Items, async number =>
         {
-            VersionInfo found = await registry.GetVersionAsync(call.Context, subject, number, Deleted.Include);
-            return new VersionSummary(number, found.Schema.Id, found.Schema.Format.Name(), found.IsDeleted);
+            VersionView found = await registry.GetVersionAsync(call.Context, subject, number, withDeleted: true);
+            return new VersionSummary(number, found.Schema.Id, found.Schema.Type, found.IsDeleted);
         });
         return new(items, page.Total, page.Next);
     }
 
     internal static async Task<VersionDetail> GetVersionAsync(ApiCall call, string subject, string version)
     {
-        RegistryService registry = RegistryAccess.Of(call);
-        int[] all = await registry.ListVersionsAsync(call.Context, subject, Deleted.Include);
+        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        int[] all = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         int[] live = await OptionalAsync(registry.ListVersionsAsync(call.Context, subject)) ?? all;
         int number = version == "latest" ? live.Max()
             : int.TryParse(version, CultureInfo.InvariantCulture, out int parsed) && parsed > 0 ? parsed
             : throw Inputs.Invalid("version", version, "a number from 1, or latest");
-        VersionInfo found = await registry.GetVersionAsync(call.Context, subject, number, Deleted.Include);
+        VersionView found = await registry.GetVersionAsync(call.Context, subject, number, withDeleted: true);
         int? previous = (found.IsDeleted ? all : live).Where(each => each < number).Max(each => (int?)each);
         return new VersionDetail(number, previous, found.IsDeleted, SchemaText.Of(found.Schema));
     }
 
     internal static async Task<SchemaUses> GetSchemaAsync(ApiCall call, int id)
     {
-        RegistryService registry = RegistryAccess.Of(call);
-        SchemaInfo schema = await registry.GetSchemaAsync(call.Context, id);
-        var uses = await registry.ListUsesAsync(call.Context, id, Deleted.Include);
+        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        SchemaView schema = await registry.GetSchemaAsync(call.Context, id);
+        var uses = await registry.ListUsesAsync(call.Context, id);
         return new SchemaUses(
             SchemaText.Of(schema),
             [.. uses.Take(MaxUses).Select(use => new SchemaUse(use.Subject, use.Version, use.IsDeleted))]);
@@ -116,7 +116,7 @@ internal static class SubjectEndpoints
         {
             return await read;
         }
-        catch (RegistryException e) when (e.Status == StatusCodes.Status404NotFound)
+        catch (SchemaRequestException e) when (e.Status == StatusCodes.Status404NotFound)
         {
             return null;
         }
@@ -140,8 +140,8 @@ internal sealed record SchemaText(
     int Id, string Type, [property: JsonConverter(typeof(SchemaText.Converter))] string Schema,
     IReadOnlyList<SchemaLink> References)
 {
-    public static SchemaText Of(SchemaInfo schema) => new(
-        schema.Id, schema.Format.Name(), schema.Text,
+    public static SchemaText Of(SchemaView schema) => new(
+        schema.Id, schema.Type, schema.Text,
         [.. schema.References.Select(each => new SchemaLink(each.Name, each.Subject, each.Version))]);
 
     internal sealed class Converter : JsonConverter<string>
@@ -150,7 +150,7 @@ internal sealed record SchemaText(
             reader.GetString();
 
         public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
-            ResponseJson.WriteLongText(writer, value);
+            LongJsonText.Write(writer, value);
     }
 }
 

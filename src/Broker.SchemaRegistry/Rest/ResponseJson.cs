@@ -1,21 +1,12 @@
 using System.Text.Json;
 using Broker.Schemas;
+using Broker.Server.Http;
 
 namespace Broker.SchemaRegistry.Rest;
 
 /// <summary>Writes response bodies.</summary>
 internal static class ResponseJson
 {
-    private const int SegmentLength = 4 << 10;
-
-    /// <summary>In segments: escaping rents 12 bytes for each character, and each thread keeps such a buffer.</summary>
-    public static void WriteLongText(Utf8JsonWriter json, ReadOnlySpan<char> text)
-    {
-        for (; text.Length > SegmentLength; text = text[SegmentLength..])
-            json.WriteStringValueSegment(text[..SegmentLength], isFinalSegment: false);
-        json.WriteStringValueSegment(text, isFinalSegment: true);
-    }
-
     public static void WriteSchema(Utf8JsonWriter json, SchemaInfo schema)
     {
         json.WriteStartObject();
@@ -130,6 +121,6 @@ internal static class ResponseJson
         }
 
         json.WritePropertyName("schema");
-        WriteLongText(json, schema.Text);
+        LongJsonText.Write(json, schema.Text);
     }
 }
