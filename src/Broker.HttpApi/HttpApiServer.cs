@@ -4,6 +4,7 @@ using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Statistics;
 using Broker.Server;
+using Broker.Server.Configuration;
 using Broker.Server.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -22,14 +23,18 @@ public static partial class HttpApiServer
 
     /// <summary>Serves the API, health checks and metrics until the result is disposed.</summary>
     /// <exception cref="Server.Network.ListenerException">The address is in use or not local.</exception>
-    public static Task<HttpServer> StartAsync(HttpApiHost host, CancellationToken token = default)
+    public static async Task<HttpServer> StartAsync(HttpApiHost host, CancellationToken token = default)
     {
         BrokerNode node = host.Node();
         WarnIfExposed(host, node);
-        var extension = new HttpExtension(
-            host.Node, services => AddServices(services, host), app => AddRoutes(app, host));
-        return HttpServer.StartAsync(
-            host.Bind, host.IsReady ?? (() => host.Node().IsCaughtUp), node, host.Loggers, extension, token);
+        var server = new HttpServerBuilder(host.Bind, node.Context.Security, host.Loggers)
+        {
+            MaxWaitingConnections =
+                ResourceLimits.OfProcess().HttpWaitingConnectionsBeside(node.Options.Connections.MaxConnections),
+        };
+        AddServices(server.Services, host);
+        AddRoutes(server.Application, host);
+        return await server.StartAsync(host.IsReady ?? (() => host.Node().IsCaughtUp), host.Node, token);
     }
 
     private static void AddServices(IServiceCollection services, HttpApiHost host)
@@ -80,7 +85,7 @@ public static partial class HttpApiServer
         ILogger logger = host.Loggers.CreateLogger(ApiPipeline.LogCategory);
         if (!node.Options.Security.RequiresAuthentication)
             LogOpen(logger);
-        else if (node.Security.Http is null)
+        else if (node.Context.Security.Tls is null)
             LogUnencrypted(logger);
     }
 

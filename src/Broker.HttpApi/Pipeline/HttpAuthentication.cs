@@ -17,7 +17,7 @@ internal static class HttpAuthentication
     {
         try
         {
-            return await new HttpAuthenticator(node.Security.HttpSecurity, Listener).AuthenticateAsync(http);
+            return await new HttpAuthenticator(node.Context.Security, Listener).AuthenticateAsync(http);
         }
         catch (UnauthenticatedException failure)
         {

@@ -127,13 +127,13 @@ internal sealed class SignInEndpoints(HttpApiHost host) : IDisposable
         BrokerNode node = host.Node();
         try
         {
-            (string token, Login login) = await ValidateAsync(node.Security.Authenticator, issued);
+            (string token, Login login) = await ValidateAsync(node.Context.Security.Authenticator, issued);
             TimeSpan lifetime = login.Expiry!.Value - DateTimeOffset.UtcNow - node.Options.Security.Tokens!.ClockSkew;
             await WriteAsync(http, new SignInTokens(token, (long)lifetime.TotalMilliseconds, issued.RefreshToken));
         }
         catch (AuthenticationException failure)
         {
-            node.Security.Audit.AuthenticationFailed(
+            node.Context.Security.Audit.AuthenticationFailed(
                 null, HttpAuthentication.AddressOf(http), HttpAuthentication.Listener, "OIDC", failure.Message);
             throw new ProblemException(
                 403, "TOKEN_REJECTED", $"The broker rejects the identity provider's token: {failure.Message}.",
