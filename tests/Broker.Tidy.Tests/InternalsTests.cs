@@ -1,0 +1,52 @@
+using System.Xml.Linq;
+using Xunit;
+
+namespace Broker.Tidy.Tests;
+
+/// <summary>Which product assemblies may use the internals of another. Decision 0061 has the alternatives.</summary>
+public sealed class InternalsTests
+{
+    private static readonly (string Owner, string User, string Reason)[] Grants =
+    [
+        ("Broker.Server", "Broker.Amqp", "implements the internal extension contract"),
+        ("Broker.Server", "Broker.SchemaRegistry", "implements the internal extension contract"),
+        ("Broker.Server", "Broker.Tiering", "implements the internal extension contract, and restores stored state"),
+        ("Broker.Server", "Broker.HttpApi", "uses the internal extension host"),
+        ("Broker.Client", "Broker.Client.Hosting", "controls consumers; its 1.0.0 package needs the grant"),
+        ("Broker.Client", "Broker.Client.SchemaRegistry", "shares TLS and OAuth; its 1.0.0 package needs the grant"),
+        ("Broker.Client", "Broker.HttpApi", "its routes use the SDK's connections"),
+        ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
+        ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
+    ];
+
+    [Fact]
+    public void Product_assemblies_share_internals_only_as_listed()
+    {
+        var projects = Repository.Projects.Where(project => project.IsInSource)
+            .Select(project => (project.Name, Xml: XDocument.Parse(Repository.Read(project.Path))))
+            .ToDictionary(each => each.Xml.Descendants("AssemblyName").FirstOrDefault()?.Value ?? each.Name);
+        (string Owner, string User)[] found =
+        [
+            .. from project in projects.Values
+               from grant in project.Xml.Descendants("InternalsVisibleTo")
+               from user in grant.Attribute("Include")!.Value.Split(';', StringSplitOptions.TrimEntries)
+               where projects.ContainsKey(user)
+               select (project.Name, user),
+        ];
+
+        Report.None(
+            found.Except(Grants.Select(each => (each.Owner, each.User))).Select(each => $"{each}"),
+            "move the code to its user, or give it a small public API");
+        Report.None(
+            Grants.Where(each => !found.Contains((each.Owner, each.User))).Select(each => $"{each}"),
+            "a listed grant is missing");
+    }
+
+    [Fact]
+    public void No_source_file_grants_access() => Report.None(
+        from file in Repository.Sources.Where(file => file.IsInSource)
+        from name in new[] { "InternalsVisibleTo", "InternalsVisibleToAttribute" }
+        where file.Identifiers.Contains(name)
+        select $"{file.Path}: {name}",
+        "grants are in project files");
+}
