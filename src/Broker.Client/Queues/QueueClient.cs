@@ -198,7 +198,7 @@ public sealed class QueueClient : IQueueClient
         options ??= new();
         ArgumentException.ThrowIfNullOrWhiteSpace(group);
         ArgumentOutOfRangeException.ThrowIfNegative(options.MaxRecords ?? 0, nameof(options.MaxRecords));
-        RedriveRequest request =
+        RedriveStepRequest request =
             new(group, options.DeadLetterTopic, options.TargetTopic, options.MaxRecords, options.DryRun);
         RedriveResult total = new("", 0, 0, false);
         string failed = $"share group '{group}' can't be redriven";

@@ -20,8 +20,8 @@ public static class QueueOperations
             IsIdempotent = true,
         };
 
-    public static AdminOperation<RedriveRequest, RedriveResponse> Redrive { get; } =
-        new("Redrive", QueueJson.Default.RedriveRequest, QueueJson.Default.RedriveResponse)
+    public static AdminOperation<RedriveStepRequest, RedriveResponse> Redrive { get; } =
+        new("Redrive", QueueJson.Default.RedriveStepRequest, QueueJson.Default.RedriveResponse)
         {
             IsIdempotent = true,
         };
@@ -40,7 +40,7 @@ public static class QueueOperations
 [JsonSerializable(typeof(DeleteQueueResponse))]
 [JsonSerializable(typeof(SafeDefaultsRequest))]
 [JsonSerializable(typeof(SafeDefaultsResponse))]
-[JsonSerializable(typeof(RedriveRequest))]
+[JsonSerializable(typeof(RedriveStepRequest))]
 [JsonSerializable(typeof(RedriveRecordRequest))]
 [JsonSerializable(typeof(RedriveResponse))]
 internal sealed partial class QueueJson : JsonSerializerContext;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Model;
 using Broker.Protocol;
@@ -17,13 +16,17 @@ namespace Broker.Server.Routing.Inspection;
 internal sealed partial class BrokerInspector(
     PeerMesh mesh, LocalInspection local, TunnelInspection older, TimeProvider time)
 {
+    private static readonly PeerCall<NoBody, BrokerHealth> HealthCall =
+        new(PeerMethods.BrokerHealth, PeerCodec.Empty, PeerCodec.Json(InspectionJson.Default.BrokerHealth));
+
+    private static readonly PeerCall<ReplicaQuery, ReplicaReport[]> ReplicasCall = new(
+        PeerMethods.ReplicaReports, PeerCodec.Json(InspectionJson.Default.ReplicaQuery),
+        PeerCodec.Json(InspectionJson.Default.ReplicaReportArray));
+
     public void Serve()
     {
-        mesh.Handle(PeerMethods.BrokerHealth, (_, _, _) =>
-            new(JsonSerializer.SerializeToUtf8Bytes(local.DescribeHealth(), Json.Default.BrokerHealth)));
-        mesh.Handle(PeerMethods.ReplicaReports, async (_, body, token) => JsonSerializer.SerializeToUtf8Bytes(
-            await local.DescribeReplicasAsync(JsonSerializer.Deserialize(body.Span, Json.Default.ReplicaQuery)!, token),
-            Json.Default.ReplicaReportArray));
+        mesh.Serve(HealthCall, (_, _) => local.DescribeHealth());
+        mesh.Serve(ReplicasCall, async (_, query, token) => await local.DescribeReplicasAsync(query, token));
     }
 
     public async Task<BrokerHealth> DescribeHealthAsync(CallContext call, BrokerId broker)
@@ -31,8 +34,8 @@ internal sealed partial class BrokerInspector(
         if (broker == mesh.Self.Broker)
             return local.DescribeHealth();
 
-        var reply = await mesh.CallAsync(broker, PeerMethods.BrokerHealth, default, call.Timeout, call.Cancellation);
-        return reply.IsOk ? JsonSerializer.Deserialize(reply.Body.Span, Json.Default.BrokerHealth)!
+        var reply = await mesh.SendAsync(broker, HealthCall, default, call.Timeout, call.Cancellation);
+        return reply.Value is { } health ? health
             : reply.Status == PeerCallStatus.UnknownMethod ? await older.DescribeHealthAsync(call, broker)
             : throw Failure(call, reply.Status);
     }
@@ -42,9 +45,8 @@ internal sealed partial class BrokerInspector(
         if (broker == mesh.Self.Broker)
             return await DescribeOwnReplicasAsync(call, query);
 
-        byte[] body = JsonSerializer.SerializeToUtf8Bytes(query, Json.Default.ReplicaQuery);
-        var reply = await mesh.CallAsync(broker, PeerMethods.ReplicaReports, body, call.Timeout, call.Cancellation);
-        return reply.IsOk ? JsonSerializer.Deserialize(reply.Body.Span, Json.Default.ReplicaReportArray)!
+        var reply = await mesh.SendAsync(broker, ReplicasCall, query, call.Timeout, call.Cancellation);
+        return reply.Value is { } reports ? reports
             : reply.Status == PeerCallStatus.UnknownMethod ? await older.DescribeReplicasAsync(call, broker, query)
             : throw Failure(call, reply.Status);
     }
@@ -77,5 +79,5 @@ internal sealed partial class BrokerInspector(
     [JsonSerializable(typeof(BrokerHealth))]
     [JsonSerializable(typeof(ReplicaQuery))]
     [JsonSerializable(typeof(ReplicaReport[]))]
-    private sealed partial class Json : JsonSerializerContext;
+    private sealed partial class InspectionJson : JsonSerializerContext;
 }

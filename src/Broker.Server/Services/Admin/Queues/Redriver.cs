@@ -41,7 +41,7 @@ internal sealed class Redriver(
     /// <summary>The consumer group and transactional id of a group's redrives.</summary>
     public static string IdOf(string group) => $"{group}.redrive";
 
-    public async Task<RedriveResponse> StepAsync(CallContext call, RedriveRequest request)
+    public async Task<RedriveResponse> StepAsync(CallContext call, RedriveStepRequest request)
     {
         string id = IdOf(request.Group);
         if (!request.DryRun)
@@ -112,7 +112,7 @@ internal sealed class Redriver(
         source.Name, cursor.Redriven, cursor.Skipped, cursor.NextPartition() < 0, continues ? cursor.Encode() : null);
 
     private async Task<RedriveResponse> BeginAsync(
-        CallContext call, ICallerSession session, RedriveRequest request, Destination source)
+        CallContext call, ICallerSession session, RedriveStepRequest request, Destination source)
     {
         long[] ends =
             [.. (await session.FindOffsetsAsync(source, ReadPosition.Latest)).OrThrow().Select(e => e.Offset)];
@@ -122,7 +122,7 @@ internal sealed class Redriver(
     }
 
     private async Task<RedriveResponse> MoveAsync(
-        CallContext call, ICallerSession session, RedriveRequest request, Destination source, RedriveCursor cursor)
+        CallContext call, ICallerSession session, RedriveStepRequest request, Destination source, RedriveCursor cursor)
     {
         // Beginning the transaction fences every earlier step, so the position that is read next is final.
         (string group, string id) = (request.Group, IdOf(request.Group));

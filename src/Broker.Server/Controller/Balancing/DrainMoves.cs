@@ -1,7 +1,8 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Balancing;
 
-namespace Broker.Metadata;
+namespace Broker.Server.Controller.Balancing;
 
 /// <summary>The reassignments that a drain has yet to start. Pure.</summary>
 /// <param name="Ready">The moves that can start now.</param>
