@@ -9,11 +9,12 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server;
+using Broker.Server.Extensions;
 using Broker.Server.Http;
-using Broker.Server.Node;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Admin;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -42,12 +43,12 @@ public sealed class ApiCall
     internal ApiCall(
         HttpContext http, BrokerNode node, CallContext context, ClientPool clients, RequestAdmission admission)
     {
-        (Http, Node, Access, Context, Limits) = (http, node, node.Access!, context, admission.Limits);
+        (Http, Node, Services, Context, Limits) = (http, node, node.Host!, context, admission.Limits);
         (_clients, _admission) = (clients, admission);
         _lease = new(() =>
         {
             BeginAdmin();
-            return clients.Rent(Access, context);
+            return clients.Rent(Services, context);
         });
     }
 
@@ -66,17 +67,15 @@ public sealed class ApiCall
 
     internal HttpApiLimits Limits { get; }
 
-    internal NodeServices Services => Access.Services;
+    internal ExtensionHost Services { get; }
 
-    internal NodeAdmin Admin => Access.Admin;
+    internal ResourceAdmins Admin => Services.Resources;
 
-    internal PeerMesh Mesh => Access.Mesh;
+    internal PeerMesh Mesh => Services.Mesh;
 
     internal CallerClient Lease => _lease.Value;
 
     internal bool HasLease => _lease.IsValueCreated;
-
-    internal NodeAccess Access { get; }
 
     /// <summary>For records and acknowledgements. It ends with the request, and its locks outlive it.</summary>
     internal ICallerSession Session => _session ??= OpenSession(Context.Timeout);
@@ -129,7 +128,7 @@ public sealed class ApiCall
     }
 
     internal ICallerSession OpenSession(TimeSpan timeout) =>
-        Access.Router.Open(Context with { Timeout = timeout }, LockLifetime.Timed);
+        Services.Router.Open(Context with { Timeout = timeout }, LockLifetime.Timed);
 
     internal async ValueTask<Destination> ResolveAsync(string topic, AclOperation operation)
     {

@@ -92,7 +92,10 @@ public sealed class BrokerNode
     internal BrokerOptions Options => _options;
 
     /// <summary>Set before the broker is ready.</summary>
-    internal NodeAccess? Access { get; private set; }
+    internal ExtensionHost? Host { get; private set; }
+
+    /// <summary>For tests. Extensions use <see cref="Host"/>.</summary>
+    internal NodeServices? Services { get; private set; }
 
     /// <summary>Set when the broker binds its addresses.</summary>
     internal NodeExtensions? Extensions { get; private set; }
@@ -373,10 +376,9 @@ public sealed class BrokerNode
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         AdminTable.Start(services, control, router, work);
-        parts.Extensions.Start(new NodeHosts(parts, control, replicas, work).ForClients(services, router));
-        Access = new NodeAccess(
-            services, parts.Peers.Mesh, tunnels, router, parts.Metrics.ServeActivity(parts, control, replicas),
-            new NodeAdmin(services, router));
+        Services = services;
+        Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, tunnels, Reports);
+        parts.Extensions.Start(Host);
     }
 
     // First transfers the leadership of active partitions and, once producers have moved, that of the idle ones. Then

@@ -100,7 +100,7 @@ public sealed class BrokerRegistryTests
 
         async Task<bool> HasTombstonesAsync()
         {
-            using ICallerSession session = cluster[1].Node.Access!.Router.Open(RegistryBench.Caller, default);
+            using ICallerSession session = cluster[1].Node.Host!.Router.Open(RegistryBench.Caller, default);
             FetchResult page = await session.ReadAsync(
                 (await session.ResolveAsync(InternalTopics.Schemas, AclOperation.Read)).Value!, [new(0, 0)],
                 new FetchOptions(1000, TimeSpan.Zero) { SkipsDeleted = true }, Token);

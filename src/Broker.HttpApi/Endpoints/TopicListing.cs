@@ -27,8 +27,8 @@ internal static class TopicListing
             return PageOf(_ => null);
 
         ClusterActivity activity = call.Resolve<ClusterActivity>();
-        Task<LagSurvey> surveying = activity.LagsAsync(call.Access, call.Token);
-        UsageSurvey usage = await activity.UsageAsync(call.Access, call.Token);
+        Task<LagSurvey> surveying = activity.LagsAsync(call.Services, call.Token);
+        UsageSurvey usage = await activity.UsageAsync(call.Services, call.Token);
         LagSurvey lags = await surveying;
         return PageOf(UsageOf) with { Unavailable = ClusterEndpoints.IdsOf(usage.Unavailable.Union(lags.Unavailable)) };
 

@@ -3,8 +3,8 @@ using Broker.Client;
 using Broker.HttpApi.Errors;
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Extensions;
 using Broker.Server.Network.Tunnels;
-using Broker.Server.Node;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -20,17 +20,17 @@ internal sealed class CallerClient : IAsyncDisposable
 
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(5);
 
-    private readonly NodeAccess _node;
+    private readonly ExtensionHost _node;
     private readonly CallContext _caller;
     private readonly long _created = Stopwatch.GetTimestamp();
     private long _lastUsed;
     private bool _isRetired;
 
-    public CallerClient(NodeAccess node, CallContext caller)
+    public CallerClient(ExtensionHost node, CallContext caller)
     {
         (_node, _caller) = (node, caller with { Cancellation = default });
         var header = new TunnelHeader(caller.Principal, caller.Address);
-        BrokerRegistration self = node.Services.Cluster.Image.Brokers[node.Services.Cluster.Self];
+        BrokerRegistration self = node.Cluster.Image.Brokers[node.Cluster.Self];
         Client = BrokerClient.Create(new ClientOptions
         {
             BootstrapServers = [BrokerAddresses.OfTunnel(self)],
@@ -53,7 +53,7 @@ internal sealed class CallerClient : IAsyncDisposable
         _ => null,
     };
 
-    public bool IsFor(NodeAccess node, in CallContext caller) => ReferenceEquals(node, _node)
+    public bool IsFor(ExtensionHost node, in CallContext caller) => ReferenceEquals(node, _node)
         && (caller.Principal, caller.Address, caller.ClientId) == (_caller.Principal, _caller.Address, _caller.ClientId)
         && caller.Principal.Roles.SequenceEqual(_caller.Principal.Roles);
 

@@ -1,4 +1,4 @@
-using Broker.Server.Node;
+using Broker.Server.Extensions;
 using Broker.Server.Security;
 
 namespace Broker.HttpApi.Pipeline;
@@ -17,7 +17,7 @@ internal sealed class ClientPool : IAsyncDisposable
 
     public ClientPool() => _sweep = new Timer(state => _ = TrimAsync(int.MaxValue), null, SweepInterval, SweepInterval);
 
-    public CallerClient Rent(NodeAccess node, CallContext caller)
+    public CallerClient Rent(ExtensionHost node, CallContext caller)
     {
         lock (_gate)
         {

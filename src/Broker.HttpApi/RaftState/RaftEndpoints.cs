@@ -40,7 +40,7 @@ internal static class RaftEndpoints
             throw KafkaErrors.Of(error.Code, error.Message!);
 
         MetadataElection[]?[] elections = await Task.WhenAll(quorum.Members.Where(member => member.LogEnd >= 0)
-            .Select(member => call.Node.Reports!.ElectionsAsync(member.Broker, call.Token)));
+            .Select(member => call.Services.Reports.ElectionsAsync(member.Broker, call.Token)));
         return MetadataGroup.Describe(
             call.Services.Cluster.Image.ClusterId, quorum, elections.SelectMany(each => each ?? []), Now(call));
     }
@@ -79,7 +79,7 @@ internal static class RaftEndpoints
     {
         IClusterView cluster = call.Services.Cluster;
         return cluster.LeaderOf(group.Topic, group.Index).Leader == BrokerId.None || !group.Image.Replicas.All(
-            id => group.Image.InSync.Contains(id) && cluster.IsAlive(id) && call.Node.Reports!.IsConnected(id));
+            id => group.Image.InSync.Contains(id) && cluster.IsAlive(id) && call.Services.Reports.IsConnected(id));
     }
 
     private static async Task<Dictionary<TopicPartition, RaftGroup>> DescribeAsync(

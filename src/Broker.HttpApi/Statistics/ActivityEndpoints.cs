@@ -38,7 +38,7 @@ internal static class ActivityEndpoints
         ApiCall call, string topic, string? search, string? after, int? limit)
     {
         await call.RequireTopicAsync(topic, AclOperation.Describe);
-        LagSurvey lags = await call.Resolve<ClusterActivity>().LagsAsync(call.Access, call.Token);
+        LagSurvey lags = await call.Resolve<ClusterActivity>().LagsAsync(call.Services, call.Token);
         IEnumerable<ConsumerInfo> groups = ConsumersOf(call, lags, topic)
             .Where(each => Paging.Matches(each.Group, search))
             .Select(each => new ConsumerInfo(each.Group, each.IsShare, each.Lag));
@@ -54,7 +54,7 @@ internal static class ActivityEndpoints
         call.RequireCluster(AclOperation.Describe);
         BrokerId broker = ClusterEndpoints.RequireBroker(call, id);
         ConnectionQuery query = new(search ?? "", after ?? 0, Paging.SizeOf(limit));
-        ConnectionReport report = await call.Access.Activity.ConnectionsAsync(broker, query, call.Token)
+        ConnectionReport report = await call.Services.Activity.ConnectionsAsync(broker, query, call.Token)
             ?? throw KafkaErrors.Of(
                 ErrorCode.BrokerNotAvailable, $"Broker {id} is unreachable, or too old to list its connections.");
         string? next = report.HasMore ? report.Connections[^1].Id.ToString(CultureInfo.InvariantCulture) : null;

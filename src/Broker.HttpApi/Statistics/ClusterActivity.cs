@@ -5,8 +5,8 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Extensions;
 using Broker.Server.Monitoring;
-using Broker.Server.Node;
 
 namespace Broker.HttpApi.Statistics;
 
@@ -23,11 +23,11 @@ internal sealed class ClusterActivity
     private readonly Recent<UsageSurvey> _usage = new(SurveyUsageAsync);
     private readonly Recent<LagSurvey> _lags = new(SurveyLagsAsync);
 
-    public Task<UsageSurvey> UsageAsync(NodeAccess node, CancellationToken token) => _usage.Get(node).WaitAsync(token);
+    public Task<UsageSurvey> UsageAsync(ExtensionHost node, CancellationToken token) => _usage.Get(node).WaitAsync(token);
 
-    public Task<LagSurvey> LagsAsync(NodeAccess node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
+    public Task<LagSurvey> LagsAsync(ExtensionHost node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
 
-    private static async Task<UsageSurvey> SurveyUsageAsync(NodeAccess node)
+    private static async Task<UsageSurvey> SurveyUsageAsync(ExtensionHost node)
     {
         Dictionary<Guid, TopicUsage> topics = [];
         BrokerId[] unavailable = await CollectAsync<TopicUsage>(node, node.Activity.TopicsAsync, usage =>
@@ -41,7 +41,7 @@ internal sealed class ClusterActivity
                 : null);
     }
 
-    private static async Task<LagSurvey> SurveyLagsAsync(NodeAccess node)
+    private static async Task<LagSurvey> SurveyLagsAsync(ExtensionHost node)
     {
         // Each leader reports a part of a backlog. A consumer group has one coordinator, or two during a failover.
         Dictionary<GroupLag, long?> lags = [];
@@ -51,7 +51,7 @@ internal sealed class ClusterActivity
             lags[key] = each.IsShare ? lags.GetValueOrDefault(key, 0) + each.Lag : each.Lag;
         });
 
-        IClusterView cluster = node.Services.Cluster;
+        IClusterView cluster = node.Cluster;
         IEnumerable<GroupLag> all =
             from each in lags
             let topic = cluster.Image.FindTopic(each.Key.Topic)
@@ -67,9 +67,9 @@ internal sealed class ClusterActivity
     /// <summary>Passes each item of each report to <paramref name="add"/>, one at a time.</summary>
     /// <returns>The brokers that did not report.</returns>
     private static async Task<BrokerId[]> CollectAsync<T>(
-        NodeAccess node, Func<BrokerId, CancellationToken, Task<T[]?>> read, Action<T> add)
+        ExtensionHost node, Func<BrokerId, CancellationToken, Task<T[]?>> read, Action<T> add)
     {
-        IClusterView cluster = node.Services.Cluster;
+        IClusterView cluster = node.Cluster;
         ConcurrentBag<BrokerId> unavailable = [];
         Lock gate = new();
         ParallelOptions parallel = new() { MaxDegreeOfParallelism = ConcurrentCalls };
@@ -87,13 +87,13 @@ internal sealed class ClusterActivity
         return [.. unavailable.Order()];
     }
 
-    private sealed class Recent<T>(Func<NodeAccess, Task<T>> load)
+    private sealed class Recent<T>(Func<ExtensionHost, Task<T>> load)
     {
         private readonly Lock _gate = new();
         private Task<T>? _latest;
         private long _started;
 
-        public Task<T> Get(NodeAccess node)
+        public Task<T> Get(ExtensionHost node)
         {
             lock (_gate)
             {
@@ -104,7 +104,7 @@ internal sealed class ClusterActivity
         }
 
         // A survey that never ended would block all later ones.
-        private async Task<T> LoadAsync(NodeAccess node)
+        private async Task<T> LoadAsync(ExtensionHost node)
         {
             try
             {

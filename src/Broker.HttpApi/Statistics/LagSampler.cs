@@ -43,10 +43,10 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
 
     private async Task SampleAsync(CancellationToken token)
     {
-        if (host.Node() is not { IsReady: true, Access: { } node })
+        if (host.Node() is not { IsReady: true, Host: { } node })
             return;
 
-        long time = node.Services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        long time = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
         LagSurvey survey = await activity.LagsAsync(node, token);
         History.Add(
             time,

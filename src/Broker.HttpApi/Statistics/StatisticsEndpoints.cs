@@ -17,7 +17,7 @@ internal static class StatisticsEndpoints
     internal static async Task<ClusterStatistics> GetAsync(ApiCall call)
     {
         call.RequireCluster(AclOperation.Describe);
-        BrokerReports reports = call.Node.Reports!;
+        BrokerReports reports = call.Services.Reports;
         BrokerStatistics[] brokers = await Task.WhenAll(call.Services.Cluster.Image.Brokers.Values.Select(
             async broker => new BrokerStatistics(
                 broker.Id.Value,

@@ -1,8 +1,13 @@
+using Broker.Server.Monitoring;
 using Broker.Server.Network;
+using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Access;
+using Broker.Server.Services.Admin;
+using Broker.Server.Services.Share;
 
 namespace Broker.Server.Extensions;
 
@@ -22,4 +27,24 @@ internal sealed class ExtensionHost : ClusterHost
     public required ClientResources Clients { get; init; }
 
     public required ISchemaLog SchemaLog { get; init; }
+
+    public required ResourceAdmins Resources { get; init; }
+
+    public required AclService AclService { get; init; }
+
+    public required UserService UserService { get; init; }
+
+    public required QuotaService QuotaService { get; init; }
+
+    public required QuotaLimiter QuotaLimiter { get; init; }
+
+    public required ClusterService ClusterService { get; init; }
+
+    public required ShareGroupService ShareGroupService { get; init; }
+
+    public required BrokerReports Reports { get; init; }
+
+    public required ActivityReports Activity { get; init; }
+
+    public required ClientTunnels Tunnels { get; init; }
 }

@@ -1,4 +1,6 @@
 using Broker.Server.Extensions;
+using Broker.Server.Monitoring;
+using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 
@@ -27,7 +29,8 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
         KeepFrom = replicas.Retention.KeepFrom,
     };
 
-    public ExtensionHost ForClients(NodeServices services, Router router) => new()
+    public ExtensionHost ForClients(
+        NodeServices services, Router router, ClientTunnels tunnels, BrokerReports reports) => new()
     {
         Context = parts.Extensions.Context,
         Cluster = control.View,
@@ -42,5 +45,15 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
         Audit = services.Audit,
         Clients = parts.Listeners.Clients!,
         SchemaLog = new SchemaLog(router, services.CoordinatorTopics.Schemas),
+        Resources = NodeAdmin.Create(services, router),
+        AclService = services.AclService,
+        UserService = services.UserService,
+        QuotaService = services.QuotaService,
+        QuotaLimiter = services.QuotaLimiter,
+        ClusterService = services.ClusterService,
+        ShareGroupService = services.ShareGroupService,
+        Reports = reports,
+        Activity = parts.Metrics.ServeActivity(parts, control, replicas),
+        Tunnels = tunnels,
     };
 }

@@ -121,7 +121,7 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
             Assert.Contains("$.paid", refusal.Message);
         }
 
-        using ICallerSession session = Cluster[1].Node.Access!.Router.Open(RegistryBench.Caller, LockLifetime.Timed);
+        using ICallerSession session = Cluster[1].Node.Host!.Router.Open(RegistryBench.Caller, LockLifetime.Timed);
         ProduceResult[] results = await session.ProduceAsync(
             (await session.ResolveAsync("all", AclOperation.Write)).Value!,
             [new(null, valid), new(null, invalid), new(null, valid)]);
@@ -153,7 +153,7 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
         await CreateAsync("dead", Payloads);
         using var builder = new RecordBatchBuilder();
         builder.Append(1, null, "poison"u8.ToArray());
-        var router = (Router)Cluster[1].Node.Access!.Router;
+        var router = (Router)Cluster[1].Node.Host!.Router;
 
         string? refusal = await router.AppendDeadLettersAsync(
             Cluster[1].Node.Cluster!.Image.FindTopic("dead")!, 0, builder.Build().ToArray());
@@ -172,7 +172,7 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
         ReadOnlyMemory<byte> bytes = builder.Build();
         SharedBuffer buffer = SharedBuffer.Rent(bytes.Length);
         bytes.CopyTo(buffer.Memory);
-        ProduceService service = leader.Node.Access!.Services.ProduceService;
+        ProduceService service = leader.Node.Services!.ProduceService;
         var call = RegistryBench.Caller with { Timeout = TimeSpan.FromMinutes(1) };
         ProduceOutcome outcome = await service.AppendAsync(
             call, service.Open(call, topic, 0, null), new ProduceBatch(buffer, 0, bytes.Length, false), true);

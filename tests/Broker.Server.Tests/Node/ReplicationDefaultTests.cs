@@ -34,7 +34,7 @@ public sealed class ReplicationDefaultTests
         await using TestCluster cluster = await StartAsync(3, FeatureLevel.Newest);
         await cluster[3].StopAsync();
         await UntilAsync(() => !cluster[1].Node.Cluster!.Image.IsAlive(new(3)), "broker 3 is fenced");
-        IController controller = cluster[1].Node.Access!.Services.Controller;
+        IController controller = cluster[1].Node.Services!.Controller;
         while (cluster[1].Node.Cluster!.Image.Brokers.Count == 3)
             await controller.UnregisterBrokerAsync(new(3), cluster.Options.Timeout, Token);
 
@@ -69,7 +69,7 @@ public sealed class ReplicationDefaultTests
         Assert.Equal("1", await DescribeFactorAsync(client));
         await UntilWarnedAsync(client, ": new, old. Run broker topic set-replication-factor TOPIC 3, then set");
         await UntilAsync(
-            () => cluster.Brokers.SelectMany(each => each.Node.Access!.Services.Health.Current(name => name == "old"))
+            () => cluster.Brokers.SelectMany(each => each.Node.Services!.Health.Current(name => name == "old"))
                 .Any(condition => condition.Message.Contains(": old, and 1 more.")),
             "a topic that the caller may not see is only counted");
 

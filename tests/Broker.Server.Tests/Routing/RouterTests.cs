@@ -66,7 +66,7 @@ public sealed class RouterTests
             result => Assert.Equal(ErrorCode.TopicAuthorizationFailed, result.Error?.Code));
     }
 
-    private static ICallerSession Open(TestBroker broker, Principal user) => broker.Node.Access!.Router.Open(
+    private static ICallerSession Open(TestBroker broker, Principal user) => broker.Node.Host!.Router.Open(
         new CallContext(user, "127.0.0.1", "test", "", default) { Timeout = TimeSpan.FromMinutes(1) },
         LockLifetime.Session);
 }

@@ -67,7 +67,7 @@ public sealed class BackupServiceTests
         await BackupSite.UntilAsync("the cluster to own the prefix", async () =>
             (await StoreOwnership.ReadAsync(site.Archive.Store, Token)).OrThrow() is { IsTransfer: false });
         await BackupSite.UntilAsync("the refusal", () => Task.FromResult(
-            empty[1].Node.Access!.Services.Health.Current().Any(
+            empty[1].Node.Services!.Health.Current().Any(
                 each => each.Kind == "backup_overdue" && each.Message.Contains($"backups of cluster {last.Cluster}"))));
         Assert.Equal(last.Number, await site.Archive.LatestNumberAsync(Token));
 
@@ -92,7 +92,7 @@ public sealed class BackupServiceTests
             PartitionBackup before = (await site.NextPointAsync()).Partitions[id];
             PartitionBackup after = (await site.NextPointAsync()).Partitions[id];
             Assert.True(before.Last != after.Last || before.Objects.SequenceEqual(after.Objects));
-            var view = await cluster[1].Node.Access!.Services.Partitions.Find(id)!.ViewAsync(Token);
+            var view = await cluster[1].Node.Services!.Partitions.Find(id)!.ViewAsync(Token);
             return before.Last == after.Last && view!.IsAsleep;
         });
 

@@ -248,7 +248,7 @@ public sealed class PartitionCutTests
             site.PathOf("new", "broker-1", "topics"), "checkpoint", SearchOption.AllDirectories)));
         restored[1].Start();
         await BackupSite.UntilAsync("the lost state to be noticed", () => Task.FromResult(
-            restored[1].Node.Access?.Services.Health.Current().Any(each => each.Kind == "state_lost") == true));
+            restored[1].Node.Services?.Health.Current().Any(each => each.Kind == "state_lost") == true));
     }
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)

@@ -89,5 +89,5 @@ public sealed class ManifestRepairTests
     }
 
     private static RemoteManifest? ManifestOf(TestCluster cluster, PartitionId id) =>
-        ((Partition?)cluster[1].Node.Access?.Services.Partitions.Find(id))?.Remote.Manifest;
+        ((Partition?)cluster[1].Node.Services?.Partitions.Find(id))?.Remote.Manifest;
 }

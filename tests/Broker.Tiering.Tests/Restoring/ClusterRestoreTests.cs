@@ -244,7 +244,7 @@ public sealed class ClusterRestoreTests
         ClusterId cluster = restored[1].Node.Cluster!.Image.ClusterId;
         Assert.NotEqual(old[1].Node.Cluster!.Image.ClusterId, cluster);
         await UntilAsync("the old cluster to report it", () => Task.FromResult(
-            old[1].Node.Access!.Services.Health.Current().Any(each => each.Kind == "backup_overdue")));
+            old[1].Node.Services!.Health.Current().Any(each => each.Kind == "backup_overdue")));
         Assert.Equal(cluster, (await site.NextPointAsync()).Cluster);
     }
 

@@ -91,6 +91,6 @@ public sealed class LeaderlessBackupTests
     private static Task UntilReportedAsync(TestCluster cluster, string message) => UntilAsync(
         message,
         () => Task.FromResult(cluster.Brokers.Where(broker => broker.IsRunning)
-            .SelectMany(broker => broker.Node.Access!.Services.Health.Current())
+            .SelectMany(broker => broker.Node.Services!.Health.Current())
             .Any(each => each.Kind == "backup_overdue" && each.Message.Contains(message))));
 }

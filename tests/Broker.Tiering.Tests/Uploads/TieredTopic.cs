@@ -69,9 +69,9 @@ internal sealed class TieredTopic(TestCluster cluster, BrokerClient client, Part
     }
 
     public static bool Reports(TestBroker broker, string kind) =>
-        broker.Node.Access?.Services.Health.Current().Any(condition => condition.Kind == kind) == true;
+        broker.Node.Services?.Health.Current().Any(condition => condition.Kind == kind) == true;
 
-    public Partition? On(TestBroker broker) => (Partition?)broker.Node.Access?.Services.Partitions.Find(id);
+    public Partition? On(TestBroker broker) => (Partition?)broker.Node.Services?.Partitions.Find(id);
 
     public async Task WriteAsync(int records)
     {

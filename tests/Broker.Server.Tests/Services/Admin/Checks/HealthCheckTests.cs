@@ -21,7 +21,7 @@ public sealed class HealthCheckTests
     public async Task A_broker_that_is_cut_off_approves_nothing_even_before_it_notices()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
-        AdminService admin = cluster[3].Node.Access!.Services.Admin;
+        AdminService admin = cluster[3].Node.Services!.Admin;
         await cluster[3].IsolateAsync();
 
         Task<HealthResponse> health = admin.RunAsync(Call, HealthOperations.Check, new());
@@ -34,14 +34,14 @@ public sealed class HealthCheckTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await cluster.CreateTopicAsync("t", 1, Token);
-        Router router = cluster[1].Node.Access!.Router;
+        Router router = cluster[1].Node.Host!.Router;
         var older = new TunnelInspection(router.Requests);
         (BrokerId broker, ReplicaQuery query) = (new(1), new([new("t", 0), new("missing", 0)], AbnormalOnly: false));
 
         Assert.Equal(
             StablePart(Assert.Single(await router.Inspector.DescribeReplicasAsync(Call, broker, query))),
             StablePart(Assert.Single(await older.DescribeReplicasAsync(Call, broker, query))));
-        cluster[1].Node.Access!.Services.Health.Add("test", Server.Health.Severity.Failure, () => "failed");
+        cluster[1].Node.Services!.Health.Add("test", Server.Health.Severity.Failure, () => "failed");
         Assert.Contains(
             (await older.DescribeHealthAsync(Call, broker)).Conditions,
             each => each is ("test", Server.Health.Severity.Failure, "failed"));
