@@ -73,8 +73,11 @@ public sealed record ClientOptions
     /// <summary>Receives the client's log, in the category <c>Broker.Client</c>. Default: no logging.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 
-    /// <summary>Replaces TCP for a client that runs inside a broker, which is its only bootstrap server.</summary>
-    internal Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
+    /// <summary>
+    /// Opens connections in place of TCP and TLS, for a client that runs inside a broker. The client disposes each
+    /// stream, and prefers its bootstrap servers for metadata. Called concurrently.
+    /// </summary>
+    public Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
 
     internal ILogger CreateLogger() => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
 

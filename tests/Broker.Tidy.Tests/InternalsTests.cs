@@ -14,7 +14,6 @@ public sealed class InternalsTests
         ("Broker.Server", "Broker.HttpApi", "uses the internal extension host"),
         ("Broker.Client", "Broker.Client.Hosting", "controls consumers; its 1.0.0 package needs the grant"),
         ("Broker.Client", "Broker.Client.SchemaRegistry", "shares TLS and OAuth; its 1.0.0 package needs the grant"),
-        ("Broker.Client", "Broker.HttpApi", "its routes use the SDK's connections"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];
