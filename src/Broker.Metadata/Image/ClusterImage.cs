@@ -65,7 +65,7 @@ public sealed record ClusterImage
     /// Whether each topic that was created with one replica got it by default. Topics from before
     /// <see cref="FeatureLevel.DefaultReplication"/> are missing.
     /// </summary>
-    internal ImmutableDictionary<TopicId, bool> SingleReplicaByDefault { get; init; } =
+    public ImmutableDictionary<TopicId, bool> SingleReplicaByDefault { get; init; } =
         ImmutableDictionary<TopicId, bool>.Empty;
 
     public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers { get; init; } =

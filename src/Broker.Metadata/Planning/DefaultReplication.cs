@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Metadata;
 
 /// <summary>The rules for topics that are created without a replication factor.</summary>
-internal static class DefaultReplication
+public static class DefaultReplication
 {
     /// <summary>The factor that applies unless <c>default.replication.factor</c> is set.</summary>
     public static int BuiltIn(ClusterImage image, int voters) => Math.Clamp(voters, 1, image.BuiltInReplicationFactor);
@@ -24,7 +24,7 @@ internal static class DefaultReplication
     /// last replica, so that a new cluster accepts topics as soon as it has a majority. When that broker registers, it
     /// catches up as after a disk replacement (see <see cref="ClusterImage.IsPredecessors"/>).
     /// </summary>
-    public static Refusal? Place(
+    internal static Refusal? Place(
         ClusterImage image,
         int count,
         TopicDefaults defaults,

@@ -38,7 +38,7 @@ public static class DrainPlanner
     }
 
     /// <summary>Marks the broker, and makes the metadata leader move its replicas. Idempotent.</summary>
-    internal static Plan Start(ClusterImage image, BrokerId broker, IReadOnlyDictionary<BrokerId, RoomReport> disks)
+    public static Plan Start(ClusterImage image, BrokerId broker, IReadOnlyDictionary<BrokerId, RoomReport> disks)
     {
         if (RequireManaged(image) is { } tooOld)
             return tooOld;
@@ -50,7 +50,7 @@ public static class DrainPlanner
             : Plan.Of([.. marked.Records, new BrokerConfigsChanged(broker, configs)]);
     }
 
-    internal static Refusal? RequireManaged(ClusterImage image) =>
+    public static Refusal? RequireManaged(ClusterImage image) =>
         FeatureLevelPlanner.Require(image, FeatureLevel.ManagedDrains, "A drain by the metadata leader");
 
     internal static Refusal NotRegistered(ClusterImage image, BrokerId broker) => new(

@@ -71,7 +71,7 @@ public static class InternalTopics
     private static int FewestVoters(TopicImage topic) =>
         topic.Partitions.Min(partition => Math.Min(partition.Original.Length, partition.Target.Length));
 
-    internal static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
+    public static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(partition => partition.Target.Length);
 
     /// <summary>Null if a topic of this name may be created at the cluster's feature level.</summary>
     internal static Refusal? CheckCreate(ClusterImage image, string name) => name switch

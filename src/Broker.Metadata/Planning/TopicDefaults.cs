@@ -19,7 +19,7 @@ public sealed record TopicDefaults(int Partitions, int ReplicationFactor, int Ma
         ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>Brokers that may get replicas of the default factor before they have registered.</summary>
-    internal IReadOnlyCollection<BrokerId> ExpectedBrokers { get; init; } = [];
+    public IReadOnlyCollection<BrokerId> ExpectedBrokers { get; init; } = [];
 
     /// <summary>Whether <c>remote.storage.url</c> is set.</summary>
     public bool HasRemoteStorage { get; init; }

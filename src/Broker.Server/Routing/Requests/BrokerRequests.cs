@@ -73,19 +73,17 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         Func<TResponse, ErrorCode> errorOf)
         where TResponse : class, IResponse, new()
     {
-        long start = leaders.Deadlines.Time.GetTimestamp(), deadline = leaders.Deadlines.After(caller.Timeout);
+        long deadline = leaders.Deadlines.After(caller.Timeout);
         bool isUncertain = false;
         for (int attempt = 0; ; attempt++)
         {
             if (leaders.Cluster.Image.FindTopic(partition.Topic) is not { } topic)
                 return new(BrokerId.None, null, ErrorCode.UnknownTopicOrPartition, "The topic was deleted.");
 
-            // An attempt may take all the remaining time, because the receiver may itself wait for other brokers.
-            TimeSpan left = caller.Timeout - leaders.Deadlines.Time.GetElapsedTime(start);
+            // Each attempt gets the whole timeout. A short last attempt would replace the real error with a timeout.
             BrokerId leader = LeaderOf(partition);
-            BrokerReply<TResponse> reply = await AttemptAsync(
-                caller with { Timeout = left > TimeSpan.Zero ? left : TimeSpan.Zero }, leader, request, version,
-                () => LeaderOf(partition) != leader);
+            BrokerReply<TResponse> reply =
+                await AttemptAsync(caller, leader, request, version, () => LeaderOf(partition) != leader);
             var result = new PartResult(-1, reply.Response is { } got ? errorOf(got) : ErrorCode.LeaderNotAvailable);
             isUncertain |= reply.IsUncertain || result.IsUncertain || result.Error == ErrorCode.CoordinatorNotAvailable;
             if (result.IsRetriable && await leaders.PauseAsync(attempt, deadline))

@@ -39,7 +39,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
     public async Task<(string[] Topics, bool HasMembers, RouteError? Error)> DescribeAsync(
         CallContext caller, string group)
     {
-        PartResult found = await CallAsync(CallKind.DescribeGroup, caller, group);
+        PartResult found = await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
         return (found.Topics, found.End > 0, found.Failure);
     }
 

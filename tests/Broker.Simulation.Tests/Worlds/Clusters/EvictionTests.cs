@@ -95,7 +95,7 @@ public sealed class EvictionTests : IDisposable
 
     private static byte[] TokenOf(int offset) => Records(ValueAt(offset))[0].Value!.Value.ToArray();
 
-    private NodeServices ServicesOf(BrokerId broker) => _world.World.Seat(broker).Node!.Access!.Services;
+    private NodeServices ServicesOf(BrokerId broker) => _world.World.Seat(broker).Node!.Services!;
 
     private IEnumerable<string> KeysOf(string prefix) =>
         Bucket.Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal));

@@ -48,7 +48,7 @@ internal sealed class RoutedWorld : IDisposable
     public static Receipt[] Receipts(FetchResult result) => [.. result.Records.Select(record => record.Receipt)];
 
     public ICallerSession Open(BrokerId broker, LockLifetime locks = LockLifetime.Session) =>
-        World.Seat(broker).Node!.Access!.Router.Open(Caller, locks);
+        World.Seat(broker).Node!.Host!.Router.Open(Caller, locks);
 
     /// <summary>Starts code in a broker's process. Sessions of that broker must be used only there.</summary>
     public Task<T> Start<T>(BrokerId broker, Func<Task<T>> code)
@@ -93,7 +93,7 @@ internal sealed class RoutedWorld : IDisposable
             : [new("remote.storage.enable", "true"), new("segment.bytes", "2048"), local];
         var spec = new TopicWish(
             name, TopicId.Empty, partitions, replicas, [], [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering]);
-        var topics = World.Seat(first).Node!.Access!.Services.TopicService;
+        var topics = World.Seat(first).Node!.Services!.TopicService;
         Assert.Equal(ErrorCode.None, Run(first, () => topics.CreateAsync(Caller, [spec], false))[0].Code);
         Until(() => World.Seats.All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic
             && topic.Partitions.All(partition => partition.Leader != BrokerId.None)));

@@ -135,7 +135,7 @@ public sealed class RoutingTests
         Assert.True(results[4].Error is { Code: ErrorCode.InvalidRecord, MayHaveSucceeded: false });
         Assert.Equal("01235678", string.Concat(world.ReadAll(other, topic).Select(ValueOf)));
         Task<FetchResult> waiting = world.Start(broker, () => session.ReadAsync(topic, [new(0, 8)], Waits, Never));
-        var topics = world.World.Seat(broker).Node!.Access!.Services.TopicService;
+        var topics = world.World.Seat(broker).Node!.Services!.TopicService;
         world.Run(broker, () => topics.DeleteAsync(Caller, ["events"]));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, world.Finish(waiting).Error?.Code);
         results = world.Run(broker, () => session.ProduceAsync(topic, records));
@@ -206,7 +206,7 @@ public sealed class RoutingTests
         world.World.Metadata.Slow(broker);
         ConfigResource change =
             new(ConfigResource.Group, "audit", false, [new("share.delivery.count.limit", ConfigOperation.Set, "7")]);
-        var configs = world.World.Seat(other).Node!.Access!.Services.ConfigAlteration;
+        var configs = world.World.Seat(other).Node!.Services!.ConfigAlteration;
         _ = world.Start(other, () => configs.AlterAsync(Caller, [change], validateOnly: false));
         world.Until(() => world.World.Metadata.Image.ConfigsOfGroup("audit").Count == 2);
         Assert.Null(world.Run(broker, () => session.UnsubscribeAsync("audit")));

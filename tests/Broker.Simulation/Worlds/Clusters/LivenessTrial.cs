@@ -165,7 +165,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         condition.Kind is "link_down" or "link_slow" or "broker_isolated";
 
     private static IReadOnlyList<HealthCondition> ConditionsOf(BrokerSeat seat) =>
-        seat.Node?.Access?.Services.Health.Current() ?? [];
+        seat.Node?.Services?.Health.Current() ?? [];
 
     private void Fail(string what) => world.Findings.Add($"Liveness: with {faults}, {what}");
 

@@ -34,7 +34,7 @@ public sealed class HealthCheckTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
         await cluster.CreateTopicAsync("t", 1, Token);
-        Router router = cluster[1].Node.Host!.Router;
+        var router = (Router)cluster[1].Node.Host!.Router;
         var older = new TunnelInspection(router.Requests);
         (BrokerId broker, ReplicaQuery query) = (new(1), new([new("t", 0), new("missing", 0)], AbnormalOnly: false));
 

@@ -1,14 +1,13 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Balancing;
 
-namespace Broker.Server.Controller.Balancing;
+namespace Broker.Metadata;
 
 /// <summary>The reassignments that a drain has yet to start. Pure.</summary>
 /// <param name="Ready">The moves that can start now.</param>
 /// <param name="Waiting">The moves whose target would have no live majority.</param>
 /// <param name="NoDestination">The first replica that no broker can take.</param>
-internal sealed record DrainMoves(
+public sealed record DrainMoves(
     IReadOnlyList<PlannedMove> Ready, IReadOnlyList<PlannedMove> Waiting, DrainObstacle? NoDestination)
 {
     public static readonly DrainMoves None = new([], [], null);
@@ -53,11 +52,4 @@ internal sealed record DrainMoves(
             + $"{leaving}: start another broker, or reassign that partition to fewer replicas first"
         : $"needs {partition.Bytes} bytes, and no other broker has enough disk space after the other planned moves: "
             + "start another broker, free disk space, or delete records first";
-}
-
-/// <param name="Cause">With its remedy. It continues a sentence whose subject is the partition.</param>
-internal sealed record DrainObstacle(TopicPartition Partition, string Cause)
-{
-    public string Describe(bool withName) =>
-        withName ? $"{Partition.Topic}/{Partition.Partition} {Cause}" : $"a partition {Cause}";
 }
