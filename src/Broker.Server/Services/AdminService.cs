@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Replication;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services;
@@ -42,7 +43,7 @@ internal sealed class AdminService
 
     private async ValueTask<IEntry> FindAsync(CallContext call, string operation)
     {
-        await _open.Task.WaitAsync(call.Cancellation);
+        await _open.Task.OrCancelledAsync(call.Cancellation);
         return _operations.GetValueOrDefault(operation) ?? throw new AdminException(
             ErrorCode.UnsupportedVersion, $"This broker has no operation {AuditLog.Quote(operation)}. Upgrade it.");
     }

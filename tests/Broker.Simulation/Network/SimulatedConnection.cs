@@ -69,7 +69,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, Life life, B
         return Unflatten(_arrived.Dequeue(), maxLength);
     }
 
-    public Stream DetachStream() => throw new NotSupportedException("The simulated metadata group needs no streams.");
+    public Stream DetachStream() => new ByteStream(this);
 
     public ValueTask DisposeAsync()
     {
@@ -158,5 +158,49 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, Life life, B
             throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: closed here");
         if (_isReset)
             throw new PeerConnectionException(PeerConnectionError.Reset, $"{Remote}: reset");
+    }
+
+    /// <summary>Sends each write as one packet, without flow control.</summary>
+    private sealed class ByteStream(SimulatedConnection connection) : DuplexStream
+    {
+        private ReadOnlyMemory<byte> _unread;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
+        {
+            while (_unread.IsEmpty)
+            {
+                ThrowIfBroken();
+                if (connection._arrived.TryDequeue(out byte[]? packet))
+                    _unread = packet;
+                else if (connection._hasEnded)
+                    return 0;
+                else
+                    await (connection._waiting = new TaskCompletionSource()).Task.WaitAsync(token);
+            }
+
+            int count = Math.Min(buffer.Length, _unread.Length);
+            _unread[..count].CopyTo(buffer);
+            _unread = _unread[count..];
+            return count;
+        }
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
+        {
+            ThrowIfBroken();
+            connection.Out.Send(buffer.ToArray(), isReset: false);
+            return ValueTask.CompletedTask;
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            _ = connection.DisposeAsync().AsTask();
+            base.Dispose(disposing);
+        }
+
+        private void ThrowIfBroken()
+        {
+            if (connection.IsBroken)
+                throw new IOException($"{connection.Remote}: reset");
+        }
     }
 }

@@ -56,8 +56,7 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
         {
             stream = await mesh.OpenTunnelAsync(broker.Id, broker.Peer, token);
             await stream.WriteAsync(caller.ToBytes(), token);
-            byte[] reply = new byte[1];
-            await stream.ReadExactlyAsync(reply, token);
+            byte[] reply = await stream.ReadBytesAsync(1, token);
             return reply[0] == Accepted ? stream : throw new IOException("that broker requires authentication");
         }
         catch (Exception failure)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
+using Broker.Replication;
 
 namespace Broker.Server.Network.Tunnels;
 
@@ -7,26 +8,12 @@ namespace Broker.Server.Network.Tunnels;
 /// One end of a connection within this process. One read and one write may run at a time; any thread may dispose it.
 /// </summary>
 internal sealed class InProcessStream(Channel<ArraySegment<byte>> incoming, Channel<ArraySegment<byte>> outgoing)
-    : Stream
+    : DuplexStream
 {
     private const int ChunkBytes = 64 << 10;
     private const int BufferedChunks = 16;
 
     private ArraySegment<byte> _unread;
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public static (Stream Near, Stream Far) CreatePair()
     {
@@ -35,11 +22,11 @@ internal sealed class InProcessStream(Channel<ArraySegment<byte>> incoming, Chan
         return (new InProcessStream(back, there), new InProcessStream(there, back));
     }
 
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {
         while (_unread.Count == 0 && !incoming.Reader.TryRead(out _unread))
         {
-            if (!await incoming.Reader.WaitToReadAsync(cancellationToken))
+            if (!await incoming.Reader.WaitToReadAsync(token))
                 return 0;
         }
 
@@ -51,8 +38,7 @@ internal sealed class InProcessStream(Channel<ArraySegment<byte>> incoming, Chan
         return count;
     }
 
-    public override async ValueTask WriteAsync(
-        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
     {
         while (!buffer.IsEmpty)
         {
@@ -62,24 +48,11 @@ internal sealed class InProcessStream(Channel<ArraySegment<byte>> incoming, Chan
             buffer = buffer[count..];
             while (!outgoing.Writer.TryWrite(chunk))
             {
-                if (!await outgoing.Writer.WaitToWriteAsync(cancellationToken))
+                if (!await outgoing.Writer.WaitToWriteAsync(token))
                     throw new IOException("the connection is closed");
             }
         }
     }
-
-    public override void Flush()
-    {
-        // Writes are not buffered.
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

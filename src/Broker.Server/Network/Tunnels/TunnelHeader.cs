@@ -12,12 +12,10 @@ internal sealed record TunnelHeader(Principal Principal, string Address, bool Is
     /// <exception cref="IOException">The header is incomplete or malformed.</exception>
     public static async Task<TunnelHeader> ReadAsync(Stream stream, CancellationToken token)
     {
-        byte[] prefix = new byte[sizeof(int)];
-        await stream.ReadExactlyAsync(prefix, token);
+        byte[] prefix = await stream.ReadBytesAsync(sizeof(int), token);
         if (BinaryPrimitives.ReadInt32LittleEndian(prefix) is not (> 0 and <= MaxBytes and int length))
             throw new IOException("The tunnel header has an invalid length.");
-        byte[] bytes = new byte[length];
-        await stream.ReadExactlyAsync(bytes, token);
+        byte[] bytes = await stream.ReadBytesAsync(length, token);
         using var reader = new BinaryReader(new MemoryStream(bytes));
         try
         {

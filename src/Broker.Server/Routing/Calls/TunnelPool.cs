@@ -52,10 +52,8 @@ internal sealed class TunnelPool(ClientTunnels tunnels, bool authorizes, TimePro
             using var writer = new ProtocolWriter();
             Frame.WriteRequest(writer, RequestHeader.For(request.ApiKey, version, 0, caller.ClientId), request);
             await stream.WriteAsync(writer.ToArray(), timeout.Token);
-            byte[] length = new byte[sizeof(int)];
-            await stream.ReadExactlyAsync(length, timeout.Token);
-            byte[] frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-            await stream.ReadExactlyAsync(frame, timeout.Token);
+            byte[] length = await stream.ReadBytesAsync(sizeof(int), timeout.Token);
+            byte[] frame = await stream.ReadBytesAsync(BinaryPrimitives.ReadInt32BigEndian(length), timeout.Token);
             TResponse response = Decode<TResponse>(frame, request.ApiKey, version);
             lock (_gate)
                 _idle.Add((key, stream));

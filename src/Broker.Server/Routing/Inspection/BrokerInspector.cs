@@ -54,15 +54,10 @@ internal sealed partial class BrokerInspector(
     // A leader may read its log to describe a lagging follower, and the disk may hang.
     private async Task<ReplicaReport[]> DescribeOwnReplicasAsync(CallContext call, ReplicaQuery query)
     {
-        try
-        {
-            return await local.DescribeReplicasAsync(query, call.Cancellation)
-                .WaitAsync(call.Timeout, time, call.Cancellation);
-        }
-        catch (TimeoutException)
-        {
-            throw Failure(call, PeerCallStatus.TimedOut);
-        }
+        Task<ReplicaReport[]> reports = local.DescribeReplicasAsync(query, call.Cancellation);
+        return await reports.WithinAsync(call.Timeout, time, call.Cancellation)
+            ? await reports
+            : throw Failure(call, PeerCallStatus.TimedOut);
     }
 
     private AdminException Failure(CallContext call, PeerCallStatus status) =>
