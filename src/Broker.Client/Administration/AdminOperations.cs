@@ -34,6 +34,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
                 operation.IsIdempotent && IsTransient(e) && !Deadlines.HasPassed(options, deadline)
                 && (options.WaitThroughOutage || e is not RequestException { Code: ErrorCode.RequestTimedOut }))
             {
+                if (e is UnreachableException or RequestException { Code: ErrorCode.RequestTimedOut })
+                    request = operation.AsRetry(request);
                 await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
                 await metadata.RefreshThroughOutageAsync(deadline, token).ConfigureAwait(false);
             }

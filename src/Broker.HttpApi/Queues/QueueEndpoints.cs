@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Text.Json;
-using Broker.Client.Queues;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;

@@ -23,7 +23,8 @@ internal sealed class ClusterActivity
     private readonly Recent<UsageSurvey> _usage = new(SurveyUsageAsync);
     private readonly Recent<LagSurvey> _lags = new(SurveyLagsAsync);
 
-    public Task<UsageSurvey> UsageAsync(ExtensionHost node, CancellationToken token) => _usage.Get(node).WaitAsync(token);
+    public Task<UsageSurvey> UsageAsync(ExtensionHost node, CancellationToken token) =>
+        _usage.Get(node).WaitAsync(token);
 
     public Task<LagSurvey> LagsAsync(ExtensionHost node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
 

@@ -20,4 +20,7 @@ public sealed class AdminOperation<TRequest, TResponse>(
 
     /// <summary>Whether a client may send the request again after a timeout or a lost connection.</summary>
     public bool IsIdempotent { get; init; }
+
+    /// <summary>Returns the request to send after an attempt whose outcome is unknown.</summary>
+    public Func<TRequest, TRequest> AsRetry { get; init; } = same => same;
 }

@@ -12,7 +12,11 @@ public static class QueueOperations
         };
 
     public static AdminOperation<DeleteQueueRequest, DeleteQueueResponse> Delete { get; } =
-        new("DeleteQueue", QueueJson.Default.DeleteQueueRequest, QueueJson.Default.DeleteQueueResponse);
+        new("DeleteQueue", QueueJson.Default.DeleteQueueRequest, QueueJson.Default.DeleteQueueResponse)
+        {
+            IsIdempotent = true,
+            AsRetry = request => request with { IsRetry = true },
+        };
 
     public static AdminOperation<SafeDefaultsRequest, SafeDefaultsResponse> ApplySafeDefaults { get; } =
         new("ApplySafeDefaults", QueueJson.Default.SafeDefaultsRequest, QueueJson.Default.SafeDefaultsResponse)

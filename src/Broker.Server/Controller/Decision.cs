@@ -14,8 +14,9 @@ internal readonly record struct Decision(IReadOnlyList<MetadataRecord> Records, 
 
     /// <summary>Decides each step on the image that the earlier ones produce. One refusal refuses all.</summary>
     public static Decision OfAll(
-        ClusterImage image, IEnumerable<ControllerRequest> steps, Func<ClusterImage, ControllerRequest,
-        Decision> decide)
+        ClusterImage image,
+        IEnumerable<ControllerRequest> steps,
+        Func<ClusterImage, ControllerRequest, Decision> decide)
     {
         var all = new Decision([], new ControllerReply(ControllerStatus.Done));
         foreach (ControllerRequest step in steps)

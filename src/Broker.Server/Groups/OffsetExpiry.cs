@@ -14,7 +14,7 @@ namespace Broker.Server.Groups;
 internal static class OffsetExpiry
 {
     /// <summary>Such a group holds a redrive's position. If it expired, the next run would repeat records.</summary>
-    private const string RedriveSuffix = ".redrive";
+    public const string RedriveSuffix = ".redrive";
 
     /// <summary>Returns the tombstones. Skips live groups, which have current or pending members.</summary>
     /// <param name="before">The retention cutoff, in Unix milliseconds.</param>

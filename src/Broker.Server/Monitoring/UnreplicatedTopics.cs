@@ -13,14 +13,17 @@ namespace Broker.Server.Monitoring;
 internal sealed class UnreplicatedTopics(
     IClusterView cluster, LiveOptions options, Func<ClusterImage, TopicDefaults> defaults)
 {
+    public const string Condition = "unreplicated_topics";
+
     private const int MaxNames = 10;
 
-    public void Register(HealthConditions health) => health.Add("unreplicated_topics", Severity.Warning, Describe);
+    public void Register(HealthConditions health) => health.Add(
+        Condition, Severity.Warning, canSeeTopic => cluster.Controller == cluster.Self ? Describe(canSeeTopic) : null);
 
-    private string? Describe(Func<string, bool> canSeeTopic)
+    public string? Describe(Func<string, bool> canSeeTopic)
     {
         ClusterImage image = cluster.Image;
-        if (cluster.Controller != cluster.Self || image.Brokers.Count < 2)
+        if (image.Brokers.Count < 2)
             return null;
 
         bool defaultsToOne = defaults(image).ReplicationFactor == 1;

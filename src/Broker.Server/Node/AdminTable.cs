@@ -18,7 +18,7 @@ internal static class AdminTable
     public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
         AddQueues(services, control, router, work);
-        AddChecks(services, router, control.Probe);
+        AddChecks(services, control, router);
         AddDrains(services, control);
         services.Admin.Open();
     }
@@ -56,11 +56,12 @@ internal static class AdminTable
         services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
     }
 
-    private static void AddChecks(NodeServices services, Router router, IBrokerProbe probe)
+    private static void AddChecks(NodeServices services, NodeControl control, Router router)
     {
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
-        var health = new HealthCheck(services.Cluster, inspection, probe, services.Authorizer);
+        HealthCheck health =
+            new(services.Cluster, inspection, control.Probe, control.Unreplicated, services.Authorizer);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
         services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);

@@ -96,7 +96,8 @@ internal sealed class NodeControl
             IsImpaired = () => Reach.AsksForFence,
             Acknowledged = Reach.MetadataLeaderResponded,
         };
-        new UnreplicatedTopics(View, LiveOptions, defaults).Register(parts.Health);
+        Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
+        Unreplicated.Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();
@@ -109,6 +110,8 @@ internal sealed class NodeControl
     public StateBudgets Budgets { get; }
 
     public BlockedMoves BlockedMoves { get; } = new();
+
+    public UnreplicatedTopics Unreplicated { get; }
 
     public IBrokerProbe Probe { get; }
 

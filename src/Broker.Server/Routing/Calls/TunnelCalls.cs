@@ -18,7 +18,7 @@ namespace Broker.Server.Routing.Calls;
 
 /// <summary>
 /// Routes calls during a rolling upgrade from feature level 8, whose brokers have no lanes. It supports the calls that
-/// the HTTP API and dead letters need, as Kafka requests over tunnels and one peer call. No call waits for records.
+/// HTTP, dead letters and redrives need, as Kafka requests over tunnels and one peer call. No call waits for records.
 /// </summary>
 internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, PeerMesh mesh) : IRemoteCalls
 {
@@ -58,6 +58,8 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
                 ReadCall read => await ReadAsync(broker, read),
                 ReceiveCall receive => await ReceiveAsync(broker, receive),
                 AcknowledgeCall acknowledge => await AcknowledgeAsync(broker, acknowledge),
+                InitTransactionCall init => await InitTransactionAsync(broker, init),
+                EndTransactionCall end => await EndTransactionAsync(broker, end),
                 _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion, "Run 'broker cluster finalize' first."),
             };
         }
@@ -116,8 +118,37 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         var request = new ProduceRequest { Acks = -1, TimeoutMs = (int)call.Caller.Timeout.TotalMilliseconds };
         request.TopicData.Add().Name = topic;
         request.TopicData[0].PartitionData.Add(new() { Index = call.Partition, Records = BytesOf(call.Batch) });
-        var result = (await tunnels.SendAsync(broker, call.Caller, request, 9)).Responses[0].PartitionResponses[0];
+        request.TransactionalId = call.Transaction?.Id;
+
+        // From version 12 on, a transactional write adds its partition to the transaction.
+        var result = (await tunnels.SendAsync(broker, call.Caller, request, 12)).Responses[0].PartitionResponses[0];
         return new([new(result.Index, result.ErrorCode, result.ErrorMessage) { Offset = result.BaseOffset }]);
+    }
+
+    private async Task<RoutedResult> InitTransactionAsync(BrokerRegistration broker, InitTransactionCall call)
+    {
+        var request = new InitProducerIdRequest
+        {
+            TransactionalId = call.Claim.Id,
+            TransactionTimeoutMs = (int)call.TransactionTimeout.TotalMilliseconds,
+        };
+        InitProducerIdResponse response = await tunnels.SendAsync(broker, call.Caller, request, 5);
+        var claim = call.Claim with { Producer = response.ProducerId, Epoch = response.ProducerEpoch };
+        return new([new(call.Partition, response.ErrorCode) { Transaction = claim }]);
+    }
+
+    private async Task<RoutedResult> EndTransactionAsync(BrokerRegistration broker, EndTransactionCall call)
+    {
+        var request = new EndTxnRequest
+        {
+            TransactionalId = call.Claim.Id,
+            ProducerId = call.Claim.Producer,
+            ProducerEpoch = call.Claim.Epoch,
+            Committed = call.Commits,
+        };
+        EndTxnResponse response = await tunnels.SendAsync(broker, call.Caller, request, 5);
+        var claim = call.Claim with { Producer = response.ProducerId, Epoch = response.ProducerEpoch };
+        return new([new(call.Partition, response.ErrorCode) { Transaction = claim }]);
     }
 
     private async Task<RoutedResult> ListOffsetsAsync(BrokerRegistration broker, ListOffsetsCall call, string topic)

@@ -82,6 +82,14 @@ internal sealed class QueueRequests(BrokerRequests requests)
         return found.Topics.Any(each => each.TopicName == topic);
     }
 
+    public async Task<bool> IsConsumerGroupAsync(CallContext call, string group)
+    {
+        DescribeGroupsRequest request = new() { Groups = { group } };
+        var found = (await requests.ToCoordinatorAsync(call, group, request, 5, r => r.Groups[0].ErrorCode)).Groups[0];
+        AdminException.ThrowIfFailed(found.ErrorCode);
+        return found.GroupState != "Dead";
+    }
+
     /// <summary>Whether the group has an offset in the topic, or a member with one of its partitions.</summary>
     public async Task<bool> ConsumerGroupReadsAsync(CallContext call, string group, string topic)
     {

@@ -32,13 +32,14 @@ internal sealed class BrokerSurvey(
 
     public bool IsResponding(BrokerId broker) => Reports.ContainsKey(broker) && !Silent.ContainsKey(broker);
 
-    public IEnumerable<Finding> Conditions(Severity severity) =>
+    /// <param name="withNames">Returns a message that names the caller's topics, for the kinds that have one.</param>
+    public IEnumerable<Finding> Conditions(Severity severity, Func<string, string?>? withNames = null) =>
         from report in Reports
         from condition in report.Value.Conditions
         where condition.Severity == severity
         select new Finding(
             severity == Severity.Failure ? FindingSeverity.Error : FindingSeverity.Warning,
-            $"broker {report.Key}: {condition.Message.TrimEnd('.')}",
+            $"broker {report.Key}: {(withNames?.Invoke(condition.Kind) ?? condition.Message).TrimEnd('.')}",
             $"See {condition.Kind} in docs/runbooks.md",
             ". ",
             report.Key,

@@ -14,7 +14,11 @@ namespace Broker.Server.Services.Admin.Checks;
 /// are counted instead of named. Thread-safe.
 /// </summary>
 internal sealed class HealthCheck(
-    IClusterView cluster, ClusterInspection inspection, IBrokerProbe probe, Authorizer authorizer)
+    IClusterView cluster,
+    ClusterInspection inspection,
+    IBrokerProbe probe,
+    UnreplicatedTopics unreplicated,
+    Authorizer authorizer)
 {
     public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
     {
@@ -54,7 +58,7 @@ internal sealed class HealthCheck(
             Problems = problems,
             Partitions = partitions,
             Failures = failures,
-            Warnings = [.. survey.Conditions(Severity.Warning), .. CheckTwoReplicas(call, image)],
+            Warnings = [.. survey.Conditions(Severity.Warning, WithNames), .. CheckTwoReplicas(call, image)],
             Links = [.. survey.Links],
             Down = down,
             Silent = silent.ToDictionary(each => each.Key.Value, each => each.Value),
@@ -63,6 +67,10 @@ internal sealed class HealthCheck(
             Level = image.Level,
             SupportedLevels = levels,
         };
+
+        string? WithNames(string kind) => kind == UnreplicatedTopics.Condition
+            ? unreplicated.Describe(topic => authorizer.CanSeeTopic(call, topic))
+            : null;
     }
 
     private async Task<(List<PartitionFinding> Visible, IEnumerable<Finding> Hidden)> CheckPartitionsAsync(

@@ -40,12 +40,7 @@ internal sealed class QueueDeleter(
         await changes.CatchUpAsync(call);
         ClusterImage image = cluster.Image;
         if (image.FindTopic(name) is not { Settings.IsQueue: true } queue)
-        {
-            if (await FinishAsync(call, name))
-                return new(WasQueue: true);
-            await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, name);
-            return new(WasQueue: false);
-        }
+            return await DeleteGroupAsync(call, request);
 
         TopicImage? deadLetters = image.FindTopic(QueueConfigs.DeadLetterTopicOf(name));
         TopicImage[] both = deadLetters is null ? [queue] : [deadLetters, queue];
@@ -108,6 +103,24 @@ internal sealed class QueueDeleter(
         catch (AdminException)
         {
             // The deletion's record remains, so AbandonedDeletions repeats the step.
+        }
+    }
+
+    private async Task<DeleteQueueResponse> DeleteGroupAsync(CallContext call, DeleteQueueRequest request)
+    {
+        if (await FinishAsync(call, request.Name))
+            return new(WasQueue: true);
+        try
+        {
+            await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, request.Name);
+            return new(WasQueue: false);
+        }
+        catch (AdminException e) when (request.IsRetry && e.Code == ErrorCode.GroupIdNotFound)
+        {
+            // A consumer group of this name gives the same error, and still exists.
+            if (await groups.IsConsumerGroupAsync(call with { IsAuthorized = true }, request.Name))
+                throw;
+            return new(WasQueue: cluster.Image.FindTopic(request.Name) is null);
         }
     }
 

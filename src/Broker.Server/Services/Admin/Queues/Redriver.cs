@@ -7,6 +7,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Groups;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Writing;
@@ -39,7 +40,7 @@ internal sealed class Redriver(
     private BrokerOptions Options => options.At(cluster.Image);
 
     /// <summary>The consumer group and transactional id of a group's redrives.</summary>
-    public static string IdOf(string group) => $"{group}.redrive";
+    public static string IdOf(string group) => group + OffsetExpiry.RedriveSuffix;
 
     public async Task<RedriveResponse> StepAsync(CallContext call, RedriveStepRequest request)
     {
