@@ -76,8 +76,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
             }
 
             // "walk" is a consumer group, so there is no such queue.
-            using HttpResponseMessage response =
-                await viewer.OpenAsync(line.Replace("schemas/2", $"schemas/{schemaId}"));
+            using HttpResponseMessage response = await viewer.OpenAsync(
+                line.Replace("schemas/2", $"schemas/{schemaId}").Replace("can-stop", "can-stop?brokers=1"));
             Assert.Equal((line, line == "GET /api/v1/queues/walk" ? 404 : 200), (line, (int)response.StatusCode));
         }
 

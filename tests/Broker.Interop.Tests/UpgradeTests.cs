@@ -26,7 +26,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use()
     {
-        using var rounds = new FeatureRounds(LastRelease, Topic);
+        using var rounds = new FeatureRounds(LastRelease, await ExecutableOfAsync(LastRelease), Topic);
         await UpgradeAsync(LastRelease, rounds.Configure, rounds);
     }
 
@@ -48,9 +48,7 @@ public sealed class UpgradeTests
     /// <param name="rounds">Null for a release that lacks their features.</param>
     private static async Task UpgradeAsync(string release, Action<JsonObject>? configure, FeatureRounds? rounds = null)
     {
-        string before = (await ChildProcess.RunAsync(
-            Path.Combine(Tree.Scripts, "previous-release"), [release], "", BuildLimit)).Trim();
-        string old = Path.Combine(before, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
+        string old = await ExecutableOfAsync(release);
         await using ProcessCluster cluster = await ProcessCluster.StartAsync(executable: old, configure: Configure);
         var client = new ConfluentClient(cluster.Bootstrap);
         await cluster.RunAsync("topic", "create", Topic, "-p", $"{Partitions}", "-r", "3");
@@ -101,6 +99,13 @@ public sealed class UpgradeTests
             configuration["offsets.topic.num.partitions"] = 2;
             configure?.Invoke(configuration);
         }
+    }
+
+    private static async Task<string> ExecutableOfAsync(string release)
+    {
+        string script = Path.Combine(Tree.Scripts, "previous-release");
+        string tree = (await ChildProcess.RunAsync(script, [release], "", BuildLimit)).Trim();
+        return Path.Combine(tree, "src", "Broker.Cli", "bin", "Release", "net10.0", "broker");
     }
 
     private static ClientRecord Job(string value) =>

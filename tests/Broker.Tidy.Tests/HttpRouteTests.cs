@@ -8,17 +8,10 @@ public sealed class HttpRouteTests
 {
     private static readonly string[] BehindApiCallClient = ["ApiCall", "CallerClient"];
 
-    private static readonly string[] NotYetConverted =
-    [
-        "ClusterEndpoints", "LinkInfo", "PartitionGroups", "RaftEndpoints",
-
-        "ApiJson", "QueueEndpoints", "SingleRedrive",
-    ];
-
     [Fact]
     public void No_built_in_route_uses_the_SDK() => Report.None(
         from file in Repository.Sources
-        where file.Project == "Broker.HttpApi" && !BehindApiCallClient.Concat(NotYetConverted).Contains(file.Stem)
+        where file.Project == "Broker.HttpApi" && !BehindApiCallClient.Contains(file.Stem)
         from name in file.Unit.DescendantNodes().OfType<IdentifierNameSyntax>()
         where name.Identifier.ValueText == "Client"
             && name.Parent is QualifiedNameSyntax or MemberAccessExpressionSyntax or MemberBindingExpressionSyntax

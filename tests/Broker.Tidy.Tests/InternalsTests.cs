@@ -21,7 +21,7 @@ public sealed class InternalsTests
     [Fact]
     public void Product_assemblies_share_internals_only_as_listed()
     {
-        var projects = Repository.Projects.Where(project => project.IsInSource)
+        var projects = Repository.Projects.Where(project => project.Path.StartsWith("src/", StringComparison.Ordinal))
             .Select(project => (project.Name, Xml: XDocument.Parse(Repository.Read(project.Path))))
             .ToDictionary(each => each.Xml.Descendants("AssemblyName").FirstOrDefault()?.Value ?? each.Name);
         (string Owner, string User)[] found =

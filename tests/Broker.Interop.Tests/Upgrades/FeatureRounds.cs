@@ -8,12 +8,15 @@ namespace Broker.Interop.Tests.Upgrades;
 /// <summary>Uses the features of the last release at each stage of an upgrade, and in a restored cluster.</summary>
 /// <param name="release">The version that the old brokers must report.</param>
 /// <param name="loadTopic">Its leaders stay spread over the brokers.</param>
-internal sealed class FeatureRounds(string release, string loadTopic) : IDisposable
+internal sealed class FeatureRounds(string release, string oldExecutable, string loadTopic) : IDisposable
 {
     private static readonly string ThisVersion = typeof(BrokerClient).Assembly.GetName().Version!.ToString(3);
 
     private readonly IFeatureUse[] _uses =
-        [new QueueUse(), new SubscriptionUse(), new ConsumerGroupUse(), new SchemaUse(), new TieredTopicUse()];
+    [
+        new QueueUse(), new SubscriptionUse(), new ConsumerGroupUse(), new SchemaUse(), new TieredTopicUse(),
+        new AdminUse(oldExecutable),
+    ];
 
     private readonly BackupStore _store = new();
     private int _rounds;

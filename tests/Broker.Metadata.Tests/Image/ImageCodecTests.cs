@@ -53,6 +53,15 @@ public sealed class ImageCodecTests
     }
 
     [Fact]
+    public void A_queue_deletion_is_in_a_snapshot_with_its_index()
+    {
+        QueueDeletion deletion = new(Cluster.Topic(1), new(1), new(Guid.NewGuid()));
+        ClusterImage image = Cluster.OfSize(1).Then(new QueueDeletionChanged("jobs", deletion));
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+        Assert.Equal(deletion with { Index = image.Index }, read.QueueDeletions["jobs"]);
+    }
+
+    [Fact]
     public void What_is_set_on_brokers_is_in_a_snapshot()
     {
         ImmutableSortedDictionary<string, string> configs =
@@ -70,7 +79,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(15, snapshot.Length);
+        Assert.Equal(16, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

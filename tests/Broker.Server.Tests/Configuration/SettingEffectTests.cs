@@ -33,7 +33,7 @@ public sealed class SettingEffectTests
 
     private static readonly HashSet<string> Read = PropertyReads.In(
         ComponentOptions.Append(typeof(BrokerNode)).Select(type => type.Assembly).Distinct()
-            .Append(Assembly.Load("Broker.Tiering"))
+            .Append(Assembly.Load("Broker.Tiering")).Append(Assembly.Load("Broker.Amqp"))
             .SelectMany(assembly => assembly.GetTypes())
             .Where(type => !Loading.Contains(type.DeclaringType ?? type))
             .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Simulation.Time;
@@ -58,6 +59,11 @@ internal sealed class RoutedWorld : IDisposable
         Until(() => started is not null);
         return started!;
     }
+
+    public Task<TOut> Start<TIn, TOut>(BrokerId broker, AdminOperation<TIn, TOut> operation, TIn request)
+        where TIn : class
+        where TOut : class =>
+        Start(broker, () => World.Seat(broker).Node!.Services!.Admin.RunAsync(Caller, operation, request));
 
     public T Finish<T>(Task<T> task)
     {

@@ -1,0 +1,106 @@
+using System.Text;
+using Broker.Client;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Testing;
+using Xunit;
+using static Broker.Model.Acls.AclOperation;
+using static Broker.Server.Tests.Security.SecuredBench;
+
+namespace Broker.Server.Tests.Security;
+
+/// <summary>Every admin operation enforces its ACLs, and audits. An operation without a rule fails.</summary>
+[Trait("Tier", "Default")]
+public sealed class AdminAuthorizationTests
+{
+    private const string DeadLetters = $"{Name}.dlq";
+    private const string Redrive = $"{Name}.redrive";
+
+    /// <summary>They run in this order on one broker. Each needs all of its ACLs, and no others.</summary>
+    private static readonly Rule[] Rules =
+    [
+        new("CreateQueue", "{'Name':'orders'}", Audits: "CreateQueue", Acls:
+        [
+            OnTopic(Create), OnTopic(Create, DeadLetters), OnTopic(Write, DeadLetters), OnGroup(AlterConfigs),
+            OnGroup(Read),
+        ]),
+        new("Redrive", "{'Group':'orders'}", Audits: "StartRedrive", Acls:
+        [
+            OnTransaction(Write) with { ResourceName = Redrive }, OnGroup(Read) with { ResourceName = Redrive },
+            OnGroup(Describe), OnGroup(DescribeConfigs), OnTopic(Read, DeadLetters),
+        ]),
+        new("RedriveRecord", "{'Group':'orders','Partition':0,'Offset':0}", Result: ErrorCode.ResourceNotFound, Acls:
+            [OnGroup(Read), OnGroup(DescribeConfigs), OnTopic(Read, DeadLetters)]),
+        new("DeleteQueue", "{'Name':'orders'}", Audits: "DeleteQueue", Acls:
+            [OnGroup(Delete), OnGroup(AlterConfigs), OnTopic(Delete), OnTopic(Delete, DeadLetters)]),
+        new("ApplySafeDefaults", "{'Group':'orders'}", Audits: "CreateTopic", Acls:
+            [OnGroup(AlterConfigs), OnTopic(Create, DeadLetters), OnTopic(Write, DeadLetters)]),
+        new("CheckHealth", "{}", [OnCluster(Describe)]),
+        new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
+        new("DescribeLinks", "{}", [OnCluster(Describe)]),
+        new("DescribeReplicas", "{'Partitions':[]}", [OnCluster(Describe)]),
+        new("DescribeDrain", "{'Broker':1}", [OnCluster(Describe)]),
+        new("StartDrain", "{'Broker':1}", [OnCluster(AlterConfigs), OnCluster(Alter)], ErrorCode.InvalidConfig),
+        new("CancelDrain", "{'Broker':1}", [OnCluster(AlterConfigs)], Audits: "CancelDrain"),
+    ];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Each_operation_needs_exactly_its_ACLs()
+    {
+        using var audit = new AuditLines();
+        TestClusterOptions options = new()
+        {
+            Brokers = 1,
+            Loggers = audit,
+            Settings = { ["authorizer.class.name"] = "StandardAuthorizer", ["super.users"] = "User:ANONYMOUS" },
+        };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using BrokerClient root = await cluster.ConnectAsync(Token);
+        AdminService admin = cluster[1].Node.Services!.Admin;
+        Assert.Empty(admin.Names.Except(Rules.Select(rule => rule.Operation)));
+
+        int users = 0;
+        foreach (Rule rule in Rules)
+        {
+            foreach (AclBinding missing in rule.Acls)
+            {
+                ErrorCode code = await RunAsync(rule.Operation, rule.Request, [.. rule.Acls.Except([missing])]);
+                Assert.True($"{code}".Contains("AuthorizationFailed"), $"{rule.Operation} without {missing}: {code}");
+                AssertAudited("denied", "");
+            }
+
+            Assert.Equal(ErrorCode.InvalidRequest, await RunAsync(rule.Operation, "null", rule.Acls));
+            Assert.Equal((rule, rule.Result), (rule, await RunAsync(rule.Operation, rule.Request, rule.Acls)));
+            if (rule.Audits is { } action)
+                AssertAudited("changed", action);
+        }
+
+        void AssertAudited(string kind, string text) => Assert.Contains(
+            audit.Lines, line => line.Contains($"{kind} principal=\"User:u{users}\"") && line.Contains(text));
+
+        async Task<ErrorCode> RunAsync(string operation, string request, AclBinding[] acls)
+        {
+            Principal user = new($"u{++users}");
+            await root.Acls.CreateAsync([.. acls.Select(acl => acl with { Principal = $"{user}" })], Token);
+            try
+            {
+                CallContext call = new(user, "127.0.0.1", "", "", Token) { Timeout = options.Timeout };
+                await admin.RunAsync(call, operation, Encoding.UTF8.GetBytes(request.Replace('\'', '"')));
+                return ErrorCode.None;
+            }
+            catch (AdminException e)
+            {
+                return e.Code;
+            }
+        }
+    }
+
+    /// <param name="Result">With all of the ACLs.</param>
+    /// <param name="Audits">The action that a change writes to the audit log.</param>
+    private sealed record Rule(
+        string Operation, string Request, AclBinding[] Acls, ErrorCode Result = default, string? Audits = null);
+}
