@@ -32,6 +32,8 @@ public sealed class ScramMechanism
 
     public static ScramMechanism? Find(string name) => All.FirstOrDefault(mechanism => mechanism.Name == name);
 
+    public static byte[] NewSalt() => RandomNumberGenerator.GetBytes(32);
+
     public static string NewNonce() => RandomNumberGenerator.GetHexString(48);
 
     public byte[] SaltPassword(string password, byte[] salt, int iterations) =>

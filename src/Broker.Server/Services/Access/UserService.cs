@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -16,7 +15,6 @@ internal sealed record CredentialSpec(string User, int Mechanism, int Iterations
 internal sealed class UserService(IClusterView cluster, IController controller, Authorizer authorizer, AuditLog audit)
 {
     private const int MaxLength = 255;
-    private const int SaltBytes = 32;
 
     /// <summary>Linearizable. Returns no keys.</summary>
     public async Task<((ErrorCode Code, string? Message) Error, ILookup<string, (int Mechanism, int Iterations)>?)>
@@ -63,7 +61,7 @@ internal sealed class UserService(IClusterView cluster, IController controller, 
         const int Iterations = ScramMechanism.MinIterations;
         IEnumerable<CredentialSpec> specs =
             from mechanism in ScramMechanism.All
-            let salt = RandomNumberGenerator.GetBytes(SaltBytes)
+            let salt = ScramMechanism.NewSalt()
             select new CredentialSpec(
                 user, mechanism.Id, Iterations, salt, mechanism.SaltPassword(password, salt, Iterations));
 
