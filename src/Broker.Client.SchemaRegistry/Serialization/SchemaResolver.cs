@@ -39,7 +39,8 @@ public sealed class SchemaResolver<TParsed>
     public ValueTask<TParsed> ForReadingAsync(int id, CancellationToken token) => _byId.GetAsync(id, token);
 
     /// <summary>The schema to write a record with.</summary>
-    public ValueTask<Target> ForWritingAsync(SerdeContext context, LocalSchema schema, CancellationToken token) =>
+    public ValueTask<SchemaResolver<TParsed>.Target> ForWritingAsync(
+        SerdeContext context, LocalSchema schema, CancellationToken token) =>
         _targets.GetAsync((context.Topic, context.IsKey, schema), token);
 
     private static bool IsMissing(Exception error) => error is SchemaRegistryException

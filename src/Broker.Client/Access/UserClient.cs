@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Security;
@@ -46,7 +45,7 @@ public sealed class UserClient : IUserClient
         AlterUserScramCredentialsRequest request = new();
         foreach (ScramMechanism mechanism in ScramMechanism.All)
         {
-            byte[] salt = RandomNumberGenerator.GetBytes(32);
+            byte[] salt = ScramMechanism.NewSalt();
             AlterUserScramCredentialsRequest.Upsertion entry = request.Upsertions.Add();
             (entry.Name, entry.Mechanism, entry.Iterations, entry.Salt) = (user, mechanism.Id, iterations, salt);
             entry.SaltedPassword = mechanism.SaltPassword(password, salt, iterations);
