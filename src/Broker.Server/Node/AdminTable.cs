@@ -33,8 +33,10 @@ internal static class AdminTable
         QueueDeleter deleter = new(cluster, changes, contents, router.Subscriptions, groups, topics, authorizer, audit);
         QueueCreator creator =
             new(cluster, changes, deleter, groups, topics, services.ConfigAlteration, authorizer, audit);
+        LogRequests logs = new(router.Requests, router.Leaders);
+        DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         Redriver redriver =
-            new(cluster, router, groups, services.LiveOptions, services.Ids, authorizer, audit, services.Time);
+            new(cluster, router, groups, space, services.LiveOptions, services.Ids, authorizer, audit, services.Time);
         services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);

@@ -22,5 +22,11 @@ public readonly record struct ProduceBatch(SharedBuffer Buffer, int Start, int L
     /// <summary>No unacknowledged batch precedes it, so an unknown producer may start at its sequence.</summary>
     public bool MayStartSequence { get; init; }
 
+    /// <summary>
+    /// Exempt from the backlog limit, because a full queue and its full dead-letter topic would wait for each other.
+    /// It only moves jobs between the two, so their sum stays bounded.
+    /// </summary>
+    internal bool IsOwnRedrive { get; init; }
+
     internal BudgetClient Client { get; init; }
 }

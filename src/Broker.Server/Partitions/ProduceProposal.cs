@@ -31,6 +31,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private int _requiredReplicas;
     private bool _leaderOnly;
     private bool _mayStartSequence;
+    private bool _isOwnRedrive;
     private BudgetClient _client;
     private TransactionToken _token;
     private Offset? _expectedOffset;
@@ -69,6 +70,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _length = batch.Length;
         _leaderOnly = terms.Acks != -1;
         _mayStartSequence = batch.MayStartSequence;
+        _isOwnRedrive = batch.IsOwnRedrive;
         _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;
@@ -166,7 +168,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         }
 
         // After the duplicate check, so that the retry of a stored batch still succeeds.
-        if (Target.IsFull)
+        if (Target.IsFull && !(_isOwnRedrive && Target.Settings.IsQueue))
         {
             End(BatchCheck.Full(Target.Settings));
             return ProposalStep.Done;

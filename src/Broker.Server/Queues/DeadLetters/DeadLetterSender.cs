@@ -12,6 +12,9 @@ namespace Broker.Server.Queues.DeadLetters;
 /// <summary>Sends dead letters to the leader of their partition, and appends them there. Thread-safe.</summary>
 internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer authorizer, Deadlines deadlines)
 {
+    /// <summary>A redrive recognizes this text, also from the brokers of 1.0.0.</summary>
+    public const string Full = "is full.";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -27,7 +30,7 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
             "is compacted or has relaxed durability, so it could lose records. Use another topic.",
         PartitionFault.InvalidRecord =>
             "validates schemas, which a dead letter may not match. Use another topic, or turn its validation off.",
-        PartitionFault.BacklogFull => "is full. Delete the records that you have handled with "
+        PartitionFault.BacklogFull => $"{Full} Run `broker queue redrive`, delete the records that you have handled with "
             + $"`broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
         _ => $"is unavailable ({fault}).",
     };

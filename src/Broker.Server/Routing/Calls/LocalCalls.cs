@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
@@ -71,7 +72,12 @@ internal sealed partial class LocalCalls(
         if (target.Partition is null)
             return new(call.Partition, target.Error, target.Message);
 
-        ProduceBatch batch = call.Batch with { TransactionalId = id, JoinsTransaction = id is not null };
+        ProduceBatch batch = call.Batch with
+        {
+            TransactionalId = id,
+            JoinsTransaction = id is not null,
+            IsOwnRedrive = id is not null && id == target.Topic + OffsetExpiry.RedriveSuffix,
+        };
         ProduceOutcome outcome = await produces.AppendAsync(call.Caller, target, batch, waitForQuorum: true);
 
         // The caller did not build the batch, so a record's index in it would mislead.

@@ -1,13 +1,17 @@
+using Broker.Metadata;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Routing;
+using Broker.Server.Services.Admin.Queues;
+using Broker.Server.Services.Configs;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
 [Trait("Tier", "Default")]
-public sealed class RedriveFailoverTests
+public sealed class RedriveTests
 {
     [Fact]
     public void A_step_that_is_repeated_on_another_broker_copies_and_counts_each_dead_letter_once()
@@ -17,6 +21,68 @@ public sealed class RedriveFailoverTests
         Assert.Contains(false, interrupted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_full_queue_with_full_dead_letters_recovers_but_no_skipped_record_is_deleted(bool skips)
+    {
+        using var world = new RoutedWorld();
+        (Destination letters, Destination queue) = (world.Create("jobs.dlq", isQueue: false), world.Create("jobs"));
+        BrokerId broker = world.FollowersOf(queue).Item1;
+        if (skips)
+            world.Produce(broker, letters, "foreign");
+        FailAndFill("a", letters);
+        FailAndFill("b", queue);
+        Assert.Equal(
+            ErrorCode.PolicyViolation,
+            world.Run(broker, () => world.Open(broker).ProduceAsync(queue, Records("c")))[0].Error?.Code);
+
+        Assert.Equal(skips, RedriveAll().IsComplete);
+        Assert.Equal(["a"], Work(world, broker, queue, Settlement.Accept));
+        Assert.Equal(skips ? ["foreign", "a"] : ["b"], world.ReadAll(broker, letters).Select(ValueOf).ToArray());
+        if (skips)
+            return;
+
+        // The topic blocks nothing now, so it keeps its records.
+        Assert.True(RedriveAll().IsComplete);
+        Assert.Equal(["b"], Work(world, broker, queue, Settlement.Accept));
+        Assert.Single(world.ReadAll(broker, letters));
+        world.Produce(broker, queue, "c");
+
+        void FailAndFill(string job, Destination topic)
+        {
+            world.Produce(broker, queue, job);
+            Work(world, broker, queue, Settlement.Reject);
+            ConfigResource limit = new(
+                ConfigResource.Topic, topic.Name, false, [new(QueueConfigs.MaxBacklogBytes, ConfigOperation.Set, "1")]);
+            var configs = world.World.Seat(broker).Node!.Services!.ConfigAlteration;
+            world.Run(broker, () => configs.AlterAsync(Caller, [limit], validateOnly: false));
+            world.World.RunFor(TimeSpan.FromSeconds(5));
+        }
+
+        RedriveResponse RedriveAll()
+        {
+            RedriveResponse? step = null;
+            while (step is not { Cursor: null })
+                step = world.Finish(world.Start(broker, QueueOperations.Redrive, new("jobs", Cursor: step?.Cursor)));
+            return step;
+        }
+    }
+
+    [Fact]
+    public void Records_that_an_operator_skipped_do_not_count_as_copied() =>
+        Assert.Equal(7, RedriveCursor.CopiedFrom((7, "")));
+
+    private static string[] Work(RoutedWorld world, BrokerId broker, Destination queue, Settlement outcome) =>
+        world.Run(broker, async () =>
+        {
+            using ICallerSession worker = world.Open(broker);
+            FetchResult jobs = await worker.ReceiveAsync(queue, "jobs", new(4, Caller.Timeout), CancellationToken.None);
+            await worker.AcknowledgeAsync("jobs", Receipts(jobs), outcome);
+            await world.DelayAsync(broker, 6000);
+            return Values(jobs);
+        });
+
     /// <summary>Returns whether the broker died during the step, rather than before sending its response.</summary>
     private static bool Redrive(int seed)
     {
@@ -25,13 +91,7 @@ public sealed class RedriveFailoverTests
         (Destination queue, Destination target) = (world.Create("jobs"), world.Create("again", 2, isQueue: false));
         (BrokerId first, BrokerId second) = world.FollowersOf(queue);
         world.Produce(first, queue, "a", "b", "c", "d");
-        world.Run(first, async () =>
-        {
-            using ICallerSession worker = world.Open(first);
-            FetchResult jobs = await worker.ReceiveAsync(queue, "jobs", new(4, Caller.Timeout), CancellationToken.None);
-            return await worker.AcknowledgeAsync("jobs", Receipts(jobs), Settlement.Reject);
-        });
-        world.World.RunFor(TimeSpan.FromSeconds(2));
+        Work(world, first, queue, Settlement.Reject);
         Assert.Equal(4, world.ReadAll(first, letters).Count);
 
         // A first redrive creates the transaction log, so that the kill hits the copying.

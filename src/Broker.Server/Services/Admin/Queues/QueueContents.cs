@@ -33,7 +33,7 @@ internal sealed class QueueContents(
             throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
     }
 
-    private static PartitionId[] IdsOf(TopicImage topic) =>
+    public static PartitionId[] IdsOf(TopicImage topic) =>
         [.. Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index))];
 
     private static ShareStateResult[] Require(TopicImage topic, ShareStateResult[] results) =>

@@ -26,6 +26,9 @@ internal sealed class RedriveBatch(
 
     public long Bytes { get; private set; }
 
+    /// <summary>The offset after the last record that was skipped; 0 if none was.</summary>
+    public long SkippedUpTo { get; set; }
+
     /// <summary>Null if the record is not a dead letter of the group, or has only its origin.</summary>
     public DeadLetterOrigin? OriginOf(IncomingRecord record)
     {

@@ -29,6 +29,14 @@ internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, lon
         throw new AdminException(ErrorCode.InvalidRequest, "the cursor is not from a redrive; begin without one");
     }
 
+    /// <summary>
+    /// Redrives have copied every record from the result up to the committed offset. That range is empty after an
+    /// operator's reset.
+    /// </summary>
+    public static long CopiedFrom((long Offset, string? Metadata) committed) =>
+        committed.Metadata?.Split(' ') is [_, _, _, var text, ..]
+        && long.TryParse(text, CultureInfo.InvariantCulture, out long from) ? from : committed.Offset;
+
     public string Encode() => JsonSerializer.Serialize(this, RedriveJson.Default.RedriveCursor);
 
     /// <summary>The first partition that has records left; -1 if none has.</summary>
@@ -36,13 +44,15 @@ internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, lon
         Enumerable.Range(0, Ends.Length).FirstOrDefault(index => Positions[index] < Ends[index], -1);
 
     /// <summary>The totals are committed with each offset, so a step whose response was lost still counts.</summary>
-    public string ToMetadata() => string.Create(CultureInfo.InvariantCulture, $"{Run:N} {Redriven} {Skipped}");
+    /// <param name="copiedFrom">See <see cref="CopiedFrom"/>.</param>
+    public string ToMetadata(long copiedFrom) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Run:N} {Redriven} {Skipped} {copiedFrom}");
 
     /// <summary>Moves past what this or another redrive has committed in a partition.</summary>
     public RedriveCursor After(int partition, long offset, string? metadata)
     {
         RedriveCursor moved = At(partition, offset);
-        return metadata?.Split(' ') is [var run, var first, var second] && run == $"{Run:N}"
+        return metadata?.Split(' ') is [var run, var first, var second, ..] && run == $"{Run:N}"
             && long.TryParse(first, CultureInfo.InvariantCulture, out long redriven)
             && long.TryParse(second, CultureInfo.InvariantCulture, out long skipped)
             ? moved with { Redriven = Math.Max(Redriven, redriven), Skipped = Math.Max(Skipped, skipped) }

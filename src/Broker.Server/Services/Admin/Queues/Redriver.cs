@@ -23,6 +23,7 @@ internal sealed class Redriver(
     IClusterView cluster,
     Router router,
     QueueRequests groups,
+    DeadLetterSpace space,
     LiveOptions options,
     RandomIds ids,
     Authorizer authorizer,
@@ -64,7 +65,10 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: true);
         try
         {
-            return await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor));
+            RedriveResponse step = await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor));
+            return step.Cursor is null && !request.DryRun && await space.FreeAsync(call, request.Group, source.Id)
+                ? step with { IsComplete = false }
+                : step;
         }
         catch (AdminException e) when (e.Code is ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch)
         {
@@ -129,7 +133,8 @@ internal sealed class Redriver(
         (string group, string id) = (request.Group, IdOf(request.Group));
         CallerTransaction? transaction =
             request.DryRun ? null : (await router.BeginTransactionAsync(call, id, TransactionTimeout)).OrThrow();
-        foreach (var (stored, at) in await groups.FetchOffsetsAsync(call, id, requireStable: !request.DryRun))
+        var committed = await groups.FetchOffsetsAsync(call, id, requireStable: !request.DryRun);
+        foreach (var (stored, at) in committed)
             cursor = stored.Topic == source.Name ? cursor.After(stored.Partition, at.Offset, at.Metadata) : cursor;
         if (cursor.NextPartition() is not (>= 0 and int partition))
             return ResponseOf(source, cursor, continues: false);
@@ -138,11 +143,12 @@ internal sealed class Redriver(
         (cursor, bool isAtLimit) = await FillAsync(batch, session, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
+            long copiedFrom = RedriveCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition)));
             try
             {
                 await groups.CommitOffsetAsync(
                     call, id, transaction.Enlist(), new(source.Name, partition), cursor.Positions[partition],
-                    cursor.ToMetadata());
+                    cursor.ToMetadata(Math.Max(copiedFrom, batch.SkippedUpTo)));
                 session.Charge(ClientQuota.ProducerByteRate, batch.Bytes);
                 await batch.WriteAsync(transaction.ProduceAsync);
             }
@@ -177,6 +183,7 @@ internal sealed class Redriver(
             if (batch.OriginOf(record) is not { } origin)
             {
                 cursor = cursor with { Skipped = cursor.Skipped + 1 };
+                batch.SkippedUpTo = record.Offset + 1;
                 continue;
             }
 
