@@ -77,11 +77,27 @@ public sealed class RecordAuditTests
     {
         Send(new int[300]);
         Assert.False(_ledger.IsThrottled(0, 0));
-        Receive(0, 1);
+        Receive(0, 1, 2, 3, 4, 5, 6, 7, 8);
 
         Assert.True(_ledger.IsThrottled(0, 0));
         Assert.False(_ledger.IsThrottled(0, Second));
         Assert.False(_ledger.IsThrottled(1, 0));
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(500, false)]
+    public void After_a_long_warm_up_the_backlog_follows_the_programs_speed(int perSecond, bool isThrottled)
+    {
+        for (int id = 1; id <= 1000; id++)
+            _ledger.Send(0, 0, isWarmUp: true);
+        for (int id = 1; id <= 500; id++)
+            Receive((id - 1) / perSecond, id);
+        long now = 499 / perSecond * Second;
+        _ledger.Send(0, now, isWarmUp: false);
+
+        Assert.Equal(isThrottled, _ledger.IsThrottled(0, now));
+        Assert.Equal(isThrottled, _ledger.IsThrottled(0, now + (3 * Second)));
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Histories;
+using Broker.Chaos.Programs;
 
 namespace Broker.Chaos.Faults;
 
@@ -67,9 +68,8 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     public async Task StrikeAsync(Strike strike, CancellationToken until)
     {
-        // Restarting the program would hide a stall that an earlier fault has caused.
-        if (strike.Aim == Aim.Program && rig.Program is { Options.HasAimedFaults: true } program)
-            await program.WaitUntilResumedAsync();
+        if (strike.Fault is ProgramFault fault)
+            await fault.WaitUntilReadyAsync(rig.Program!, until);
         if (await Deadline.SleepAsync(strike.After, until))
             await StrikeAsync(strike, () => Deadline.SleepAsync(strike.Lasts, until));
     }

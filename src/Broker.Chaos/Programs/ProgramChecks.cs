@@ -54,6 +54,16 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
         }
     }
 
+    /// <param name="omitted">What the run left out, if anything.</param>
+    public static RunCheck TooSlow(string? omitted)
+    {
+        string[] details = omitted is null ? [] : [$"{omitted}; lower --rate or raise --idle-timeout"];
+        return new("program-too-slow", "The program was working, but did not catch up", details.Length, details)
+        {
+            IsError = true,
+        };
+    }
+
     /// <param name="since">When the wait that timed out began, if one did.</param>
     public RunCheck Stalled(long? since)
     {

@@ -15,6 +15,20 @@ internal abstract class ProgramFault : Fault
 
     public override string? Effect => _effect;
 
+    /// <summary>Whether the fault must know how often the program commits.</summary>
+    protected virtual bool NeedsCommit => false;
+
+    /// <summary>Called before each injection. A restart would hide a stall that an earlier fault has caused.</summary>
+    public async Task WaitUntilReadyAsync(UserProgram program, CancellationToken until)
+    {
+        program.TimeUp = until;
+        if (program is not { Options.HasAimedFaults: true, Waits: { } waits })
+            return;
+        await waits.UntilResumedAsync(until);
+        if (NeedsCommit && !until.IsCancellationRequested)
+            await waits.UntilCommittedAsync(program.Traffic, until);
+    }
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _effect = null;
@@ -28,7 +42,8 @@ internal abstract class ProgramFault : Fault
         if (_stopped is { } instance)
             rig.Program!.Start(instance);
         _stopped = null;
-        await rig.Program!.WaitUntilResumedAsync();
+        if (rig.Program!.Waits is { } waits)
+            await waits.UntilResumedAsync(rig.Program.Ended);
     }
 
     /// <returns>The observed effect, or null if there was nothing to act on.</returns>

@@ -24,15 +24,11 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private static readonly TimeSpan WarmUpInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Replaces the idle timeout at the end of a run that a loss has already failed.</summary>
-    private static readonly TimeSpan IdleAfterLoss = TimeSpan.FromSeconds(5);
-
     private readonly CancellationTokenSource _end = new();
     private Task _reading = Task.CompletedTask;
     private Task _supervising = Task.CompletedTask;
     private Stage? _stage;
     private bool _isStuck;
-    private long? _stalledAt;
 
     public UserProgram Program { get; } = new(options);
 
@@ -42,14 +38,6 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     /// <inheritdoc cref="RunFacts.OptionalFaults"/>
     public string[] OptionalFaults =>
         options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
-
-    /// <summary>
-    /// The number of records that are still missing an idle timeout after later ones came out. A program that may
-    /// reorder records can also retry one much later.
-    /// </summary>
-    private int Lost => limits.MaxReordered > 0
-        ? 0
-        : Feed!.Ledger.CountOvertaken(Feed.Monitor!.Now - (long)options.IdleTimeout.TotalNanoseconds);
 
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
@@ -83,6 +71,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             return stage;
 
         Feed.Monitor = monitor;
+        Program.Waits = new(options, ledger, () => monitor.Now, progress.Say);
         monitor.Status = () =>
             $"{Text.Of(ledger.Fed)} in, {Text.Of(ledger.Delivered)} out, {Text.Of(ledger.Duplicated)} duplicated";
         _reading = Feed.ReadOutputAsync(connection, stopsAtEnd: false, _end.Token);
@@ -98,8 +87,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             progress.Say("the run ends when the program exits; for a program that keeps running, pass --time");
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(until);
         Program.Ended = end.Token;
-        if (Feed is not null)
-            Program.WaitUntilResumedAsync = () => WaitUntilResumedAsync(end, until);
+        Program.Waits?.EndFaults = end.Cancel;
         Task injecting = inject(end.Token);
         while (Feed is null && !injecting.IsCompleted && !HasExited)
             await Task.Delay(PollInterval, CancellationToken.None);
@@ -115,12 +103,11 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         _isStuck = options.MustExit && !HasExited;
         if (Feed is null && !HasExited)
             progress.Say("the program is still running; stopping it, so its exit code is not checked");
-        if (Feed is { Ledger: var ledger } && _stalledAt is null)
+        if (Program.Waits is { StalledAt: null } waits)
         {
             // These records follow any replay, and show whether the program has reached the end of its input.
-            await Feed.SendToAllAsync(_stage!, isWarmUp: false);
-            progress.Say($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
-            await WaitAsync(idle => ledger.Missing == Lost || (idle > IdleAfterLoss && Lost > limits.MaxLost), token);
+            await Feed!.SendToAllAsync(_stage!, isWarmUp: false);
+            await waits.UntilDrainedAsync(limits, token);
             token.ThrowIfCancellationRequested();
         }
 
@@ -142,7 +129,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         ProgramChecks results = new(options, Program.Traffic, faults);
         List<RunCheck> checks = [.. results.OfExits(Program.Exits, limits), results.Untested];
         if (Feed is not null && options.HasAimedFaults)
-            checks.AddRange(results.Stalled(_stalledAt), results.Abandoned);
+            checks.AddRange(results.Stalled(Program.Waits!.StalledAt), results.Abandoned);
+        if (Feed is not null)
+            checks.Add(ProgramChecks.TooSlow(Program.Waits!.Omitted));
         if (options.MustExit)
             checks.Add(new("program-stuck", "The program did not exit in time", _isStuck ? 1 : 0, []));
         string name = Path.GetFileName(options.Command[0]);
@@ -156,7 +145,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         if (Feed is null)
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
-        RecordAudit audit = new(Feed.Ledger, faults, limits);
+        RecordAudit audit = new(Feed.Ledger, faults, limits, Program.Waits!.LossCutoff);
         audit.WriteCsv(Path.Combine(folder, ReportFolder.RecordsName));
         return facts with
         {
@@ -178,6 +167,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     {
         (string input, string output, _) = options.Pipeline!;
         progress.Say($"waiting until records of every partition of {input} reach {output}");
+        (int delivered, int silentRounds) = (0, 0);
         for (long started = Stopwatch.GetTimestamp(); !feed.Ledger.IsWarm; await Task.Delay(WarmUpInterval, token))
         {
             if (Program.Exits is [var exit, ..])
@@ -197,9 +187,10 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
                     + $"Its log: {LaunchedProcess.Tail(Program.LogOf(1))}");
             }
 
-            // The rate rises, because a program may write nothing until it has a full batch.
-            int each = Math.Clamp((int)Stopwatch.GetElapsedTime(started).TotalSeconds, 1, MaxWarmUpBatch);
-            await feed.SendToAllAsync(stage, isWarmUp: true, each);
+            // The rate rises while a connected program is silent, because it may be waiting for a full batch.
+            bool isSilent = Program.Traffic.Active is not null && feed.Ledger.Delivered == delivered;
+            (delivered, silentRounds) = (feed.Ledger.Delivered, isSilent ? silentRounds + 1 : 0);
+            await feed.SendToAllAsync(stage, isWarmUp: true, Math.Clamp(silentRounds / 2, 1, MaxWarmUpBatch));
         }
     }
 
@@ -215,34 +206,6 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             await Task.WhenAll(exits.Select(exit => Program.CleanUpAsync(exit.Instance)));
             if (exits.Length > 0 && await Deadline.SleepAsync(RestartDelay, _end.Token))
                 Array.ForEach(exits, exit => Program.Start(exit.Instance));
-        }
-    }
-
-    /// <summary>Waits until a new record of every partition has come out. Ends the faults if none does.</summary>
-    private async Task WaitUntilResumedAsync(CancellationTokenSource faults, CancellationToken token)
-    {
-        (int fed, long since) = (Feed!.Ledger.Fed, Feed.Monitor!.Now);
-        await WaitAsync(_ => Feed.Ledger.HasPassed(fed), token);
-        if (options.HasAimedFaults && !Feed.Ledger.HasPassed(fed) && !token.IsCancellationRequested)
-        {
-            progress.Say("the program has stalled; skipping the remaining faults");
-            _stalledAt = since;
-            await faults.CancelAsync();
-        }
-    }
-
-    /// <summary>Returns when the condition holds, the program has been idle for too long, or the token fires.</summary>
-    /// <param name="condition">Gets the time for which the program has been idle.</param>
-    private async Task WaitAsync(Func<TimeSpan, bool> condition, CancellationToken token)
-    {
-        // Records fed after the wait began do not extend it, or one stuck partition would keep it going.
-        int fed = Feed!.Ledger.Fed;
-        (int done, long since) = (Feed.Ledger.ProgressUpTo(fed), Stopwatch.GetTimestamp());
-        while (Stopwatch.GetElapsedTime(since) is var idle && !condition(idle) && idle < options.IdleTimeout
-               && await Deadline.SleepAsync(PollInterval, token))
-        {
-            if (Feed.Ledger.ProgressUpTo(fed) is var now && now > done)
-                (done, since) = (now, Stopwatch.GetTimestamp());
         }
     }
 }

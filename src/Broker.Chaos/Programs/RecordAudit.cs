@@ -17,11 +17,13 @@ internal sealed class RecordAudit
     private readonly RecordLedger _ledger;
     private readonly IReadOnlyList<FaultWindow> _faults;
     private readonly Objectives _limits;
+    private readonly long? _cutoff;
     private readonly List<(string Kind, FedRecord Record, string When)> _found = [];
 
-    public RecordAudit(RecordLedger ledger, IReadOnlyList<FaultWindow> faults, Objectives limits)
+    /// <param name="cutoff">See <see cref="ProgramWaits.LossCutoff"/>.</param>
+    public RecordAudit(RecordLedger ledger, IReadOnlyList<FaultWindow> faults, Objectives limits, long? cutoff = null)
     {
-        (_ledger, _faults, _limits) = (ledger, faults, limits);
+        (_ledger, _faults, _limits, _cutoff) = (ledger, faults, limits, cutoff);
         foreach (IGrouping<int, FedRecord> partition in ledger.Records.GroupBy(record => record.Partition))
             FindMissing(partition);
         foreach (FedRecord record in ledger.FindReordered())
@@ -40,7 +42,10 @@ internal sealed class RecordAudit
         Check(Lost, "An input record never came out, although later ones did", _limits.MaxLost),
         Check(Duplicated, "An input record came out more than once", _limits.MaxDuplicated),
         Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered),
-        Check(Unprocessed, "The program stopped before the end of its input", 0),
+        Check(Unprocessed, "The program stopped before the end of its input", 0) with
+        {
+            NoEvidence = _cutoff is null ? null : "the run ended while the program was working",
+        },
         Check(Delayed, "A record took longer than the limit to come out", 0) with
         {
             NoEvidence = _limits.MaxDelay is null ? "the scenario has no max-delay" : null,
@@ -80,7 +85,7 @@ internal sealed class RecordAudit
         {
             if (record.IsMissing)
                 gap.Add(record);
-            if (record.Copies == 0)
+            if (record.Copies == 0 || record.FirstSeenAt > _cutoff)
                 continue;
             foreach (FedRecord lost in gap)
                 _found.Add((Lost, lost, When(Math.Max(lost.SentAt, previous), record.FirstSeenAt)));
@@ -88,6 +93,8 @@ internal sealed class RecordAudit
             previous = record.FirstSeenAt;
         }
 
+        if (_cutoff is not null)
+            return;
         long stopped = gap.Count == 0 ? 0 : Math.Max(gap[0].SentAt, previous);
         string when = When(stopped, stopped + 1_000_000_000);
         _found.AddRange(gap.Select(record => (Unprocessed, record, when)));

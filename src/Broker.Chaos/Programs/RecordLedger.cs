@@ -27,7 +27,7 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 internal sealed class RecordLedger(int partitions)
 {
     private const int MaxExamples = 3;
-    private const int MinBacklog = 200;
+    private const int UsualBacklog = 200;
     private const int MaxCountedCopies = 3;
     private const long Second = 1_000_000_000;
 
@@ -42,6 +42,9 @@ internal sealed class RecordLedger(int partitions)
     private readonly List<string> _examples = [];
     private int _warmUpRecords;
     private long? _lastOutputAt;
+
+    /// <summary>The most new records that came out within a second: the program's speed, or its batch size.</summary>
+    private int _peak;
 
     /// <summary>Whether a record of each input partition has come out.</summary>
     public bool IsWarm => HasPassed(0);
@@ -128,16 +131,22 @@ internal sealed class RecordLedger(int partitions)
     }
 
     /// <summary>
-    /// Whether the program is working off a backlog of the partition, which then gets only one record per second.
-    /// Otherwise a slow program would need longer to catch up after each fault.
+    /// Whether the program is working off a backlog of the partition, which then gets at most one record per second.
+    /// Each fault waits for the backlog, so it is limited to what the program can process in two seconds.
     /// </summary>
     public bool IsThrottled(int partition, long now)
     {
         lock (_gate)
         {
+            if (_lastSent[partition] is not { } last || _lastOutputAt is not { } output || now - output >= MaxSilence)
+                return false;
+
             // The warm-up ended with the program's first batch, which bounds the batch size.
-            return _lastSent[partition] is { } last && now - last.SentAt < Second && now - _lastOutputAt < MaxSilence
-                && last.Id - _latest[partition] > Math.Max(MinBacklog, 2 * _warmUpRecords);
+            int backlog = Math.Min(2 * Math.Max(_peak, partitions), Math.Max(UsualBacklog, 2 * _warmUpRecords));
+
+            // The backlog may have been lost, so the feed continues, at a quarter of the program's speed at most.
+            long interval = Math.Clamp(4 * partitions * Second / _peak, Second, MaxSilence);
+            return last.Id - _latest[partition] > backlog && now - last.SentAt < interval;
         }
     }
 
@@ -185,6 +194,7 @@ internal sealed class RecordLedger(int partitions)
 
             record.FirstSeenAt = now;
             _firstCopies.Add((record, partition));
+            _peak += now - _firstCopies[^(_peak + 1)].Record.FirstSeenAt < Second ? 1 : 0;
             _latest[record.Partition] = Math.Max(_latest[record.Partition], number);
             Delivered++;
         }

@@ -47,8 +47,11 @@ internal sealed class UserProgram : IDisposable
     /// <summary>Cancelled when a fault should stop waiting for the program.</summary>
     public CancellationToken Ended { get; set; }
 
-    /// <summary>Waits until a restarted program works again, so that the next fault finds it at work.</summary>
-    public Func<Task> WaitUntilResumedAsync { get; set; } = () => Task.CompletedTask;
+    /// <summary>Also cancelled by the run's time limit, after which a fault must not strike but still heals.</summary>
+    public CancellationToken TimeUp { get; set; }
+
+    /// <summary>Null unless the program is fed records.</summary>
+    public ProgramWaits? Waits { get; set; }
 
     public IReadOnlyList<ProgramExit> Exits
     {

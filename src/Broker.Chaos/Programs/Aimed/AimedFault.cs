@@ -20,14 +20,21 @@ internal abstract class AimedFault : ProgramFault
     /// <summary>The fault applies to a program that has reached any of these.</summary>
     protected abstract Moment Moments { get; }
 
+    protected override bool NeedsCommit => (Moments & (Moment.Commit | Moment.CommitStored)) != 0;
+
     /// <summary>Whether the program has met the <see cref="Requirement"/> so far.</summary>
     public virtual bool AppliesTo(ProgramTraffic traffic) => (traffic.Seen & Moments) != 0;
 
     public override bool IsSkipped(Rig rig) => rig.Program!.Options.HasDefaultFaults && !AppliesTo(rig.Program.Traffic);
 
+    /// <summary>Limited by the idle timeout, so that a program cannot prolong a fault indefinitely.</summary>
+    protected static TimeSpan CommitIntervalOf(UserProgram program) =>
+        new[] { program.Traffic.CommitInterval, program.Options.IdleTimeout }.Min();
+
+    /// <param name="until">Replaces <see cref="UserProgram.TimeUp"/>.</param>
     /// <returns>Null if the moment did not come.</returns>
-    protected static Task<Exchange?> WaitForAsync(Trap trap, UserProgram program) =>
-        trap.WaitAsync(MomentTimeout + program.Traffic.CommitInterval, program.Ended);
+    protected static Task<Exchange?> WaitForAsync(Trap trap, UserProgram program, CancellationToken? until = null) =>
+        trap.WaitAsync(MomentTimeout + CommitIntervalOf(program), until ?? program.TimeUp);
 
     /// <summary>Kills the sender of a held message, which is then never delivered.</summary>
     protected async Task<string?> KillAsync(UserProgram program, Exchange? held) =>

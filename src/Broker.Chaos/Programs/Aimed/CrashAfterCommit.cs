@@ -30,8 +30,10 @@ internal sealed class CrashAfterCommit : AimedFault
         using Trap output = program.Traffic.Hold(Moment.Output);
         await Deadline.SleepAsync(Lead, program.Ended);
         using Trap commit = program.Traffic.Hold(Moment.CommitStored | Moment.TransactionStored);
-        TimeSpan interval = new[] { AutoCommitInterval, program.Traffic.CommitInterval }.Max();
-        return await KillAsync(
-            program, await commit.WaitAsync(interval + Lead, program.Ended) ?? await WaitForAsync(output, program));
+        TimeSpan interval = new[] { AutoCommitInterval, CommitIntervalOf(program) }.Max();
+        Exchange? held = await commit.WaitAsync(interval + Lead, program.TimeUp);
+        if (held is null && !program.TimeUp.IsCancellationRequested)
+            held = await WaitForAsync(output, program);
+        return await KillAsync(program, held);
     }
 }

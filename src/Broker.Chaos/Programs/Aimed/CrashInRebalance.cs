@@ -23,7 +23,9 @@ internal sealed class CrashInRebalance : AimedFault
         using Trap notice = program.Traffic.Hold(Moments);
         using Trap rejoin = program.Traffic.Hold(Moment.Rejoin);
         await using ExtraMember member = new(program.Connection, program.Traffic.Sessions);
-        if (await WaitForAsync(notice, program) is null)
+
+        // The time limit does not interrupt a rebalance, which could leave the extra member in the group.
+        if (await WaitForAsync(notice, program, program.Ended) is null)
             return null;
 
         using Trap output = program.Traffic.Hold(Moment.Output);
@@ -31,6 +33,6 @@ internal sealed class CrashInRebalance : AimedFault
         notice.Dispose();
         if (await rejoin.WaitAsync(OutputDelay, program.Ended) is null)
             output.Dispose();
-        return await KillAsync(program, await WaitForAsync(rejoin, program));
+        return await KillAsync(program, await WaitForAsync(rejoin, program, program.Ended));
     }
 }

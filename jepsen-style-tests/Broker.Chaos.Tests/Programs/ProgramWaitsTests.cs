@@ -1,0 +1,84 @@
+using Broker.Chaos.Programs;
+using Broker.Chaos.Programs.Traffic;
+using Broker.Chaos.Scenarios;
+using Xunit;
+
+namespace Broker.Chaos.Tests.Programs;
+
+/// <summary>Each reading of the clock takes five seconds, in which the program writes its next record.</summary>
+public sealed class ProgramWaitsTests
+{
+    private const int Backlog = 200;
+
+    private readonly RecordLedger _ledger = new(partitions: 1);
+    private readonly ProgramWaits _waits;
+    private Queue<int> _output = [];
+    private long _now;
+    private bool _haveFaultsEnded;
+
+    public ProgramWaitsTests()
+    {
+        for (int sent = 0; sent < Backlog; sent++)
+            _ledger.Acknowledge(_ledger.Send(0, 0, isWarmUp: false));
+        _waits = new(new(["app"]) { HasAimedFaults = true, IsAccelerated = true }, _ledger, Tick, _ => { })
+        {
+            EndFaults = () => _haveFaultsEnded = true,
+        };
+    }
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(Backlog, true)]
+    [InlineData(3, false)]
+    public async Task A_program_that_does_not_catch_up_has_stalled_only_if_it_is_idle(int records, bool isSlow)
+    {
+        _output = new(Enumerable.Range(1, records));
+
+        await _waits.UntilResumedAsync(Token);
+
+        Assert.True(_haveFaultsEnded);
+        Assert.Equal(isSlow, _waits.StalledAt is null);
+        Assert.Equal(isSlow, ProgramChecks.TooSlow(_waits.Omitted) is { Count: 1, IsError: true });
+    }
+
+    [Theory]
+    [InlineData(Backlog, 0, 0, null)]
+    [InlineData(Backlog, 35, 0, null)]
+    [InlineData(Backlog, 2, Objectives.Any, null)]
+    [InlineData(Backlog, 2, 0, "record-lost")]
+    [InlineData(3, 0, 0, "record-unprocessed")]
+    public async Task A_program_that_is_still_working_at_the_end_fails_only_for_a_proven_loss(
+        int records, int skipped, int maxReordered, string? finding)
+    {
+        _output = new(Enumerable.Range(1, records).Except([skipped]));
+        Objectives limits = new() { MaxReordered = maxReordered };
+
+        await _waits.UntilDrainedAsync(limits, Token);
+
+        RecordAudit audit = new(_ledger, [], limits, _waits.LossCutoff);
+        Assert.Equal(finding, audit.Checks.SingleOrDefault(check => check.Count > 0)?.Name);
+        Assert.Equal(records == Backlog, _waits.Omitted is not null);
+    }
+
+    [Fact]
+    public async Task A_program_that_never_commits_is_waited_for_once_and_does_not_fail()
+    {
+        ProgramTraffic traffic = new(_ => Task.FromResult(1), () => 0);
+
+        await _waits.UntilCommittedAsync(traffic, Token);
+        long first = _now;
+        await _waits.UntilCommittedAsync(traffic, Token);
+
+        Assert.InRange(first / 1e9, 60, 90);
+        Assert.Equal((first, false), (_now, _haveFaultsEnded));
+    }
+
+    private long Tick()
+    {
+        _now += 5_000_000_000;
+        if (_output.TryDequeue(out int id))
+            _ledger.Receive(id, 0, _now, () => "");
+        return _now;
+    }
+}

@@ -1,0 +1,111 @@
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Programs.Traffic;
+using Broker.Chaos.Reports;
+using Broker.Chaos.Scenarios;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>
+/// Waits for a program that is fed records. Each wait has a limit that progress does not extend. Reaching it proves
+/// nothing against the program, unlike the idle timeout.
+/// </summary>
+/// <param name="clock">The history's clock.</param>
+/// <param name="report">Prints a line of progress.</param>
+internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, Func<long> clock, Action<string> report)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Replaces the idle timeout at the end of a run that a loss has already failed.</summary>
+    private static readonly TimeSpan IdleAfterLoss = TimeSpan.FromSeconds(5);
+
+    private bool _hasWaitedForCommit;
+
+    private enum Result
+    {
+        Ended,
+        Idle,
+        TooSlow,
+    }
+
+    /// <summary>Skips the remaining faults.</summary>
+    public Action EndFaults { get; set; } = () => { };
+
+    /// <summary>The start of the wait in which the program did not resume, if there was one.</summary>
+    public long? StalledAt { get; private set; }
+
+    /// <summary>What the run left out because the program was too slow, or null.</summary>
+    public string? Omitted { get; private set; }
+
+    /// <summary>Set if the run ended while the program was working: only records overtaken by then are lost.</summary>
+    public long? LossCutoff { get; private set; }
+
+    private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
+
+    /// <summary>Waits until a new record of every partition has come out. Ends the faults if none does.</summary>
+    public async Task UntilResumedAsync(CancellationToken token)
+    {
+        (int fed, long since) = (ledger.Fed, clock());
+        Result result = await WaitAsync(_ => ledger.HasPassed(fed), CatchUpTimeout, token);
+        if (result == Result.Ended || !options.HasAimedFaults)
+            return;
+        if (result == Result.Idle)
+            StalledAt = since;
+        else
+            Omitted = $"the faults ended early, because a backlog took more than {Text.Of(CatchUpTimeout)}";
+        report($"the program {(result == Result.Idle ? "has stalled" : "is too slow")}; skipping the remaining faults");
+        EndFaults();
+    }
+
+    /// <summary>Waits once for the first commit, which shows the interval of a program's commit timer.</summary>
+    public async Task UntilCommittedAsync(ProgramTraffic traffic, CancellationToken token)
+    {
+        bool HasCommitted() => (traffic.Seen & (Moment.Commit | Moment.TransactionOffsets)) != 0;
+        if (_hasWaitedForCommit || HasCommitted())
+            return;
+        _hasWaitedForCommit = true;
+        report($"waiting up to {Text.Of(options.IdleTimeout)} for the program's first commit");
+        await WaitAsync(_ => HasCommitted(), options.IdleTimeout, token);
+    }
+
+    /// <summary>After the feed has ended: waits until each record has come out or is lost.</summary>
+    public async Task UntilDrainedAsync(Objectives limits, CancellationToken token)
+    {
+        // A program that may reorder records can also retry one much later.
+        long Cutoff() => limits.MaxReordered > 0 ? -1 : clock() - (long)options.IdleTimeout.TotalNanoseconds;
+        bool IsDecided(TimeSpan idle) => ledger.CountOvertaken(Cutoff()) is var lost
+            && (ledger.Missing == lost || (idle > IdleAfterLoss && lost > limits.MaxLost));
+
+        // Unless the feed is throttled, the backlog grows with the length of the run.
+        TimeSpan limit = CatchUpTimeout + (options.IsAccelerated ? TimeSpan.Zero : Since(0));
+        report($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
+        if (await WaitAsync(IsDecided, limit, token) != Result.TooSlow)
+            return;
+        LossCutoff = Cutoff();
+        Omitted = $"{Text.Of(ledger.Missing)} records had not come out {Text.Of(limit)} after the input ended";
+    }
+
+    private TimeSpan Since(long time) => TimeSpan.FromTicks((clock() - time) / TimeSpan.NanosecondsPerTick);
+
+    /// <param name="condition">Gets the time for which the program has been idle.</param>
+    private async Task<Result> WaitAsync(Func<TimeSpan, bool> condition, TimeSpan limit, CancellationToken token)
+    {
+        // Records fed after the wait began are not progress, or they would hide one stuck partition.
+        (int fed, long started) = (ledger.Fed, clock());
+        (int done, long active) = (0, started);
+        do
+        {
+            if (ledger.ProgressUpTo(fed) is var now && now > done)
+                (done, active) = (now, clock());
+            TimeSpan idle = Since(active);
+            if (condition(idle))
+                break;
+            if (idle >= options.IdleTimeout)
+                return Result.Idle;
+            if (Since(started) >= limit)
+                return Result.TooSlow;
+        }
+        while (await Deadline.SleepAsync(PollInterval, token));
+
+        return Result.Ended;
+    }
+}
