@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
+using Broker.Chaos.Histories;
 using Broker.Chaos.Network;
 using Broker.Client;
 using Xunit;
@@ -13,6 +14,7 @@ public sealed class VerifyCommandTests : IAsyncDisposable
     private const string Foreign = "chaos-queue-0";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("chaos-verify-").FullName;
+    private readonly Dictionary<string, string> _settings = [];
     private ProxyNetwork? _network;
     private NodeCluster? _cluster;
 
@@ -97,6 +99,27 @@ public sealed class VerifyCommandTests : IAsyncDisposable
 
     [Fact]
     [Trait("Tier", "Full")]
+    public async Task The_recovery_limit_is_suspended_if_min_insync_replicas_needs_the_target()
+    {
+        _settings["min.insync.replicas"] = "3";
+        string verify = await StartAsync(3);
+        foreach (string topicConfig in (string[])["", " --topic-config min.insync.replicas=2"])
+        {
+            using ChaosProcess chaos = new($"{verify} --report out{topicConfig}", """
+                faults: { none: { inject: exit 1 } }
+                steps: [{ fault: none }]
+                """);
+
+            await chaos.ExpectAsync(2);
+
+            string history = File.ReadAllText(chaos.PathOf("out/history.jsonl"));
+            Assert.Matches($"(?s){Functions.ClientsReady}.*{Functions.Start}none", history);
+            Assert.Equal(topicConfig.Length == 0, history.Contains(Functions.MajorityLost, StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
     public async Task The_canary_exports_an_outage_and_its_end()
     {
         using ChaosProcess chaos = new($"{await StartAsync(1)} --canary --listen 127.0.0.1:0");
@@ -155,7 +178,7 @@ public sealed class VerifyCommandTests : IAsyncDisposable
     /// <returns>The first arguments of the command.</returns>
     private async Task<string> StartAsync(int brokers, params string[] executable)
     {
-        Dictionary<string, string> settings = new()
+        Dictionary<string, string> settings = new(_settings)
         {
             ["offsets.topic.replication.factor"] = $"{brokers}",
             ["transaction.state.log.replication.factor"] = $"{brokers}",

@@ -82,7 +82,15 @@ internal static class ClusterFlaws
                 .Record(0, OperationType.Invoke, Functions.Send, new Steps([To(0, 11)])).Wait(30)
                 .Record(0, OperationType.Ok, Functions.Send, new Steps([To(0, 11, 1)])),
             Good: story => story.Sends(0, 0, 10, 0).Wait(30).Sends(0, 0, 11, 1)),
+        new("unavailable",
+            Bad: story => FirstWrite(story, beforeReady: 1, afterReady: 30),
+            Good: story => FirstWrite(story, beforeReady: 30, afterReady: 1)),
     ];
+
+    private static Story FirstWrite(Story story, int beforeReady, int afterReady) => story
+        .Record(0, OperationType.Invoke, Functions.Send, new Steps([To(0, 10)])).Wait(beforeReady)
+        .Tells(Functions.ClientsReady, new Told("")).Wait(afterReady)
+        .Record(0, OperationType.Ok, Functions.Send, new Steps([To(0, 10, 0)]));
 
     private static Story Group(Story story) =>
         story.Sends(0, 0, 10, 0).Sends(0, 0, 11, 1).Subscribes(1, 0).Subscribes(2, 0);

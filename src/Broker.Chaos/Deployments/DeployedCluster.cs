@@ -4,7 +4,9 @@ using Broker.Chaos.Faults;
 using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Deployments;
 
@@ -22,8 +24,8 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
     /// <summary>The brokers at the start. All of them must be back after each fault.</summary>
     public IReadOnlyList<int> Brokers { get; private set; } = [];
 
-    /// <summary>The smallest replication factor of the run's partitions, at the last health check.</summary>
-    public int Replicas { get; private set; }
+    /// <summary>Whether the run's partitions accept writes without one replica, as of the last health check.</summary>
+    public bool HasSpareReplica { get; private set; }
 
     private ClientOptions Connection => stage.Library.Connection with
     {
@@ -116,6 +118,21 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
             (Array.FindAll(all, broker => broker.Id == match.Id), match.Role);
     }
 
+    private static async Task<int> MinInSyncAsync(BrokerClient client, string topic, CancellationToken token)
+    {
+        try
+        {
+            var configs = await client.Configs.DescribeAsync(ConfigResourceType.Topic, topic, token);
+            string? value = configs.FirstOrDefault(config => config.Name == "min.insync.replicas")?.Value;
+            return int.TryParse(value, out int replicas) ? replicas : 1;
+        }
+        catch (RequestException denied) when (denied.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            // A run does not require DescribeConfigs.
+            return 1;
+        }
+    }
+
     private async Task<(BrokerId, string)> FindLeaderAsync(BrokerClient client, Random dice, CancellationToken token)
     {
         var partitions = await stage.Keys.DescribeAsync(client, token);
@@ -157,7 +174,10 @@ internal sealed class DeployedCluster(Stage stage, TimeSpan healTimeout)
 
             missing = "the state of the partitions";
             var partitions = await stage.Keys.DescribeAsync(client, token);
-            Replicas = partitions.Select(each => each.State.Replicas.Count).DefaultIfEmpty().Min();
+            bool hasSpare = true;
+            foreach (var topic in partitions.GroupBy(each => each.Name.Topic, each => each.State.Replicas.Count))
+                hasSpare &= topic.Min() >= 3 && topic.Min() > await MinInSyncAsync(client, topic.Key, token);
+            HasSpareReplica = hasSpare;
             return partitions.Count == 0 ? "the run's topics" : partitions.Select(each =>
                 each.State.Leader == BrokerId.None ? $"the leader of {each.Name}"
                 : each.State.InSync.Count < each.State.Replicas.Count ? $"an in-sync replica of {each.Name}"

@@ -19,6 +19,9 @@ internal sealed class Verification
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>How much longer than the first client the others may take to start.</summary>
+    private static readonly TimeSpan StartSpread = TimeSpan.FromSeconds(5);
+
     /// <summary>The workloads that use only their own topics, and the operation that shows each to work.</summary>
     private static readonly Dictionary<string, string> Proofs = new()
     {
@@ -146,7 +149,7 @@ internal sealed class Verification
         await _workload.ReadBackAsync(_stage, abort);
     }
 
-    private async Task DirectAsync(CommandFaults commands, CancellationToken until)
+    private async Task WaitForClientsAsync(CancellationToken until)
     {
         // A workload that cannot run, for example for lack of an ACL, must neither pass nor get a fault.
         string proof = Proofs[_workload.Name];
@@ -159,6 +162,15 @@ internal sealed class Verification
             }
         }
 
+        long proven = Stopwatch.GetTimestamp();
+        while (_monitor.HasStartingWriter && Stopwatch.GetElapsedTime(proven) < StartSpread)
+            await Task.Delay(50, until);
+        _monitor.Record(Operation.Nemesis, OperationType.Info, Functions.ClientsReady, new Told(""));
+    }
+
+    private async Task DirectAsync(CommandFaults commands, CancellationToken until)
+    {
+        await WaitForClientsAsync(until);
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(until);
         end.CancelAfter(_options.Time ?? Timeout.InfiniteTimeSpan);
         if (_options.Scenario is { } scenario)

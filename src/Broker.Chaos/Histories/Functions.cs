@@ -118,6 +118,9 @@ internal static class Functions
 
     public const string Healthy = "healthy";
 
+    /// <summary>From the nemesis, before any fault: the clients have connected, so write pauses count.</summary>
+    public const string ClientsReady = "clients-ready";
+
     /// <summary>From the nemesis: the active faults may affect a majority of some Raft group.</summary>
     public const string MajorityLost = "majority-lost";
 

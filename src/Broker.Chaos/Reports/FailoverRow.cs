@@ -40,7 +40,7 @@ internal sealed record FailoverRow(
     private static List<FaultWindow> ObservedPauses(History history)
     {
         List<FaultWindow> pauses = [];
-        foreach (Outage outage in Outages.Of(history).Where(each => each.Length >= ShortestObserved)
+        foreach (Outage outage in Outages.AfterStartup(history).Where(each => each.Length >= ShortestObserved)
                      .OrderBy(each => each.From))
         {
             FaultWindow pause = new(Observed, $"key {outage.Key}", "", outage.From, outage.To, outage.Length);

@@ -11,6 +11,10 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
     private readonly Recorder _recorder = new(TimeProvider.System);
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly ConcurrentDictionary<string, bool> _succeeded = new();
+
+    /// <summary>For each process that has begun a write, whether one has completed.</summary>
+    private readonly ConcurrentDictionary<int, bool> _writers = new();
+
     private int _operations;
     private int _errors;
 
@@ -18,6 +22,9 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
     public long Now => Stopwatch.GetElapsedTime(_started).Ticks * TimeSpan.NanosecondsPerTick;
 
     public string? LastError { get; private set; }
+
+    /// <summary>Whether a client's first write is in flight, which includes its connection setup.</summary>
+    public bool HasStartingWriter => _writers.Any(writer => !writer.Value);
 
     /// <summary>Replaces the operation counts in the status line.</summary>
     public Func<string>? Status { get; set; }
@@ -35,6 +42,8 @@ internal sealed class RunMonitor(Progress progress) : IRecorder
             Announce(operation);
         else if (type != OperationType.Invoke)
             Count(operation);
+        if (function is Functions.Send or Functions.Txn && !_writers.GetValueOrDefault(process))
+            _writers[process] = type != OperationType.Invoke;
         return operation;
     }
 

@@ -42,7 +42,7 @@ internal sealed class CommandFaults(
         Record(Functions.Start + step.Name, text);
 
         // A command without a target may do anything, and the metadata quorum may have only three voters.
-        bool keepsMajority = brokers.Length == 1 && cluster.Replicas >= 3;
+        bool keepsMajority = brokers.Length == 1 && cluster.HasSpareReplica;
         if (!keepsMajority)
             Record(Functions.MajorityLost, "");
         Attempted.Add(step.Name);

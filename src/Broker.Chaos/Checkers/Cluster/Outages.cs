@@ -48,6 +48,15 @@ internal static class Outages
         }
     }
 
+    /// <summary>Their parts after <see cref="Functions.ClientsReady"/>, if the history has it.</summary>
+    public static IEnumerable<Outage> AfterStartup(History history)
+    {
+        long ready = history.With(name => name == Functions.ClientsReady).Select(each => each.Time).FirstOrDefault();
+        return from outage in Of(history)
+               where outage.To > ready
+               select outage.From < ready ? outage with { From = ready } : outage;
+    }
+
     /// <summary>For each period, the length of the longest outage that overlaps it. Takes nanoseconds.</summary>
     public static TimeSpan[] LongestIn(History history, IReadOnlyList<(long From, long To)> periods)
     {

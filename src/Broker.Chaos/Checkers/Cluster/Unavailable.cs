@@ -8,7 +8,7 @@ internal sealed class Unavailable(TimeSpan? promised) : IChecker
     public string Name => "unavailable";
 
     public IEnumerable<Anomaly> Check(History history) =>
-        from outage in (promised is null ? [] : Outages.Of(history))
+        from outage in (promised is null ? [] : Outages.AfterStartup(history))
             .Where(outage => outage.Length > promised)
             .Smallest(Judge.CountLimit, outage => -outage.Length)
         select new Anomaly(
