@@ -118,6 +118,7 @@ public sealed class LocalCommandTests
         await chaos.ExpectAsync(2);
 
         Assert.Equal(["fault-without-effect"], chaos.Failures.Keys);
+        Assert.Contains("did not reach its moment", chaos.Printed, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
@@ -56,6 +57,8 @@ internal static class FaultChecks
             + (key.IsCommand
                 ? ", but no connection was lost, no leader or ISR changed, and writes were not affected. Check the "
                     + $"host and the unit in {ReportFolder.CommandsName}, or make the fault last longer"
+                : FaultCatalogue.Aimed.Any(fault => fault.Name == key.Name)
+                ? ", but the program did not reach its moment; if the fault applies, raise --time or --idle-timeout"
                 : $" without an observed effect{DeedsOf(injections.Last())}; make it last longer, or change --target");
 
     private static bool WasCutShort(FaultWindow fault) => fault.Deeds == Functions.CutShort;

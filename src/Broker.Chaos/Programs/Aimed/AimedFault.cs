@@ -33,8 +33,13 @@ internal abstract class AimedFault : ProgramFault
 
     /// <param name="until">Replaces <see cref="UserProgram.TimeUp"/>.</param>
     /// <returns>Null if the moment did not come.</returns>
-    protected static Task<Exchange?> WaitForAsync(Trap trap, UserProgram program, CancellationToken? until = null) =>
-        trap.WaitAsync(MomentTimeout + CommitIntervalOf(program), until ?? program.TimeUp);
+    protected Task<Exchange?> WaitForAsync(Trap trap, UserProgram program, CancellationToken? until = null)
+    {
+        // A commit in a rebalance or a shutdown makes the last interval shorter than the program's timer.
+        bool expectsCommit = NeedsCommit && program.Traffic.Seen.HasFlag(Moment.Commit);
+        TimeSpan interval = expectsCommit ? program.Options.IdleTimeout : CommitIntervalOf(program);
+        return trap.WaitAsync(MomentTimeout + interval, until ?? program.TimeUp);
+    }
 
     /// <summary>Kills the sender of a held message, which is then never delivered.</summary>
     protected async Task<string?> KillAsync(UserProgram program, Exchange? held) =>
