@@ -24,7 +24,7 @@ faults:
     inject: >-
       kubectl -n "${NAMESPACE:?}" exec "${RELEASE:?}-$CHAOS_BROKER_ID" -c broker -- prlimit --pid 1 --cpu=0
       || [ $? = 137 ]
-    heal: *ready
+    heal: *ready # May return before the kubelet reports the crash. The run itself also waits for full ISRs.
     timeout: 6m
 
 steps:
