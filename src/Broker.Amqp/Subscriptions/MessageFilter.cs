@@ -1,5 +1,6 @@
 using Broker.Amqp.Messages;
 using Broker.Amqp.Selectors;
+using Broker.Server.Queues.Selectors;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -22,7 +23,7 @@ internal sealed class MessageFilter
             {
                 case 0x0000468C00000004UL or "apache.org:selector-filter:string"
                     when filter!.Value is string text && _selector is null:
-                    _selector = string.IsNullOrWhiteSpace(text) ? null : Selector.Parse(text);
+                    _selector = string.IsNullOrWhiteSpace(text) ? null : MessageProperties.ParseSelector(text);
                     break;
                 case 0x0000468C00000003UL or "apache.org:no-local-filter:list":
                     _excludedOrigin = origin;

@@ -36,6 +36,12 @@ public static class QueueConfigs
         .Add(TopicConfigTable.RetentionMs, "-1")
         .Add(TopicConfigTable.RetentionBytes, "-1");
 
+    /// <summary>Stored for a new queue's group. They are not defaults, so that older queues are unchanged.</summary>
+    public static ImmutableDictionary<string, string> NewGroupConfigs { get; } =
+        ImmutableDictionary<string, string>.Empty
+            .Add(ShareConfigTable.Ordering, "group")
+            .Add(ShareConfigTable.PriorityEnable, "true");
+
     /// <summary>Replace those of Kafka's defaults with which a share group skips records or retries at once.</summary>
     public static ImmutableDictionary<string, string> SafeGroupDefaults { get; } =
         ImmutableDictionary<string, string>.Empty

@@ -14,6 +14,8 @@ public static class ShareConfigTable
     public const string HeartbeatIntervalMs = "share.heartbeat.interval.ms";
     public const string IsolationLevel = "share.isolation.level";
     public const string MaxRecordLocks = "share.partition.max.record.locks";
+    public const string Ordering = "share.ordering";
+    public const string PriorityEnable = "share.priority.enable";
     public const string LockDurationMs = "share.record.lock.duration.ms";
     public const string RenewEnable = "share.renew.acknowledge.enable";
     public const string MaxRetryBackoffMs = "share.retry.backoff.max.ms";

@@ -117,6 +117,9 @@ public static class FeatureLevel
     /// <summary>Queues are created and deleted atomically, with write fences in logs and checkpoints.</summary>
     public const int AtomicQueues = 10;
 
+    /// <summary>Order, priority and selectors in share groups; share state with locks, repeats and errors.</summary>
+    public const int QueueSemantics = 10;
+
     /// <summary>Budget sizes and expiry times are dynamic configs, and brokers report who fills a budget.</summary>
     public const int DynamicBudgets = 10;
 

@@ -18,6 +18,15 @@ public static class QueueHeaders
     /// <summary>The expiry time, in milliseconds after the record's timestamp.</summary>
     public const string TimeToLive = "broker-ttl-ms";
 
+    /// <summary>With <c>share.ordering=group</c>, a partition's records with one id are delivered in order.</summary>
+    public const string GroupId = "broker-group-id";
+
+    /// <summary>From 0 to 9, and 4 by default. With <c>share.priority.enable</c>, higher ones go first.</summary>
+    public const string Priority = "broker-priority";
+
+    /// <summary>The value of <c>JMSCorrelationID</c> in selectors. Queues index it.</summary>
+    public const string CorrelationId = "amqp.correlation-id";
+
     /// <summary>The prefix of every header that the broker adds to a dead letter.</summary>
     public const string DeadLetterPrefix = "broker-dlq-";
 
@@ -41,6 +50,9 @@ public static class QueueHeaders
 
     /// <summary>One of <c>rejected</c>, <c>delivery-limit</c> and <c>expired</c>.</summary>
     public const string DeadLetterReason = DeadLetterPrefix + "reason";
+
+    /// <summary>The first 512 bytes of the error that the worker gave for the last delivery, if any.</summary>
+    public const string DeadLetterError = DeadLetterPrefix + "error";
 
     /// <summary>How many times the record has been dead-lettered, starting at 1.</summary>
     public const string DeadLetterHops = DeadLetterPrefix + "hops";

@@ -67,7 +67,7 @@ public ref struct RecordScanner
     }
 
     /// <summary>Like <see cref="ReadContent"/>, but also sets the properties of the current record.</summary>
-    internal bool MoveNextWithContent(BoundedBuffer buffer, out RecordView record)
+    public bool MoveNextWithContent(BoundedBuffer buffer, out RecordView record)
     {
         if (_schedule.IsPresent)
             _schedule = default;

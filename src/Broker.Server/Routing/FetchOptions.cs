@@ -16,6 +16,9 @@ internal readonly record struct FetchOptions(int MaxRecords, TimeSpan Wait)
     /// <summary>For reads: a position before the log start moves there, instead of OFFSET_OUT_OF_RANGE.</summary>
     public bool SkipsDeleted { get; init; }
 
+    /// <summary>For receives: a JMS selector. Records that do not match stay available to other consumers.</summary>
+    public string? Selector { get; init; }
+
     /// <summary>While this budget is full, the call takes no records. The caller charges it for the result.</summary>
     public MemoryBudget? Memory { get; init; }
 }

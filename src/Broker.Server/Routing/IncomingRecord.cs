@@ -31,7 +31,11 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
 
 /// <summary>Identifies a locked record, on any broker.</summary>
 /// <param name="Holder">The session that received it.</param>
-internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder);
+internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder)
+{
+    /// <summary>The worker's error. If the settlement makes the record a dead letter, that carries the text.</summary>
+    public string? Error { get; init; }
+}
 
 /// <summary>The outcome that a consumer chooses for a received record.</summary>
 internal enum Settlement

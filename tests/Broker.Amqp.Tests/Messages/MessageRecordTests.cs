@@ -2,6 +2,7 @@ using System.Text;
 using Broker.Amqp.Messages;
 using Broker.Amqp.Selectors;
 using Broker.Protocol.Records;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 

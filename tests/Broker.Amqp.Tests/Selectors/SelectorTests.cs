@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Broker.Amqp.Messages;
 using Broker.Amqp.Selectors;
+using Broker.Server.Queues.Selectors;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Tests.Selectors;
@@ -55,7 +56,7 @@ public sealed class SelectorTests
     [InlineData("s IN (1)", "expected a string")]
     [InlineData("n != 1", "unexpected '!'")]
     public void An_invalid_selector_names_the_problem(string text, string problem) =>
-        Assert.Contains(problem, Assert.Throws<AmqpFault>(() => Selector.Parse(text)).Message);
+        Assert.Contains(problem, Assert.Throws<FormatException>(() => Selector.Parse(text)).Message);
 
     [Fact]
     public void Length_depth_and_patterns_are_limited()
@@ -67,7 +68,7 @@ public sealed class SelectorTests
         ];
 
         Assert.All(tooLarge, text => Assert.Contains(
-            "at most", Assert.Throws<AmqpFault>(() => Selector.Parse(text)).Message));
+            "at most", Assert.Throws<FormatException>(() => Selector.Parse(text)).Message));
         Assert.True(Selector.Parse(Repeat("1+", 2000) + "0 = 2000").Matches(Sections.Parse(Message)));
     }
 
@@ -94,7 +95,7 @@ public sealed class SelectorTests
         {
             string text = string.Join(i % 4 == 0 ? "" : " ", random.GetItems(tokens, random.Next(1, 8)));
             if (Record.Exception(() => Selector.Parse(text).Matches(Sections.Parse(Message))) is { } refusal)
-                Assert.IsType<AmqpFault>(refusal);
+                Assert.IsType<FormatException>(refusal);
             else
                 valid++;
         }

@@ -16,6 +16,9 @@ internal readonly record struct Acknowledgement(long First, long Last, Acknowled
     /// <summary>With a release: the application never saw the records, so the delivery is not counted.</summary>
     public bool IsUnread { get; init; }
 
+    /// <summary>The worker's error, for the dead letter.</summary>
+    public string? Error { get; init; }
+
     /// <summary>False if it changes only locks, which are not replicated.</summary>
     public bool IsDurable => Type != AcknowledgeType.Renew && !(Type == AcknowledgeType.Release && IsUnread);
 }

@@ -58,6 +58,16 @@ internal static class CallCodec
         }
 
         WriteTransaction(writer, fields.Transaction);
+
+        // From feature level 10, the calls that have no batch may end with texts.
+        if (fields.Selector is { } selector)
+            writer.WriteString(selector, flexible: true);
+        if (fields.Acknowledgements.Any(static each => each.Error is not null))
+        {
+            foreach (Acknowledgement each in fields.Acknowledgements)
+                writer.WriteNullableString(each.Error, flexible: true);
+        }
+
         if (fields.Batch is { } batch)
         {
             batch.Buffer.Retain();
@@ -87,6 +97,7 @@ internal static class CallCodec
         for (int i = 0; i < partitions.Length; i++)
             partitions[i] = new ReadPosition(reader.ReadInt32(), reader.ReadInt64());
 
+        Acknowledgement[] acknowledgements;
         var fields = new CallFields(
             Group: reader.ReadString(flexible: true),
             Holder: reader.ReadUuid(),
@@ -94,9 +105,13 @@ internal static class CallCodec
             ReadCommitted: reader.ReadBoolean(),
             Commits: reader.ReadBoolean(),
             Limits: new(reader.ReadInt32(), reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64())),
-            Acknowledgements: ReadAcknowledgements(ref reader),
+            Acknowledgements: acknowledgements = ReadAcknowledgements(ref reader),
             Transaction: ReadTransaction(ref reader),
-            Batch: reader.Remaining == 0 ? null : BatchAt(frame, frame.Length - reader.Remaining));
+            Selector: kind == CallKind.Receive && reader.Remaining > 0 ? reader.ReadString(flexible: true) : null);
+        for (int i = 0; i < acknowledgements.Length && reader.Remaining > 0; i++)
+            acknowledgements[i] = acknowledgements[i] with { Error = reader.ReadNullableString(flexible: true) };
+        if (reader.Remaining > 0)
+            fields = fields with { Batch = BatchAt(frame, frame.Length - reader.Remaining) };
         return fields.ToCall(kind, caller, topic, partitions);
     }
 

@@ -20,7 +20,8 @@ internal readonly record struct CallFields(
     PollLimits Limits = default,
     IReadOnlyList<Acknowledgement>? Acknowledgements = null,
     TransactionClaim? Transaction = null,
-    ProduceBatch? Batch = null)
+    ProduceBatch? Batch = null,
+    string? Selector = null)
 {
     public IReadOnlyList<Acknowledgement> Acknowledgements { get; } = Acknowledgements ?? [];
 
@@ -31,7 +32,7 @@ internal readonly record struct CallFields(
         ListOffsetsCall call => new(ReadCommitted: call.ReadCommitted),
         ReadCall call => new(ReadCommitted: call.ReadCommitted, Limits: call.Limits),
         BrowseCall call => new(call.Group, ReadCommitted: call.ReadCommitted, Limits: call.Limits),
-        ReceiveCall call => new(call.Group, call.Holder, call.HoldsLocks, Limits: call.Limits),
+        ReceiveCall call => new(call.Group, call.Holder, call.HoldsLocks, Limits: call.Limits, Selector: call.Selector),
         SubscribeCall call => Of(call.AsReceive()),
         AcknowledgeCall call =>
             new(call.Group, call.Holder, Acknowledgements: call.Acknowledgements, Transaction: call.Transaction),
@@ -51,7 +52,11 @@ internal readonly record struct CallFields(
         CallKind.ListOffsets => new ListOffsetsCall(caller, topic, partitions, ReadCommitted),
         CallKind.Read => new ReadCall(caller, topic, partitions, ReadCommitted) { Limits = Limits },
         CallKind.Browse => new BrowseCall(caller, topic, partitions, ReadCommitted, Group) { Limits = Limits },
-        CallKind.Receive => new ReceiveCall(caller, topic, partitions, Group, Holder, HoldsLocks) { Limits = Limits },
+        CallKind.Receive => new ReceiveCall(caller, topic, partitions, Group, Holder, HoldsLocks)
+        {
+            Limits = Limits,
+            Selector = Selector,
+        },
         CallKind.Subscribe => new SubscribeCall(caller, topic, partitions, Group, Holder),
         CallKind.Acknowledge =>
             new AcknowledgeCall(caller, topic, partitions, Group, Holder, Acknowledgements, Transaction),

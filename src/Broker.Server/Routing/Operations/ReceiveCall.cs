@@ -12,6 +12,8 @@ internal sealed record ReceiveCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder, bool HoldsLocks)
     : PollCall(CallKind.Receive, Caller, Topic, Partitions)
 {
+    public string? Selector { get; init; }
+
     /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
     public Action<RoutedResult>? Unclaimed { get; init; }
 }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
@@ -21,7 +22,8 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
         string group, IReadOnlyList<Receipt> receipts, Settlement settlement, TransactionClaim? transaction = null)
     {
         var errors = new RouteError?[receipts.Count];
-        var sets = Enumerable.Range(0, errors.Length).GroupBy(index => receipts[index] with { Offset = 0 });
+        var sets = Enumerable.Range(0, errors.Length)
+            .GroupBy(index => receipts[index] with { Offset = 0, Error = null });
         if (access.AuthorizeGroup(AclOperation.Read, group) is { } denial)
             Array.Fill(errors, denial);
         else
@@ -30,8 +32,8 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
 
         async Task SendSetAsync(int[] set)
         {
-            long[] offsets = Array.ConvertAll(set, index => receipts[index].Offset);
-            RouteError? error = await CallAsync(group, receipts[set[0]], offsets, settlement, transaction);
+            List<Acknowledgement> ranges = RangesOf(set.Select(index => receipts[index]), settlement);
+            RouteError? error = await CallAsync(group, receipts[set[0]], ranges, transaction);
 
             // The leader applies all of a call or nothing. A lock that was lost must not leave the others in place.
             if (error is { Code: ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest } && set.Length > 1
@@ -47,23 +49,24 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
         }
     }
 
-    private static List<Acknowledgement> RangesOf(long[] offsets, Settlement settlement)
+    private List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
     {
-        Array.Sort(offsets);
+        bool keepsErrors = leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
         List<Acknowledgement> ranges = [];
-        foreach (long offset in offsets)
+        foreach (Receipt receipt in receipts.OrderBy(static each => each.Offset))
         {
-            if (ranges is [.., var last] && offset - 1 <= last.Last)
+            (long offset, string? error) = (receipt.Offset, keepsErrors ? WorkerError.Truncate(receipt.Error) : null);
+            if (ranges is [.., var last] && (offset == last.Last || (offset - 1 == last.Last && error == last.Error)))
                 ranges[^1] = last with { Last = offset };
             else
-                ranges.Add(Of(offset, offset, settlement));
+                ranges.Add(Of(offset, offset, settlement) with { Error = error });
         }
 
         return ranges;
     }
 
     private async Task<RouteError?> CallAsync(
-        string group, Receipt first, long[] offsets, Settlement settlement, TransactionClaim? transaction)
+        string group, Receipt first, List<Acknowledgement> ranges, TransactionClaim? transaction)
     {
         if (leaders.Cluster.Image.FindTopic(first.Topic) is not { } topic || first.Partition >= topic.Partitions.Count)
             return new(ErrorCode.InvalidRecordState, "The record's partition does not exist.");
@@ -71,8 +74,7 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
             return denial;
 
         var call = new AcknowledgeCall(
-            access.Authorized, topic.Id, [new(first.Partition, 0)], group, first.Holder, RangesOf(offsets, settlement),
-            transaction);
+            access.Authorized, topic.Id, [new(first.Partition, 0)], group, first.Holder, ranges, transaction);
         return (await leaders.RetryAsync(call, isRepeatable: transaction is null))[0].Failure;
     }
 }

@@ -37,7 +37,10 @@ internal sealed class QueuePoll(
         (int count, uint rotation) = (topic.Partitions.Count, lines.NextRotation());
         ReadPosition[] all =
             [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
-        return new(access.Authorized, topic.Id, all, group, holder.Id, holder.Lifetime == LockLifetime.Session);
+        return new(access.Authorized, topic.Id, all, group, holder.Id, holder.Lifetime == LockLifetime.Session)
+        {
+            Selector = Options.Selector,
+        };
     }
 
     protected override Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)

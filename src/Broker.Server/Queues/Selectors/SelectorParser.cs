@@ -1,4 +1,4 @@
-namespace Broker.Amqp.Selectors;
+namespace Broker.Server.Queues.Selectors;
 
 /// <summary>Compiles a selector by recursive descent. Only nesting recurses: chains of operators are loops.</summary>
 internal sealed class SelectorParser(string text)
@@ -221,7 +221,7 @@ internal sealed class SelectorParser(string text)
         return current;
     }
 
-    private AmqpFault Invalid(string problem) => SelectorLexer.Invalid(problem, _token.Position);
+    private FormatException Invalid(string problem) => SelectorLexer.Invalid(problem, _token.Position);
 
     private readonly record struct Node(Kind Kind, Expression Evaluate);
 }

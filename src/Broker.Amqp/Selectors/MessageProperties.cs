@@ -1,27 +1,38 @@
 using System.Text;
 using Broker.Amqp.Messages;
 using Broker.Amqp.Wire;
+using Broker.Server.Queues.Selectors;
 
 namespace Broker.Amqp.Selectors;
 
-/// <summary>Computes a bool, long, double or string from the values of the identifiers. Null is unknown.</summary>
-internal delegate object? Expression(object?[] values);
-
-/// <summary>A JMS message selector (Jakarta Messaging 3.1, section 3.8). Immutable.</summary>
-/// <param name="identifiers">The position of each identifier's value.</param>
-internal sealed class Selector(string text, Expression root, Dictionary<string, int> identifiers)
+/// <summary>Gives selectors the typed properties and header fields of AMQP messages.</summary>
+internal static class MessageProperties
 {
     /// <summary>The value of a property whose type selectors do not know. It is not null, and equals nothing.</summary>
     private static readonly object Opaque = new();
 
-    public string Text => text;
-
     /// <exception cref="AmqpFault">The selector is invalid or exceeds a limit.</exception>
-    public static Selector Parse(string text) => new SelectorParser(text).Parse();
-
-    public bool Matches(in Sections message)
+    public static Selector ParseSelector(string text)
     {
-        object?[] values = new object?[identifiers.Count];
+        try
+        {
+            return Selector.Parse(text);
+        }
+        catch (FormatException invalid)
+        {
+            throw new AmqpFault(AmqpFault.InvalidField, invalid.Message);
+        }
+    }
+
+    public static bool Matches(this Selector selector, in Sections message)
+    {
+        object?[] values = new object?[selector.Identifiers.Count];
+        Read(message, selector.Identifiers, values);
+        return selector.IsTrueFor(values);
+    }
+
+    private static void Read(in Sections message, Dictionary<string, int> identifiers, object?[] values)
+    {
         for (EncodedItems items = message.ApplicationProperties.Items; !items.IsEmpty;)
         {
             Encoded key = items.Next(), value = items.Next();
@@ -34,8 +45,6 @@ internal sealed class Selector(string text, Expression root, Dictionary<string, 
             if (name.StartsWith("JMS", StringComparison.Ordinal))
                 values[at] = HeaderField(message, name) ?? values[at];
         }
-
-        return root(values) is true;
     }
 
     private static object? HeaderField(in Sections message, string name) => name switch

@@ -1,4 +1,4 @@
-namespace Broker.Amqp.Selectors;
+namespace Broker.Server.Queues.Selectors;
 
 /// <summary>The operators of selectors, in three-valued logic: null is unknown.</summary>
 internal static class Operators

@@ -1,4 +1,4 @@
-namespace Broker.Amqp.Selectors;
+namespace Broker.Server.Queues.Selectors;
 
 /// <summary>
 /// Matches a LIKE pattern in one pass, without backtracking. Bit n of the state is set while the text so far matches

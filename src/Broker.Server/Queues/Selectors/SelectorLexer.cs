@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Broker.Amqp.Selectors;
+namespace Broker.Server.Queues.Selectors;
 
 internal enum TokenKind
 {
@@ -24,8 +24,8 @@ internal sealed class SelectorLexer(string text)
 
     private int _at;
 
-    public static AmqpFault Invalid(string problem, int position) =>
-        new(AmqpFault.InvalidField, $"The selector is invalid at position {position + 1}: {problem}.");
+    public static FormatException Invalid(string problem, int position) =>
+        new($"The selector is invalid at position {position + 1}: {problem}.");
 
     /// <summary>The long or double that a Java literal stands for.</summary>
     public static object NumberOf(Token token, bool isNegative)
