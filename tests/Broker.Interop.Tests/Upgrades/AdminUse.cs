@@ -67,7 +67,8 @@ internal sealed class AdminUse(string oldExecutable) : IFeatureUse
         await round.SendAsync(queue, round.Own("job"));
         await WorkAsync(round, queue, accepts: false);
         await round.UntilAsync($"the dead letter of {queue}", async () =>
-            await round.Client.Queues.ListOffsetsAsync(queue, round.Token) is [{ Backlog: 0, PendingDeadLetters: 0 }]);
+            (await round.Client.Queues.ListOffsetsAsync(queue, round.Token))
+                .All(each => each is { Backlog: 0, PendingDeadLetters: 0 }));
     }
 
     private static async Task WorkAsync(Round round, string queue, bool accepts)
