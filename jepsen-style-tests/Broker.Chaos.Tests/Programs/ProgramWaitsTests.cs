@@ -62,6 +62,17 @@ public sealed class ProgramWaitsTests
     }
 
     [Fact]
+    public async Task A_program_whose_feed_was_not_throttled_may_work_for_as_long_as_it_needs()
+    {
+        _output = new(Enumerable.Range(1, Backlog));
+        ProgramWaits waits = new(new(["app"]), _ledger, Tick, _ => { });
+
+        await waits.UntilDrainedAsync(new(), Token);
+
+        Assert.Equal((null, 0), (waits.Omitted, _ledger.Missing));
+    }
+
+    [Fact]
     public async Task A_program_that_never_commits_is_waited_for_once_and_does_not_fail()
     {
         ProgramTraffic traffic = new(_ => Task.FromResult(1), () => 0);

@@ -6,7 +6,7 @@ using Broker.Chaos.Scenarios;
 namespace Broker.Chaos.Programs;
 
 /// <summary>
-/// Waits for a program that is fed records. Each wait has a limit that progress does not extend. Reaching it proves
+/// Waits for a program that is fed records. Progress does not extend the limit of a wait. Reaching it proves
 /// nothing against the program, unlike the idle timeout.
 /// </summary>
 /// <param name="clock">The history's clock.</param>
@@ -75,8 +75,8 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
         bool IsDecided(TimeSpan idle) => ledger.CountOvertaken(Cutoff()) is var lost
             && (ledger.Missing == lost || (idle > IdleAfterLoss && lost > limits.MaxLost));
 
-        // Unless the feed is throttled, the backlog grows with the length of the run.
-        TimeSpan limit = CatchUpTimeout + (options.IsAccelerated ? TimeSpan.Zero : Since(0));
+        // Unless the feed is throttled, a correct program may have any backlog. The input has ended, so it is finite.
+        TimeSpan limit = options.IsAccelerated ? CatchUpTimeout : TimeSpan.MaxValue;
         report($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
         if (await WaitAsync(IsDecided, limit, token) != Result.TooSlow)
             return;
