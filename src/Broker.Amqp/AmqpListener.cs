@@ -55,7 +55,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host,
         return new AmqpServices(host.Router, claims, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
         {
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
-            MaxMessageBytes = _clients.Options.Resources.Share(96, _clients.Options.Amqp.MaxMessageBytes),
+            MaxMessageBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxMessageBytes),
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             Transit = new MemoryBudget(budget),

@@ -51,6 +51,40 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     }
 
     [Fact]
+    public async Task First_use_and_dead_letters_need_only_the_ACLs_of_a_topic()
+    {
+        using var loggers = new LoggerFactory();
+        TestClusterOptions options = Options("SASL_PLAINTEXT", loggers);
+        options.Settings["auto.create.topics.enable"] = "true";
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(options, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Users.SetPasswordAsync("alice", "correct-horse", token: Token);
+        await admin.Queues.CreateAsync("taken.dlq", token: Token);
+        await AllowAsync(AclOperation.Create, AclResourceType.Topic, "jobs", "taken");
+        await AllowAsync(AclOperation.Write, AclResourceType.Topic, "jobs", "taken", "denied", "news");
+        await AllowAsync(AclOperation.All, AclResourceType.Topic, "news");
+        await AllowAsync(AclOperation.Read, AclResourceType.Topic, "jobs");
+        await AllowAsync(AclOperation.Read, AclResourceType.Group, "jobs", "amqp.news");
+        Session session = new(
+            await Connection.Factory.CreateAsync(new($"amqp://alice:correct-horse@127.0.0.1:{_port}")));
+
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new SenderLink(session, "a", "queue://denied")));
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new SenderLink(session, "b", "queue://taken")));
+        foreach ((string address, string group) in new[] { ("queue://jobs", "jobs"), ("topic://news", "amqp.news") })
+        {
+            var source = new Source { Address = address, Durable = 2, Capabilities = ["global"] };
+            var receiver = new ReceiverLink(session, address[^4..], source, null);
+            await AmqpCluster.UntilAsync(() => Task.FromResult(receiver.LinkState == LinkState.Attached));
+            await new SenderLink(session, address, address).SendAsync(new Message("a"), Limit);
+            receiver.Reject(await receiver.ReceiveAsync(Limit));
+            await AmqpCluster.UntilAsync(async () => await admin.Queues.DescribeUsageAsync(group, Token) is (_, 1));
+        }
+
+        Task AllowAsync(AclOperation operation, AclResourceType type, params string[] names) => Task.WhenAll(
+            names.Select(name => admin.Acls.CreateAsync([new("User:alice", operation, type, name)], Token)));
+    }
+
+    [Fact]
     public async Task A_controlled_shutdown_closes_connections_and_keeps_their_messages_uncounted()
     {
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(this));
@@ -89,6 +123,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         var configs = await admin.Admin.DescribeTopicConfigsAsync(name, token: Token);
         Assert.Equal("268435456", configs["retention.bytes"]);
         Assert.False(await admin.Queues.ExistsAsync(name, Token));
+        Assert.Equal(AmqpFault.NotFound, await ConditionOf(new SenderLink(session, "new", "queue://missing")));
 
         await session.Connection.CloseAsync(Limit, null);
         using var deadline = new CancellationTokenSource(Limit);
@@ -125,7 +160,12 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     {
         Brokers = 1,
         Loggers = loggers,
-        Settings = { ["amqp.bind"] = "127.0.0.1:0", ["amqp.security.protocol"] = protocol },
+        Settings =
+        {
+            ["amqp.bind"] = "127.0.0.1:0",
+            ["amqp.security.protocol"] = protocol,
+            ["auto.create.topics.enable"] = "false",
+        },
         ConfigureEnvironment = (_, environment) => environment.WithAmqp() with
         {
             Listen = options =>

@@ -77,6 +77,9 @@ public sealed class QueueTests(ApiCluster cluster)
         (await Api.SendAsync(Acknowledge, "{'receipts':['x']}")).Problem(400, "receipt");
         Assert.Equal("mail.dead", $"{(await Api.OkAsync("GET queues/mail"))["deadLetterTopic"]}");
         Assert.Contains("rejected", (await Api.SendAsync("GET topics/mail.dead/records?waitMs=60000")).Text);
+        JsonNode described = await Api.OkAsync("GET queues/mail");
+        Assert.Equal(1, (int)described["deadLetters"]!);
+        Assert.Equal(["http"], Column(described["consumers"], "protocol"));
         Assert.Equal(1, (int)(await Api.OkAsync("POST queues/mail/redrive", "{}"))["redriven"]!);
         Assert.Equal(["hello"], Column(await ReceiveAsync("mail"), "value"));
     }

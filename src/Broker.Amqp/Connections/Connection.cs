@@ -131,7 +131,11 @@ internal sealed class Connection
         }
     }
 
-    public void Forget(Session session) => _byChannel.Remove(session.Channel);
+    public void Forget(Session session)
+    {
+        if (_byChannel.Remove(session.Channel))
+            session.Writer.Release();
+    }
 
     private async Task RunAsync()
     {
@@ -325,6 +329,7 @@ internal sealed class Connection
         await Task.Yield();
         Stream.Progress.Set();
         await Link.StopAllAsync([.. Links], end);
+        _byChannel.Values.ToList().ForEach(Forget);
         if (_hasHeader)
         {
             if (!_isOpen)

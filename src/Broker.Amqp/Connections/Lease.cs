@@ -30,8 +30,15 @@ internal sealed class Lease(MemoryBudget budget)
     /// <exception cref="AmqpFault">The budget is full, and the whole lease has used its share.</exception>
     public void Take(long bytes)
     {
-        if (!FairShare.Allows(budget.Capacity, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))
+        if (!TryTake(bytes))
             throw AmqpFault.OutOfMemory();
+    }
+
+    public bool TryTake(long bytes)
+    {
+        if (!FairShare.Allows(budget.Capacity, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))
+            return false;
         Add(bytes);
+        return true;
     }
 }

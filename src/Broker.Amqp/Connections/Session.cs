@@ -24,7 +24,7 @@ internal sealed class Session
 
     public Session(Connection connection, ushort channel, ushort remoteChannel, Begin begin)
     {
-        (Connection, Channel) = (connection, channel);
+        (Connection, Channel, Writer) = (connection, channel, new SessionWriter(connection));
         (_nextIncoming, _remoteWindow) = (begin.NextOutgoingId ?? 0, begin.IncomingWindow ?? 0);
         Send(new Begin
         {
@@ -39,6 +39,8 @@ internal sealed class Session
     public Connection Connection { get; }
 
     public ushort Channel { get; }
+
+    public SessionWriter Writer { get; }
 
     public bool HasWindow => _remoteWindow > 0;
 

@@ -2,7 +2,6 @@ using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
-using Broker.Replication;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
@@ -17,106 +16,24 @@ internal sealed class IncomingLink(Session session, Attach request)
 
     private static readonly Accepted Success = new();
 
-    private List<(Arrival Arrival, MessageRecord Message)> _waiting = [];
-
     /// <summary>Null on an anonymous link, where each message names its destination.</summary>
     private Destination? _destination;
 
     /// <exception cref="AmqpFault">The message's address is unusable.</exception>
     public ValueTask<Destination> DestinationOfAsync(MessageRecord message) => _destination is { } destination
         ? new(destination)
-        : ResolveAsync(message.Address!, AclOperation.Write, message.IsForQueue);
+        : ResolveAsync(NodeAddress.Parse(message.Address!, message.IsForQueue), AclOperation.Write);
 
-    protected override async Task<object> OpenTargetAsync()
-    {
-        if (Request.Target is not Target target)
-            throw new AmqpFault(AmqpFault.InvalidField, "A sender needs a target.");
-        if (target.Dynamic == true)
-            _destination = await CreateTemporaryAsync(target.Capabilities);
-        else if (target.Address?.ToString() is { Length: > 0 } address)
-            _destination = await ResolveAsync(address, AclOperation.Write, WantsQueue(target.Capabilities));
-        return new Target
-        {
-            Address = _destination is null ? null : (Address)_destination.Name,
-            Dynamic = target.Dynamic,
-            Capabilities = target.Capabilities,
-        };
-    }
-
-    protected override void OnMessage(Arrival arrival, byte[] message)
-    {
-        Transaction? transaction = null;
-        try
-        {
-            if (arrival.State is TransactionalState state)
-                transaction = Connection.Transactions.Find(state.TxnId);
-            var record = new MessageRecord(message, Connection.Origin, isRelayed: _destination is null);
-            Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
-            if (transaction is null)
-            {
-                _waiting.Add((arrival, record));
-                Connection.Inbound.Add(record.Size);
-                Changed.Set();
-                return;
-            }
-
-            transaction.Add(this, record);
-            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = Success });
-        }
-        catch (AmqpFault fault) when (transaction is not null)
-        {
-            // JMS clients do not wait for these outcomes before they commit.
-            transaction.Failure ??= fault;
-            Interlocked.Increment(ref Services.Counts.Rejected);
-            Outcome rejected = new Rejected { Error = fault.ToError() };
-            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = rejected });
-        }
-        catch (AmqpFault fault)
-        {
-            Reject(arrival, fault);
-        }
-
-        Complete(1);
-    }
-
-    // Messages that arrived before a detach are still written: a client need not wait for presettled ones.
-    protected override async Task ServeAsync()
-    {
-        // A client that opens a link for each message must wait too.
-        await ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
-        Complete(0);
-        while (End is null || _waiting.Count > 0)
-        {
-            if (_waiting.Count == 0)
-            {
-                await Changed.WaitAsync();
-                continue;
-            }
-
-            List<(Arrival Arrival, MessageRecord Message)> batch = _waiting;
-            _waiting = [];
-            for (int first = 0, end = 1; first < batch.Count; first = end++)
-            {
-                while (end < batch.Count && batch[end].Message.Address == batch[first].Message.Address)
-                    end++;
-                Task<Destination> destination = DestinationOfAsync(batch[first].Message).AsTask();
-                if (!destination.IsCompleted)
-                    await Waiting.FirstAsync(destination);
-                _ = Connection.GuardAsync(WriteAsync(destination, batch[first..end]));
-            }
-
-            await ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
-        }
-    }
+    public Task ThrottleAsync() => ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
 
     /// <param name="resolved">Completed, so that the write is submitted before this method returns.</param>
-    private async Task WriteAsync(Task<Destination> resolved, List<(Arrival Arrival, MessageRecord Message)> batch)
+    public async Task WriteAsync(Task<Destination> resolved, List<PendingSend> batch)
     {
         try
         {
             Destination destination = await resolved;
             Report(batch, await Serial.Outside(
-                () => Caller.ProduceAsync(destination, batch.ConvertAll(each => each.Message.Record))));
+                () => Session.Writer.Caller.ProduceAsync(destination, batch.ConvertAll(each => each.Message.Record))));
         }
         catch (AmqpFault fault)
         {
@@ -130,7 +47,60 @@ internal sealed class IncomingLink(Session session, Attach request)
         }
     }
 
-    private void Report(List<(Arrival Arrival, MessageRecord Message)> batch, ProduceResult[] results)
+    protected override async Task<object> OpenTargetAsync()
+    {
+        if (Request.Target is not Target target)
+            throw new AmqpFault(AmqpFault.InvalidField, "A sender needs a target.");
+        bool? wantsQueue = WantsQueue(target.Capabilities);
+        if (target.Dynamic == true)
+            _destination = await CreateTemporaryAsync(target.Capabilities);
+        else if (target.Address?.ToString() is { Length: > 0 } address)
+            _destination = await ResolveAsync(NodeAddress.Parse(address, wantsQueue), AclOperation.Write);
+        return new Target
+        {
+            Address = _destination is null ? null : target.Dynamic == true ? _destination.Name : target.Address,
+            Dynamic = target.Dynamic,
+            Capabilities = target.Capabilities,
+        };
+    }
+
+    protected override void OnMessage(Arrival arrival, byte[] message)
+    {
+        try
+        {
+            Transaction? transaction =
+                arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
+            var record = new MessageRecord(message, Connection.Origin, isRelayed: _destination is null);
+            Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
+            if (transaction is null)
+            {
+                Connection.Inbound.Add(record.Size);
+                Session.Writer.Add(new(this, arrival, record));
+                return;
+            }
+
+            transaction.Add(this, record);
+            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = Success });
+        }
+        catch (AmqpFault fault)
+        {
+            Reject(arrival, fault);
+        }
+
+        Complete(1);
+    }
+
+    // Messages that arrived before a detach are still written: a client need not wait for presettled ones.
+    protected override async Task ServeAsync()
+    {
+        // A client that opens a link for each message must wait too.
+        await ThrottleAsync();
+        Complete(0);
+        while (End is null)
+            await Changed.WaitAsync();
+    }
+
+    private void Report(List<PendingSend> batch, ProduceResult[] results)
     {
         for (int first = 0, end = 1; first < batch.Count; first = end++)
         {

@@ -1,5 +1,4 @@
 using Broker.Amqp.Connections;
-using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Replication;
 using Broker.Server.Routing;
@@ -104,13 +103,14 @@ internal abstract class Link(Session session, Attach request)
         OnReleased();
     }
 
-    /// <param name="wantsQueue">Whether the client declared the address a queue or a topic.</param>
     /// <exception cref="AmqpFault">The address is unknown, denied or of the other kind.</exception>
-    public async ValueTask<Destination> ResolveAsync(string address, AclOperation operation, bool? wantsQueue)
+    public async ValueTask<Destination> ResolveAsync(NodeAddress node, AclOperation operation)
     {
-        // Only a declared topic is created: as a topic, a mistyped queue would take messages that nobody receives.
-        (Destination? found, RouteError? error) = await Serial.Outside(
-            () => Caller.ResolveAsync(address, operation, autoCreate: wantsQueue == false).AsTask());
+        // Only a declared kind is created: as a topic, a mistyped queue would take messages that nobody receives.
+        (string address, bool? wantsQueue) = node;
+        (Destination? found, RouteError? error) = await Serial.Outside(() => wantsQueue == true
+            ? Caller.ResolveQueueAsync(address, operation).AsTask()
+            : Caller.ResolveAsync(address, operation, autoCreate: wantsQueue == false).AsTask());
         if (found is null)
         {
             throw AmqpFault.Of(error!) is { Condition: not AmqpFault.NotFound } fault
@@ -119,10 +119,7 @@ internal abstract class Link(Session session, Attach request)
                     + "'broker queue create' or 'broker topic create'.");
         }
 
-        // Dead letters are in an ordinary topic, which JMS applications browse as a queue.
-        bool isDeadLetters = operation == AclOperation.Read
-            && address.EndsWith(QueueConfigs.DeadLetterSuffix, StringComparison.Ordinal);
-        return wantsQueue != !found.IsQueue || (wantsQueue == true && isDeadLetters)
+        return wantsQueue != !found.IsQueue || (found.IsDeadLetterTopic && operation == AclOperation.Read)
             ? found
             : throw new AmqpFault(
                 AmqpFault.PreconditionFailed,

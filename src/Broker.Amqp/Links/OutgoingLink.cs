@@ -131,16 +131,19 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         }
 
         _filter = new MessageFilter(source.FilterSet, Connection.Origin);
-        bool? wantsQueue = WantsQueue(source.Capabilities);
+        string address = source.Address?.ToString() ?? "";
+        var node = NodeAddress.Parse(address, WantsQueue(source.Capabilities));
         Destination destination = source.Dynamic == true ? await CreateTemporaryAsync(source.Capabilities)
-            : source.Address?.ToString() is { Length: > 0 } address
-                ? await ResolveAsync(address, AclOperation.Read, wantsQueue)
+            : address != "" ? await ResolveAsync(node, AclOperation.Read)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
-        bool isQueue = destination.IsQueue || wantsQueue == true;
+        bool isQueue = destination.IsQueue || (node.IsQueue ?? TakesDeadLetters(destination, source));
         _feed = isQueue ? OpenQueue(destination, source) : await OpenTopicAsync(destination, source);
+        if (Group is { } group)
+            Caller.ListAsConsumer(group, "amqp");
 
         Source result = _subscription is { IsDurable: true } ? DurableSource(destination.Name) : new();
-        (result.Address, result.Dynamic, result.FilterSet) = (destination.Name, source.Dynamic, source.FilterSet);
+        result.Address = source.Dynamic == true ? destination.Name : address;
+        (result.Dynamic, result.FilterSet) = (source.Dynamic, source.FilterSet);
         (result.Capabilities, result.Outcomes) = (source.Capabilities, source.Outcomes);
         result.DistributionMode = isQueue && _feed is GroupFeed ? "move" : "copy";
         response.Source = result;
@@ -190,18 +193,16 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private static Source DurableSource(string topic) =>
         new() { Address = topic, Durable = (uint)TerminusDurability.UnsettledState, ExpiryPolicy = "never" };
 
+    /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
+    private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic
+        && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
+        && Caller.AuthorizeGroup(topic.Name) is null;
+
     private Feed OpenQueue(Destination queue, Source source)
     {
         AmqpFault.ThrowIf(Caller.AuthorizeGroup(queue.Name));
         if (source.DistributionMode.Value == "copy")
             return new BrowseFeed(Caller, queue, Services.Time);
-        if (!queue.IsQueue)
-        {
-            throw new AmqpFault(
-                AmqpFault.PreconditionFailed,
-                $"'{queue.Name}' can only be browsed. To receive from it, run 'broker queue create --convert-topic'.");
-        }
-
         return _filter!.IsEmpty
             ? new GroupFeed(Caller, queue, queue.Name)
             : throw new AmqpFault(
@@ -215,7 +216,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             return await TopicFeed.OpenAsync(Caller, topic, Services.Time);
 
         _subscription = new Subscription(this, Request.LinkName, isDurable, Has(source.Capabilities, "global"));
-        await _subscription.JoinAsync(topic, isShared ? _filter!.Text : null);
+        await _subscription.JoinAsync(topic, _filter!.Text, isShared);
         return new GroupFeed(Caller, topic, _subscription.Group);
     }
 

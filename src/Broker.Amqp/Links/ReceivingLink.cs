@@ -1,6 +1,7 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
 using Microsoft.Azure.Amqp.Framing;
+using Microsoft.Azure.Amqp.Transaction;
 
 namespace Broker.Amqp.Links;
 
@@ -15,6 +16,9 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     private readonly WireBuffer _partial = new();
     private readonly Lease _partialMemory = session.Connection.State.NewPart();
     private Arrival? _current;
+
+    /// <summary>Why the current delivery will be rejected. Its remaining frames are discarded.</summary>
+    private AmqpFault? _refusal;
     private uint _deliveryCount = request.InitialDeliveryCount ?? 0;
     private long _credit;
     private int _inFlight;
@@ -71,10 +75,21 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     protected void Reject(Arrival arrival, AmqpFault fault)
     {
         Interlocked.Increment(ref Services.Counts.Rejected);
-        if (arrival.IsSettled)
+        Outcome rejected = new Rejected { Error = fault.ToError() };
+        if (Connection.Transactions.Of(arrival.State) is { } transaction)
+        {
+            // JMS clients do not wait for these outcomes before they commit.
+            transaction.Failure ??= fault;
+            Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = rejected });
+        }
+        else if (arrival.IsSettled)
+        {
             Stop(LinkEnd.Failed, fault);
+        }
         else
-            Reply(arrival, new Rejected { Error = fault.ToError() });
+        {
+            Reply(arrival, rejected);
+        }
     }
 
     protected void Reply(Arrival arrival, DeliveryState state)
@@ -95,18 +110,25 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
     {
         Arrival arrival = _current ?? Begin(transfer);
         arrival = new(arrival.Id, arrival.IsSettled || transfer.Settled == true, transfer.State ?? arrival.State);
-        if (_partial.Length + payload.Count > maxMessageBytes)
+        bool isLast = transfer is not { More: true, Aborted: not true };
+        AmqpFault? refusal = _refusal ?? Admit(payload.Count, isLast);
+        if (!isLast)
         {
-            throw new AmqpFault(
-                AmqpFault.MessageSizeExceeded,
-                $"A message on this link has at most {maxMessageBytes} bytes; see amqp.max.message.bytes.");
+            if (refusal is null)
+                _partial.Raw(payload);
+            else
+                DropPartial();
+            (_current, _refusal) = (arrival, refusal);
+            return;
         }
 
-        if (transfer is { More: true, Aborted: not true })
+        _inFlight++;
+        if (transfer.Aborted == true || refusal is not null)
         {
-            _partialMemory.Take(payload.Count);
-            _partial.Raw(payload);
-            _current = arrival;
+            DropPartial();
+            if (transfer.Aborted != true)
+                Reject(arrival, refusal!);
+            Complete(1);
             return;
         }
 
@@ -114,12 +136,14 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         _partial.Written.AsSpan().CopyTo(message);
         payload.AsSpan().CopyTo(message.AsSpan(_partial.Length));
         DropPartial();
-        _inFlight++;
-        if (transfer.Aborted == true)
-            Complete(1);
-        else
-            OnMessage(arrival, message);
+        OnMessage(arrival, message);
     }
+
+    private AmqpFault? Admit(int bytes, bool isLast) => _partial.Length + bytes > maxMessageBytes
+        ? new(
+            AmqpFault.MessageSizeExceeded,
+            $"A message on this link has at most {maxMessageBytes} bytes; see amqp.max.message.bytes.")
+        : isLast || _partialMemory.TryTake(bytes) ? null : AmqpFault.OutOfMemory();
 
     private Arrival Begin(Transfer transfer)
     {
@@ -133,7 +157,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
 
     private void DropPartial()
     {
-        _current = null;
+        (_current, _refusal) = (null, null);
         _partial.Release();
         _partialMemory.Set(0);
     }

@@ -30,6 +30,9 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
     /// <summary>Once set, the transaction cannot commit.</summary>
     public AmqpFault? Failure { get; set; }
 
+    /// <summary>The sends go to the partition of their session's other messages.</summary>
+    private ICallerSession Caller => _sends is [var first, ..] ? first.Link.Session.Writer.Caller : coordinator.Caller;
+
     /// <exception cref="AmqpFault">The transaction is too large.</exception>
     public void Add(IncomingLink link, MessageRecord message)
     {
@@ -39,6 +42,7 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
         _memory.Take(message.Size);
         _sends.Add((link, message));
         link.Hold();
+        link.Session.Writer.Hold();
     }
 
     public void Add(Delivery delivery)
@@ -87,7 +91,7 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
 
         // A single operation is atomic by itself.
         if (records is [var (topic, record)])
-            return (await Serial.Outside(() => coordinator.Caller.ProduceAsync(topic, [record])))[0].Error;
+            return (await Serial.Outside(() => Caller.ProduceAsync(topic, [record])))[0].Error;
         if (accepted is not [var only])
             return null;
         _submitted.Add(only);
@@ -99,7 +103,7 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
         List<(Destination Topic, OutgoingRecord Record)> records, List<Delivery> accepted)
     {
         (ICallerTransaction? transaction, RouteError? error) =
-            await Serial.Outside(() => coordinator.Caller.BeginTransactionAsync(CommitTimeout));
+            await Serial.Outside(() => Caller.BeginTransactionAsync(CommitTimeout));
         if (transaction is null)
             return error! with { MayHaveSucceeded = false };
 
@@ -135,7 +139,12 @@ internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
 
         if (isCommitted)
             Interlocked.Add(ref coordinator.Connection.Services.Counts.Accepted, _sends.Count);
-        _sends.ForEach(each => each.Link.Release());
+        foreach ((IncomingLink link, _) in _sends)
+        {
+            link.Release();
+            link.Session.Writer.Release();
+        }
+
         _memory.Set(0);
     }
 }

@@ -48,6 +48,8 @@ internal sealed class MessageRecord
 
         AddTime(QueueHeaders.DeliverAt, sections.Annotations.Find("x-opt-delivery-time"u8));
         AddTime(QueueHeaders.Delay, sections.Annotations.Find("x-opt-delivery-delay"u8));
+        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));
+        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-cron"u8));
         AddTime(QueueHeaders.TimeToLive, sections.Header[Field.TimeToLive]);
         AddTime(QueueHeaders.ExpiresAt, sections.Properties[Field.AbsoluteExpiryTime]);
 
@@ -94,6 +96,25 @@ internal sealed class MessageRecord
     private static bool IsTime(string header) =>
         header is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.TimeToLive or QueueHeaders.ExpiresAt;
 
+    /// <summary>Maps the scheduling properties of ActiveMQ and Artemis.</summary>
+    private static string? TimeHeaderOf(string property) => property switch
+    {
+        "AMQ_SCHEDULED_DELAY" => QueueHeaders.Delay,
+        "_AMQ_SCHED_DELIVERY" => QueueHeaders.DeliverAt,
+        _ => null,
+    };
+
+    /// <summary>To deliver such a message once would silently drop its other deliveries.</summary>
+    private static void RefuseRepetition(Encoded schedule)
+    {
+        if (TextOf(schedule) is not (null or [] or [(byte)'0']))
+        {
+            throw new AmqpFault(
+                AmqpFault.NotImplemented,
+                "Repeating and cron schedules are not supported. Send one delayed message for each delivery.");
+        }
+    }
+
     private static bool IsNumber(ReadOnlySpan<byte> text) =>
         text.Length is > 0 and <= 18 && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
@@ -113,8 +134,13 @@ internal sealed class MessageRecord
 
             string name = Encoding.UTF8.GetString(key.Content);
             byte[]? text = TextOf(value);
-            if (IsTime(name) && !IsNumber(text))
+            string? alias = text is null ? null : TimeHeaderOf(name);
+            if ((alias is not null || IsTime(name)) && !IsNumber(text))
                 throw new AmqpFault(AmqpFault.InvalidField, $"The property {name} must be a number of milliseconds.");
+            if (name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
+                RefuseRepetition(value);
+            if (alias is not null)
+                Headers.Add(new(alias, text));
             if (!name.StartsWith(PropertyPrefix, StringComparison.Ordinal))
                 Headers.Add(new(name, text));
         }

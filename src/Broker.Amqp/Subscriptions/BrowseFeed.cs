@@ -18,11 +18,7 @@ internal sealed class BrowseFeed(ICallerSession caller, Destination queue, TimeP
         if (_isCaughtUp && options.Wait > TimeSpan.Zero)
             await Waiting.FirstAsync(Task.Delay(PollInterval, time, stop));
 
-        // A dead-letter topic has no group whose progress would matter.
-        options = options with { Wait = TimeSpan.Zero };
-        FetchResult result = await CallAsync(() => queue.IsQueue
-            ? caller.BrowseAsync(queue, queue.Name, _positions, options)
-            : caller.ReadAsync(queue, _positions, options, CancellationToken.None));
+        FetchResult result = await CallAsync(() => caller.BrowseAsync(queue, queue.Name, _positions, options));
         (_positions, _isCaughtUp) = (Rotate(_positions, result.Partitions), result.IsCaughtUp);
         _isCaughtUp |= result.Records.Count == 0 && result.Unavailable.Count > 0;
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();

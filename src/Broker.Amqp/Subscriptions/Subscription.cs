@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Broker.Amqp.Connections;
 using Broker.Amqp.Links;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Routing;
 
@@ -28,7 +29,8 @@ internal sealed class Subscription
         }
 
         // A name cannot contain the separator, so different subscriptions never share a group.
-        Group = (isDurable ? "amqp." : "amqp-volatile.") + (isGlobal ? name : $"{link.Connection.ContainerId}|{name}");
+        Group = (isDurable ? SubscriptionConfigs.DurablePrefix : "amqp-volatile.")
+            + (isGlobal ? name : $"{link.Connection.ContainerId}|{name}");
         AmqpFault.ThrowIf(_caller.AuthorizeGroup(Group));
     }
 
@@ -41,12 +43,12 @@ internal sealed class Subscription
         ? topic
         : throw new AmqpFault(AmqpFault.NotFound, $"The durable subscription '{Group}' does not exist.");
 
-    /// <param name="sharedFilter">The filter that all consumers must have; null if this one must be alone.</param>
-    public Task JoinAsync(Destination topic, string? sharedFilter) => _claims.ChangeAsync(Group, async others =>
+    /// <param name="isShared">Other consumers may join, if they have the same topic and filter.</param>
+    public Task JoinAsync(Destination topic, string filter, bool isShared) => _claims.ChangeAsync(Group, async others =>
     {
-        long definition = sharedFilter is null
-            ? 0
-            : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{topic.Name} {sharedFilter}"))) | 1;
+        long definition = isShared
+            ? BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{topic.Name} {filter}"))) | 1
+            : 0;
         if (others is not null && (definition == 0 || definition != others))
         {
             throw new AmqpFault(
@@ -57,7 +59,7 @@ internal sealed class Subscription
         // A non-durable subscription without consumers is left over from a broker that crashed.
         if (others is null && await FindTopicsAsync() is [_, ..] topics && !(IsDurable && topics.Contains(topic.Name)))
             await DeleteAsync();
-        AmqpFault.ThrowIf(await Serial.Outside(() => _caller.SubscribeAsync(topic, Group)));
+        AmqpFault.ThrowIf(await Serial.Outside(() => _caller.SubscribeAsync(topic, Group, IsDurable ? filter : null)));
         _claims.Attach(Group, definition);
         _hasJoined = true;
     });

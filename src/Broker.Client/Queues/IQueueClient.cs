@@ -1,5 +1,6 @@
 using Broker.Client.Administration;
 using Broker.Client.Groups;
+using Broker.Protocol.Admin;
 
 namespace Broker.Client.Queues;
 
@@ -20,6 +21,10 @@ public interface IQueueClient
 
     /// <inheritdoc cref="QueueClient.DescribeAsync"/>
     Task<QueueDescription> DescribeAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="QueueClient.DescribeUsageAsync"/>
+    Task<QueueUsage?> DescribeUsageAsync(string group, CancellationToken token = default) =>
+        Task.FromResult<QueueUsage?>(null);
 
     /// <inheritdoc cref="QueueClient.ListOffsetsAsync"/>
     Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default);

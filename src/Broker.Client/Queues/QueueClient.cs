@@ -85,6 +85,15 @@ public sealed class QueueClient : IQueueClient
         return found with { Partitions = await ListOffsetsAsync(group, token).ConfigureAwait(false) };
     }
 
+    /// <summary>Returns a share group's AMQP and HTTP consumers, and its number of dead letters.</summary>
+    /// <returns>Null if the cluster cannot report them, as Apache Kafka cannot.</returns>
+    public Task<QueueUsage?> DescribeUsageAsync(string group, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        return Operations.TryRunAsync(
+            QueueOperations.DescribeUsage, new(group), $"share group '{group}' can't be described", token);
+    }
+
     /// <summary>The group's progress, sorted by topic and partition.</summary>
     public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)
     {

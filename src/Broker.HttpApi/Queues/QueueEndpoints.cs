@@ -69,12 +69,15 @@ internal static class QueueEndpoints
         string? deadLetters = operations.Contains(nameof(AclOperation.DescribeConfigs))
             ? call.Services.Options.Groups.Share.For(group, call.Services.Cluster.Image).DeadLetterTopic
             : null;
+        QueueUsage usage = await call.RunAsync(QueueOperations.DescribeUsage, new(group));
         bool isKnown = partitions.All(each => each.Error is null);
         return new QueueInfo(
             group, queue.State, isKnown ? partitions.Sum(each => each.Backlog) : null, deadLetters, operations,
             [.. queue.Members.Select(GroupMemberInfo.Of)], [.. partitions.Select(QueuePartition.Of)])
         {
             OwnsTopic = IsQueue(call, group),
+            Consumers = usage.Consumers,
+            DeadLetters = usage.DeadLetters,
         };
     }
 
@@ -172,6 +175,12 @@ internal sealed record QueueInfo(
 {
     [Description("Whether the topic of this name is a queue, which is deleted with the group.")]
     public required bool OwnsTopic { get; init; }
+
+    [Description("The AMQP and HTTP consumers, which are not members.")]
+    public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
+
+    [Description("Those that were neither redriven nor received. Null if unknown.")]
+    public required long? DeadLetters { get; init; }
 }
 
 internal sealed record QueuePartition(

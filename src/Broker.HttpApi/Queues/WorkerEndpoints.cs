@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.HttpApi.Records;
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -23,13 +24,14 @@ internal static class WorkerEndpoints
         call.RequireQuota(ClientQuota.ConsumerByteRate);
         ReceiveRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.ReceiveRequest);
         int waitMs = Inputs.InRange("waitMs", request.WaitMs, 0, ReadEndpoints.MaxWaitMs);
-        if (request.Topic is null && !QueueEndpoints.IsQueue(call, group))
+        if (request.Topic is null && !HasOwnTopic(call, group))
             await call.CatchUpAsync();
-        string name = request.Topic ?? (QueueEndpoints.IsQueue(call, group) ? group : throw KafkaErrors.Of(
+        string name = request.Topic ?? (HasOwnTopic(call, group) ? group : throw KafkaErrors.Of(
             ErrorCode.InvalidRequest, $"'topic' is required, because '{group}' is not a queue with its own topic."));
         int limit = Inputs.InRange("limit", request.Limit, 1, MaxRecords);
         PayloadEncoding encoding = Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value;
         Destination topic = await call.ResolveAsync(name, AclOperation.Read);
+        call.Session.ListAsConsumer(group, "http");
 
         call.ReleaseMemory();
         if (waitMs > 0)
@@ -69,6 +71,9 @@ internal static class WorkerEndpoints
             errors[first]!.Code, $"receipts[{first}]: {errors[first]!.Message}",
             [.. receipts.Zip(errors, (receipt, error) => ItemResult.Of(receipt.Partition, receipt.Offset, error))]);
     }
+
+    private static bool HasOwnTopic(ApiCall call, string group) =>
+        QueueEndpoints.IsQueue(call, group) || DeadLetterTopics.IsDefaultName(group);
 }
 
 /// <summary>The settlements that the API offers.</summary>

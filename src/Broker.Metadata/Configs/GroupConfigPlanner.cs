@@ -51,9 +51,10 @@ public static class GroupConfigPlanner
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)
     {
-        if (change is { Name: ShareConfigTable.DeadLetterOwner, Operation: ConfigOperation.Set, Value: { } owner })
+        if (change is { Operation: ConfigOperation.Set, Value: { } hidden }
+            && change.Name is ShareConfigTable.DeadLetterOwner or SubscriptionConfigs.Filter)
         {
-            configs = configs.SetItem(change.Name, owner);
+            configs = configs.SetItem(change.Name, hidden);
             return null;
         }
 

@@ -48,10 +48,10 @@ public static class QueueConfigs
             .Add(ShareConfigTable.AutoOffsetReset, "earliest")
             .Add(ShareConfigTable.RetryBackoffMs, "1000");
 
-    /// <summary>The group configs whose defaults differ for a queue. Empty for any other group.</summary>
+    /// <summary>The group configs whose defaults differ for a queue, its dead letters or a subscription.</summary>
     public static ImmutableDictionary<string, string> GroupDefaults(string group, ClusterImage image) =>
         image.FindTopic(group) is not { Settings.IsQueue: true }
-            ? ImmutableDictionary<string, string>.Empty
+            ? DefaultsOfOtherGroup(group, image)
             : SafeGroupDefaults
                 .Add(ShareConfigTable.IsolationLevel, "read_committed")
                 .Add(ShareConfigTable.DeadLetterTopic, group + DeadLetterSuffix);
@@ -83,4 +83,9 @@ public static class QueueConfigs
             ? new Refusal(RefusalReason.InvalidConfig, error)
             : FeatureLevelPlanner.Require(image, FeatureLevel.Queues, settings.IsQueue ? "A queue" : "A backlog limit");
     }
+
+    private static ImmutableDictionary<string, string> DefaultsOfOtherGroup(string group, ClusterImage image) =>
+        DeadLetterTopics.IsDefaultName(group) && image.FindTopic(group) is not null ? SafeGroupDefaults
+        : SubscriptionConfigs.IsDurable(group) ? SubscriptionConfigs.Defaults(group)
+        : ImmutableDictionary<string, string>.Empty;
 }

@@ -24,6 +24,12 @@ public static class QueueOperations
             IsIdempotent = true,
         };
 
+    public static AdminOperation<QueueUsageRequest, QueueUsage> DescribeUsage { get; } =
+        new("DescribeQueueUsage", QueueJson.Default.QueueUsageRequest, QueueJson.Default.QueueUsage)
+        {
+            IsIdempotent = true,
+        };
+
     public static AdminOperation<RedriveStepRequest, RedriveResponse> Redrive { get; } =
         new("Redrive", QueueJson.Default.RedriveStepRequest, QueueJson.Default.RedriveResponse)
         {
@@ -44,6 +50,8 @@ public static class QueueOperations
 [JsonSerializable(typeof(DeleteQueueResponse))]
 [JsonSerializable(typeof(SafeDefaultsRequest))]
 [JsonSerializable(typeof(SafeDefaultsResponse))]
+[JsonSerializable(typeof(QueueUsageRequest))]
+[JsonSerializable(typeof(QueueUsage))]
 [JsonSerializable(typeof(RedriveStepRequest))]
 [JsonSerializable(typeof(RedriveRecordRequest))]
 [JsonSerializable(typeof(RedriveResponse))]

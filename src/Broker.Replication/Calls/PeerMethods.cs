@@ -38,6 +38,7 @@ public static class PeerMethods
 
     public static readonly PeerMethod SubscriptionClaim = new(169);
     public static readonly PeerMethod RegisterShareGroup = new(170);
+    public static readonly PeerMethod QueueReceivers = new(171);
     public static readonly PeerMethod DiskState = new(180);
     public static readonly PeerMethod ReplicaState = new(185);
     public static readonly PeerMethod LogStart = new(186);

@@ -21,7 +21,7 @@ internal static class AmqpSettings
         "TLS and SASL for AMQP. `listener.name.amqp.` prefixes its own security settings.");
 
     private static readonly Setting<int> MaxMessageBytes = SettingKind.Integer(
-        "amqp.max.message.bytes", 1 << 20, 1024, 64 << 20,
+        "amqp.max.message.bytes", 5 << 20, 1024, 64 << 20,
         "The largest AMQP message. The topic's `max.message.bytes` applies too.");
 
     private static readonly Setting<TimeSpan> IdleTimeout = SettingKind.Milliseconds(

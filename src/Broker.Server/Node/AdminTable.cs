@@ -31,8 +31,9 @@ internal static class AdminTable
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
         QueueContents contents = new(cluster, services.ShareStates!, router.Subscriptions, groups, router);
         QueueDeleter deleter = new(cluster, changes, contents, router.Subscriptions, groups, topics, authorizer, audit);
-        QueueCreator creator =
-            new(cluster, changes, deleter, groups, topics, services.ConfigAlteration, authorizer, audit);
+        QueueCreator creator = new(
+            cluster, changes, deleter, groups, topics, services.ConfigAlteration, services.LiveOptions, authorizer,
+            audit);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         Redriver redriver =
@@ -42,6 +43,8 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
+        QueueInspector inspector = new(cluster, router.Receivers, contents, services.LiveOptions, authorizer);
+        services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
         abandoned.Register(services.Health);

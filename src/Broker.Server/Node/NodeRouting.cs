@@ -52,11 +52,16 @@ internal static class NodeRouting
             Lines = new ReceiveLines(services.Time),
             Subscriptions = subscriptions,
             TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
+            ImplicitQueues =
+                new(services.Cluster, services.Admin, services.TopicService, subscriptions, services.LiveOptions),
+            Receivers = new(services.Cluster, mesh, services.Time),
         };
+        router.Receivers.Serve();
         router.Inspector.Serve();
         lanes.Serve(local);
         fallback.Serve(queues.DeadLetters);
         queues.DeadLetters.Route = router.AppendDeadLettersAsync;
+        queues.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
         work.Add(router.RunAsync);
         return router;
     }

@@ -26,6 +26,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private readonly List<CallerTransaction> _transactions = [];
     private readonly List<string> _temporaryQueues = [];
     private RecordWriter? _writer;
+    private IDisposable? _listing;
     private int _isDisposed;
 
     private LeaderCalls Leaders => router.Leaders;
@@ -62,7 +63,18 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
     }
 
+    public async ValueTask<Routed<Destination>> ResolveQueueAsync(string name, AclOperation operation)
+    {
+        Routed<Destination> found = await ResolveAsync(name, operation);
+        return found.Error?.Code == ErrorCode.UnknownTopicOrPartition && router.ImplicitQueues.MayCreate(name)
+            ? await router.ImplicitQueues.CreateAsync(access, name) ?? await ResolveAsync(name, operation)
+            : found;
+    }
+
     public RouteError? AuthorizeGroup(string group) => access.AuthorizeGroup(AclOperation.Read, group);
+
+    public void ListAsConsumer(string group, string protocol) =>
+        _listing ??= router.Receivers.Add(group, protocol, access.Caller, locks);
 
     public TimeSpan Charge(string quota, long bytes) =>
         router.Quotas.IsActive ? router.Quotas.Charge(access.Caller, quota, bytes) : TimeSpan.Zero;
@@ -153,11 +165,11 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
         }
     }
 
-    public async Task<RouteError?> SubscribeAsync(Destination topic, string group)
+    public async Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter = null)
     {
         (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
         return error ?? AuthorizeGroup(group) ?? LevelError
-            ?? await router.Subscriptions.CreateAsync(access.Authorized, found!, group, router.Ids.NewGuid());
+            ?? await router.Subscriptions.CreateAsync(access.Authorized, found!, group, filter, router.Ids.NewGuid());
     }
 
     public async Task<Routed<string[]>> FindSubscriptionAsync(string group)
@@ -259,6 +271,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private async Task CloseAsync()
     {
         Task idle = _calls.CloseAsync();
+        _listing?.Dispose();
         _closing.Cancel();
         await idle;
         _holder.ReleaseAll(Leaders, access.Authorized);

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Routing;
@@ -10,4 +11,7 @@ namespace Broker.Server.Routing;
 internal sealed record Destination(string Name, TopicId Id, int Partitions, bool IsQueue)
 {
     public const string TemporaryPrefix = "temp-queue.";
+
+    /// <summary>An ordinary topic from which the share group of the same name receives, as from a queue.</summary>
+    public bool IsDeadLetterTopic => !IsQueue && DeadLetterTopics.IsDefaultName(Name);
 }

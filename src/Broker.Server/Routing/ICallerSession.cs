@@ -18,8 +18,14 @@ internal interface ICallerSession : IDisposable
     /// <param name="autoCreate">Creates a missing topic if auto.create.topics.enable and the ACLs allow it.</param>
     ValueTask<Routed<Destination>> ResolveAsync(string name, AclOperation operation, bool autoCreate = false);
 
+    /// <summary>Like <see cref="ResolveAsync"/> with auto-creation, but what it creates is a queue.</summary>
+    ValueTask<Routed<Destination>> ResolveQueueAsync(string name, AclOperation operation);
+
     /// <summary>Returns why the caller may not receive from the share group, or null.</summary>
     RouteError? AuthorizeGroup(string group);
+
+    /// <summary>Shows an authorized caller among the group's consumers. Call it once, before the disposal.</summary>
+    void ListAsConsumer(string group, string protocol);
 
     /// <summary>
     /// Records usage of a byte-rate quota, and returns how long the caller must now pause. The adapter counts the bytes
@@ -84,7 +90,8 @@ internal interface ICallerSession : IDisposable
     /// Makes a share group read the topic from its current end, unless it already reads it. The group sees only
     /// committed transactions unless it sets share.isolation.level. Needs Read on the group and the topic.
     /// </summary>
-    Task<RouteError?> SubscribeAsync(Destination topic, string group);
+    /// <param name="filter">Identifies the caller's selection. If it changes, the group drops its backlog.</param>
+    Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter = null);
 
     /// <summary>The topics that a share group reads, or GROUP_ID_NOT_FOUND. Needs Describe on the group.</summary>
     Task<Routed<string[]>> FindSubscriptionAsync(string group);

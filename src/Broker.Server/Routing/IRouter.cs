@@ -8,7 +8,7 @@ namespace Broker.Server.Routing;
 /// </summary>
 internal interface IRouter
 {
-    /// <summary>Cheap, and does no I/O. Open one session per HTTP request or AMQP link, and dispose it.</summary>
+    /// <summary>Cheap, and does no I/O. Open one per request, receiver or ordered sender, and dispose it.</summary>
     /// <param name="caller">
     /// Authenticated. Its timeout is how long a call retries while it finds no leader, and its cancellation is unused.
     /// </param>

@@ -58,6 +58,10 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 
     public required TemporaryQueues TemporaryQueues { get; init; }
 
+    public required ImplicitQueues ImplicitQueues { get; init; }
+
+    public required ReceiverDirectory Receivers { get; init; }
+
     /// <summary>The writes in flight, which a stopping broker lets finish.</summary>
     public ActiveCalls Writes { get; } = new();
 
@@ -101,6 +105,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             {
                 await Task.Delay(SweepInterval, time, stop);
                 Producers.Expire();
+                Receivers.Expire();
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);
             }

@@ -17,6 +17,9 @@ internal readonly record struct CallContext(
     /// <summary>The routing layer has authorized the call, so services do not check it again.</summary>
     public bool IsAuthorized { get; init; }
 
+    /// <summary>What the call configures later runs with the broker's permissions. Not sent to other brokers.</summary>
+    public bool ActsAsBroker { get; init; }
+
     public BudgetClient Client => new(ClientId, Principal.Name, Address);
 
     /// <summary>For a broker's own background work, which needs no ACLs.</summary>

@@ -1,4 +1,5 @@
 using Broker.Amqp.Links;
+using Broker.Amqp.Messages;
 using Broker.Protocol;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -52,15 +53,59 @@ public sealed class IncomingLinkTests
     }
 
     [Fact]
-    public void A_message_over_the_limit_detaches_its_link()
+    public void A_message_over_the_limit_is_rejected_alone()
+    {
+        using var rig = new Rig();
+        Peer peer = rig.Connect();
+        uint link = peer.Sender("jobs");
+
+        peer.Publish(link, Sample.Text(new string('x', 2 * Rig.MaxMessageBytes)));
+        Error error = Assert.IsType<Rejected>(peer.TakeLastOutcome()).Error;
+        peer.Publish(link, Sample.Text("a"));
+
+        Assert.Equal(AmqpFault.MessageSizeExceeded, error.Condition.Value);
+        Assert.IsType<Accepted>(peer.TakeLastOutcome());
+        Assert.Single(rig.Router.Logs["jobs"]);
+    }
+
+    [Fact]
+    public void Waiting_messages_of_different_links_keep_the_order_of_their_session()
+    {
+        using var rig = new Rig();
+        Peer peer = rig.Connect();
+        uint[] links = [peer.Sender("jobs"), peer.Sender("queue://jobs")];
+        rig.Router.Pause = TimeSpan.FromSeconds(1);
+
+        for (int i = 0; i < 6; i++)
+            peer.Publish(links[i % 2], Sample.Text($"{i}"));
+        rig.Advance(3);
+
+        Assert.Equal("012345", string.Concat(rig.Router.Logs["jobs"].Select(each => (char)each.Value!.Value.Span[0])));
+    }
+
+    [Theory]
+    [InlineData("AMQ_SCHEDULED_DELAY", 5000L, 6000)]
+    [InlineData("AMQ_SCHEDULED_DELAY", "5000", 6000)]
+    [InlineData("_AMQ_SCHED_DELIVERY", 5000L, 5000)]
+    public void The_scheduling_properties_of_other_brokers_delay_a_message(string name, object value, long due)
+    {
+        byte[] message = Sample.Text("a", Sample.Properties((name, value), ("AMQ_SCHEDULED_REPEAT", 0)));
+
+        Assert.Equal(new(due, long.MaxValue), Schedule.Of(Sample.Stored(new MessageRecord(message, 0).Record)));
+    }
+
+    [Theory]
+    [InlineData("AMQ_SCHEDULED_DELAY", "soon", AmqpFault.InvalidField)]
+    [InlineData("AMQ_SCHEDULED_REPEAT", 9, AmqpFault.NotImplemented)]
+    [InlineData("AMQ_SCHEDULED_CRON", "0 * * * *", AmqpFault.NotImplemented)]
+    public void An_unusable_schedule_is_rejected(string name, object value, string condition)
     {
         using var rig = new Rig();
         Peer peer = rig.Connect();
 
-        peer.Publish(peer.Sender("jobs"), Sample.Text(new string('x', 2 * Rig.MaxMessageBytes)));
+        peer.Publish(peer.Sender("jobs"), Sample.Text("a", Sample.Properties((name, value))));
 
-        Assert.Equal(AmqpFault.MessageSizeExceeded, peer.Take<Detach>().Error.Condition.Value);
-        Assert.Equal((false, 0), (peer.Has<Close>(), rig.Router.Logs["jobs"].Count));
+        Assert.Equal(condition, Assert.IsType<Rejected>(peer.TakeLastOutcome()).Error.Condition.Value);
     }
 
     [Fact]
@@ -133,6 +178,9 @@ public sealed class IncomingLinkTests
     [InlineData("secret", null, AmqpFault.UnauthorizedAccess)]
     [InlineData("news", "queue", AmqpFault.PreconditionFailed)]
     [InlineData("jobs", "topic", AmqpFault.PreconditionFailed)]
+    [InlineData("topic://jobs", null, AmqpFault.PreconditionFailed)]
+    [InlineData("queue://news", null, AmqpFault.PreconditionFailed)]
+    [InlineData("/queues/n%65ws", null, AmqpFault.PreconditionFailed)]
     public void A_bad_address_refuses_the_link(string address, string? kind, string condition)
     {
         using var rig = new Rig();

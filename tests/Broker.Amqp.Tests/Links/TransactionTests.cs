@@ -44,7 +44,7 @@ public sealed class TransactionTests
             peer.Publish(Sender, [0xff], transaction);
         byte[] oversized = Sample.Text(new string('x', Rig.MaxMessageBytes));
         if (how is "oversized send" or "send on a failed link")
-            peer.Publish(Sender, oversized, how == "oversized send" ? transaction : null);
+            peer.Publish(Sender, oversized, how == "oversized send" ? transaction : null, how != "oversized send");
         if (how == "send on a failed link")
             peer.Publish(Sender, Sample.Text("lost"), transaction);
         if (how == "partial send")

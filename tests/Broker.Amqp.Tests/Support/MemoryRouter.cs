@@ -115,7 +115,12 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             : _router.Logs.ContainsKey(name) ? Find(name)
             : new RouteError(ErrorCode.UnknownTopicOrPartition, "Unknown."));
 
+        public ValueTask<Routed<Destination>> ResolveQueueAsync(string name, AclOperation operation) =>
+            ResolveAsync(name, operation, autoCreate: false);
+
         public RouteError? AuthorizeGroup(string group) => null;
+
+        public void ListAsConsumer(string group, string protocol) => Assert.Contains(group, _router.Groups);
 
         public TimeSpan Charge(string quota, long bytes) => _router.Pause;
 
@@ -152,7 +157,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             string group, IReadOnlyList<Receipt> receipts, Settlement settlement) =>
             Task.FromResult<RouteError?[]>([.. receipts.Select(each => _router.Settle(group, each, settlement))]);
 
-        public Task<RouteError?> SubscribeAsync(Destination topic, string group)
+        public Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter)
         {
             _router._groups.TryAdd(group, (topic.Name, _router.Logs[topic.Name].Count, []));
             return Task.FromResult<RouteError?>(null);

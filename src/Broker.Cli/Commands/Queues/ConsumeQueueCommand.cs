@@ -112,7 +112,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         try
         {
-            return await client.Queues.ExistsAsync(topic, token);
+            return topic.EndsWith(".dlq", StringComparison.Ordinal) || await client.Queues.ExistsAsync(topic, token);
         }
         catch (RequestException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
         {

@@ -6,6 +6,7 @@ using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Queues;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -15,12 +16,13 @@ internal sealed class DescribeQueueCommand : WatchableCommand
     private readonly Argument<string> _group = CommonOptions.Group();
 
     public DescribeQueueCommand()
-        : base("describe", "Show a share group's members, configs and backlog by partition", "until interrupted") =>
+        : base("describe", "Show a share group's consumers, configs, backlog and dead letters", "until interrupted") =>
         Arguments.Add(_group);
 
     public static async Task PrintAsync(BrokerClient client, string group, OutputFormat format, CancellationToken token)
     {
         QueueDescription queue = await client.Queues.DescribeAsync(group, token);
+        QueueUsage? usage = await client.Queues.DescribeUsageAsync(group, token);
         IReadOnlyList<ConfigEntry>? configs = null;
         try
         {
@@ -33,7 +35,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
 
         if (format == OutputFormat.Text)
         {
-            Print(queue, configs ?? []);
+            Print(queue, usage, configs ?? []);
             return;
         }
 
@@ -45,6 +47,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["coordinator"] = queue.Coordinator.Value,
             ["configs"] = configs?.ToDictionary(config => config.Name, config => config.Value).ToJson(),
             ["members"] = queue.Members.Select(DescribeGroupCommand.ForMachines).ToJson(),
+            ["consumers"] = (usage?.Consumers ?? []).Select(ToJson).ToJson(),
+            ["deadLetters"] = usage?.DeadLetters,
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
         }));
     }
@@ -56,11 +60,23 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         return false;
     }
 
-    private static void Print(QueueDescription queue, IReadOnlyList<ConfigEntry> configs)
+    private static void Print(QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs)
     {
         Console.WriteLine($"share group {queue.Id}  state {queue.State}  coordinator {queue.Coordinator}");
         foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
             Console.WriteLine($"  {config.Name}={config.Value}");
+        if (usage?.DeadLetters is { } count)
+        {
+            string? topic = configs.FirstOrDefault(each => each.Name == "errors.deadletterqueue.topic.name")?.Value;
+            Console.WriteLine($"dead letters {count}{(topic is null ? "" : $" in {topic}")}");
+        }
+
+        if (usage is { Consumers.Count: > 0 })
+        {
+            Console.WriteLine();
+            TextTable.Print(["PROTOCOL", "CLIENT", "HOST", "BROKER", "RECEIVERS"], usage.Consumers.Select(Row));
+        }
+
         if (queue.Members.Count > 0)
         {
             Console.WriteLine();
@@ -89,6 +105,21 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         ["deadLetterError"] = progress.DeadLetterError,
         ["error"] = progress.Error,
     });
+
+    private static JsonObject ToJson(QueueReceiver consumer) => new()
+    {
+        ["protocol"] = consumer.Protocol,
+        ["clientId"] = consumer.ClientId,
+        ["host"] = consumer.Host,
+        ["broker"] = consumer.Broker,
+        ["receivers"] = consumer.Receivers,
+    };
+
+    private static string[] Row(QueueReceiver consumer) =>
+    [
+        consumer.Protocol, consumer.ClientId, consumer.Host, QueueFigures.Text(consumer.Broker),
+        QueueFigures.Text(consumer.Receivers),
+    ];
 
     private static string[] Row(QueueProgress progress) =>
     [

@@ -10,13 +10,22 @@ namespace Broker.Server.Queues.DeadLetters;
 /// </summary>
 internal static class DeadLetterOwner
 {
+    /// <summary>No client has this address.</summary>
+    private const string BrokerAddress = "broker";
+
+    /// <summary>For a queue that is created on first use, whose user needs no ACLs on its dead letters.</summary>
+    public static CallContext AsBroker(in CallContext call) => call with { ActsAsBroker = true, IsAuthorized = true };
+
+    public static bool IsBroker(in CallContext owner) => owner.Address == BrokerAddress;
+
     /// <summary>Adds the caller to config changes that touch the dead-letter topic.</summary>
     public static ImmutableArray<ConfigChange> Record(in CallContext call, ImmutableArray<ConfigChange> changes)
     {
         if (changes.FirstOrDefault(change => change.Name == ShareConfigTable.DeadLetterTopic) is not { } topic)
             return changes;
 
-        string[] fields = [call.Address, call.Principal.Name, .. call.Principal.Roles];
+        string address = call.ActsAsBroker ? BrokerAddress : call.Address;
+        string[] fields = [address, call.Principal.Name, .. call.Principal.Roles];
         string owner = string.Join(',', fields.Select(field => Uri.EscapeDataString(field)));
         return changes.Add(topic with { Name = ShareConfigTable.DeadLetterOwner, Value = owner });
     }

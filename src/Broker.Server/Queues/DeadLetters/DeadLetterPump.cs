@@ -113,7 +113,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
             return await DiscardAsync(machine, pending, config.DeadLetterTopic);
         if (image.FindTopic(name) is not { } topic)
-            return $"Dead-letter topic '{name}' does not exist. Create it, or change the group's config.";
+            return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
         if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
             return denial;
 

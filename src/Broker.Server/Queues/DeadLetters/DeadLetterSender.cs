@@ -22,6 +22,9 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
     /// </summary>
     public Func<TopicImage, int, byte[], Task<string?>>? Route { get; set; }
 
+    /// <summary>Creates a dead-letter topic. On failure, returns the reason. Null during startup.</summary>
+    public Func<string, Task<string?>>? CreateTopic { get; set; }
+
     /// <summary>The state of a topic that refused dead letters, as the rest of a sentence. Null for no fault.</summary>
     public static string? Explain(PartitionFault fault) => fault switch
     {
@@ -35,10 +38,18 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
         _ => $"is unavailable ({fault}).",
     };
 
+    /// <summary>For a missing topic. Returns null if it exists now, or else the reason.</summary>
+    public async Task<string?> ProvideTopicAsync(string group, string name) =>
+        DeadLetterTopics.IsImplicit(group, name) && CreateTopic is { } create
+            ? await create(name)
+            : $"Dead-letter topic '{name}' does not exist. Create it, or change the group's config.";
+
     /// <summary>Returns why the group may not copy records between these topics, or null.</summary>
     public string? Denial(string group, string source, string target, ClusterImage image)
     {
         CallContext owner = DeadLetterOwner.Of(group, image);
+        if (DeadLetterTopics.IsImplicit(group, target) || (DeadLetterOwner.IsBroker(owner) && source == group))
+            return null;
         return authorizer.Allows(owner, AclOperation.Read, Resource.Topic(source))
             && authorizer.Allows(owner, AclOperation.Write, Resource.Topic(target))
                 ? null

@@ -13,16 +13,26 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
 {
     private const string ReadCommitted = "read_committed";
 
-    public async Task<RouteError?> CreateAsync(CallContext caller, TopicImage topic, string group, Guid holder)
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(2);
+
+    /// <param name="filter">If it differs from the stored one, the group starts again. Null stores none.</param>
+    public async Task<RouteError?> CreateAsync(
+        CallContext caller, TopicImage topic, string group, string? filter, Guid holder)
     {
+        List<ConfigChange> changes = [];
+        if (filter is not null && await PlanFilterAsync(caller, group, filter, changes) is { } refusal)
+            return refusal;
+
         // Read on an existing group is not enough to change its config.
         bool needsConfig = !leaders.Cluster.Image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.IsolationLevel)
             && !(topic.Settings.IsQueue && topic.Name == group);
         RouteError? error = needsConfig ? (await FindAsync(caller, group)).Error : null;
         if (error is { Code: ErrorCode.GroupIdNotFound })
-            error = await ConfigureAsync(caller, group, ShareConfigTable.IsolationLevel, ReadCommitted);
-        if (error is not null)
+            changes.Add(new(ShareConfigTable.IsolationLevel, ConfigOperation.Set, ReadCommitted));
+        else if (error is not null)
             return error;
+        if (await AlterAsync(caller, group, changes) is { } failure)
+            return failure;
 
         ReadPosition[] all = [.. Enumerable.Range(0, topic.Partitions.Count).Select(i => new ReadPosition(i, 0))];
         PartResult[] results = await leaders.RetryAsync(new SubscribeCall(caller, topic.Id, all, group, holder));
@@ -52,19 +62,42 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         if (error is not (null or { Code: ErrorCode.GroupIdNotFound, MayHaveSucceeded: true }))
             return error;
 
-        // Only that key is deleted, because this image may lack a config that has just been set.
+        // Only these keys are deleted, because this image may lack a config that has just been set.
         IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
-        ConfigChange removal = new(ShareConfigTable.IsolationLevel, ConfigOperation.Delete, null);
-        if (set.Count == 1 && set.GetValueOrDefault(removal.Name) == ReadCommitted)
-            await AlterAsync(caller, new(ConfigResource.Group, group, ReplacesAll: false, [removal]));
+        List<string> keys = set.ContainsKey(SubscriptionConfigs.Filter) ? [SubscriptionConfigs.Filter] : [];
+        if (set.Count == keys.Count + 1 && set.GetValueOrDefault(ShareConfigTable.IsolationLevel) == ReadCommitted)
+            keys.Add(ShareConfigTable.IsolationLevel);
+        await AlterAsync(caller, group, keys.ConvertAll(key => new ConfigChange(key, ConfigOperation.Delete, null)));
         return null;
     }
 
-    private Task<RouteError?> ConfigureAsync(CallContext caller, string group, string name, string value) =>
-        AlterAsync(caller, new(ConfigResource.Group, group, false, [new(name, ConfigOperation.Set, value)]));
-
-    private async Task<RouteError?> AlterAsync(CallContext caller, ConfigResource change)
+    /// <summary>Deletes a group that has another filter. One that has stored none keeps its backlog.</summary>
+    private async Task<RouteError?> PlanFilterAsync(
+        CallContext caller, string group, string filter, List<ConfigChange> changes)
     {
+        if (leaders.Cluster.Image.Level < FeatureLevel.QueueSemantics)
+            return null;
+
+        // A stale image must not cost a backlog, and an unchanged subscription must work without the quorum.
+        bool isCurrent = await leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
+        string wanted = SubscriptionConfigs.HashOf(filter);
+        leaders.Cluster.Image.ConfigsOfGroup(group).TryGetValue(SubscriptionConfigs.Filter, out string? stored);
+        if (stored == wanted || (stored is null && !isCurrent))
+            return null;
+        if (!isCurrent)
+            return new(ErrorCode.RequestTimedOut, "Changing a selector needs the metadata quorum. Try again.");
+
+        changes.Add(new(SubscriptionConfigs.Filter, ConfigOperation.Set, wanted));
+        return stored is not null && await DeleteAsync(caller, group) is { Code: not ErrorCode.GroupIdNotFound } error
+            ? error
+            : null;
+    }
+
+    private async Task<RouteError?> AlterAsync(CallContext caller, string group, List<ConfigChange> changes)
+    {
+        if (changes.Count == 0)
+            return null;
+        ConfigResource change = new(ConfigResource.Group, group, ReplacesAll: false, [.. changes]);
         (ErrorCode code, string? message) = (await configs.AlterAsync(caller, [change], validateOnly: false))[0];
         return new PartResult(-1, code, message).Failure;
     }

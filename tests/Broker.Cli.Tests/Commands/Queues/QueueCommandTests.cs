@@ -16,6 +16,7 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Equal("a\n", await RunAsync($"queue consume {jobs} -g q --from earliest -n 1 --ack reject"));
         Assert.Equal("a\n", await RunAsync($"consume {dead} --from earliest -n 1"));
         Assert.Equal(2, (int)(await JsonAsync("group describe q"))["backlog"]!);
+        Assert.Contains($"dead letters 1 in {dead}", await RunAsync("queue describe q"));
         Assert.Equal(1, (int)(await JsonAsync("queue redrive q"))["redriven"]!);
         Assert.Equal("b\nc\na\n", await RunAsync($"queue consume {jobs} -g q --until-empty"));
         Assert.Matches($@"q\s+Empty\s+0\s+0\s+0\s+0\s+-\s+{jobs}", await RunAsync("queue list"));

@@ -19,7 +19,8 @@ import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
- *     ownsTopic: boolean,
+ *     ownsTopic: boolean, deadLetters: ?number,
+ *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
  */
@@ -30,11 +31,20 @@ const TABS = { backlog: "Backlog", "dead-letters": "Dead letters", configuration
 function backlog(lifetime, route) {
     const history = lagChart(lifetime, route, "Backlog over time");
     const members = memberList();
+    const consumers = new LocalPages();
     const pages = new LocalPages();
     return (/** @type {Queue} */ queue) => [
         history(),
-        h("h2", {}, "Members"),
-        members(queue.members),
+        h("h2", {}, "Consumers"),
+        (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
+        queue.consumers.length > 0 && consumers.view(queue.consumers, page =>
+            table(page, each => `${each.protocol} ${each.broker} ${each.host} ${each.clientId}`, [
+                ["Protocol", each => each.protocol.toUpperCase()],
+                ["Client id", each => each.clientId, "mono"],
+                ["Host", each => each.host, "mono nowrap"],
+                numeric("Broker", each => each.broker),
+                numeric("Receivers", each => each.receivers),
+            ])),
         h("h2", {}, "Partitions"),
         queue.partitions.length === 0 ? empty("Nothing consumed yet") : pages.view(queue.partitions, page =>
             table(page, each => `${each.topic} ${each.partition}`, [
@@ -86,9 +96,10 @@ export function queuePage(lifetime, id, tab = "backlog") {
         loaded(poll, queue => [
             failure(queue.partitions.find(each => each.error)?.error),
             figures({
-                State: stateBadge(queue.state),
+                State: stateBadge(queue.consumers.length > 0 ? "Stable" : queue.state),
                 Backlog: count(queue.backlog),
-                Members: count(queue.members.length),
+                Consumers: count(queue.members.length + queue.consumers.length),
+                "Dead letters": count(queue.deadLetters),
                 "Dead-letter topic": queue.deadLetterTopic
                     ? link(path`/topics/${queue.deadLetterTopic}`, queue.deadLetterTopic)
                     : muted("–"),

@@ -33,6 +33,15 @@ internal sealed class QueueContents(
             throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
     }
 
+    /// <summary>Those that were neither redriven nor received. An upper bound if both have happened.</summary>
+    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
+    {
+        long[] left = await CountFromAsync(call, topic, await FindFirstLettersAsync(call, group, topic));
+        ShareStateResult[] received =
+            Require(topic, await states.DescribeAsync(topic.Name, IdsOf(topic), call.Timeout, call.Cancellation));
+        return left.Zip(received, (all, each) => each.Backlog < 0 ? all : Math.Min(all, each.Backlog)).Sum();
+    }
+
     public static PartitionId[] IdsOf(TopicImage topic) =>
         [.. Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index))];
 

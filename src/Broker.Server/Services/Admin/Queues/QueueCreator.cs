@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Routing.Requests;
@@ -22,10 +23,14 @@ internal sealed class QueueCreator(
     QueueRequests groups,
     TopicService topics,
     ConfigAlteration configs,
+    LiveOptions options,
     Authorizer authorizer,
     AuditLog audit)
 {
     private const string DeadLetterConfig = ShareConfigTable.DeadLetterTopic;
+
+    /// <summary>A body of 4 MiB and its headers.</summary>
+    private const int MaxMessageBytes = 5 << 20;
 
     /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
     private const int MaxAttempts = 3;
@@ -97,7 +102,7 @@ internal sealed class QueueCreator(
         // Below the feature level the steps are separate. The queue's topic is last, so a retry completes them.
         List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
         if (!exists)
-            steps.Add(topic is null ? changes.Create(spec) : QueueChanges.Configure(topic, ofTopic));
+            steps.Add(topic is null ? changes.Create(WithSizeLimit(spec)) : QueueChanges.Configure(topic, ofTopic));
         if (!request.IsTemporary)
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
@@ -110,6 +115,13 @@ internal sealed class QueueCreator(
             audit.Changed(call, "CreateQueue", $"{Resource.Topic(name)}");
         return new(Created: !exists);
     }
+
+    /// <summary>Raises only Kafka's default limit, and none that the request or an operator has chosen.</summary>
+    private TopicWish WithSizeLimit(TopicWish queue) =>
+        options.At(cluster.Image).Topics.MaxMessageBytes != TopicSettings.Default.MaxMessageBytes
+        || queue.Configs.Any(each => each.Key == TopicConfigTable.MaxMessageBytes)
+            ? queue
+            : queue with { Configs = [.. queue.Configs, new(TopicConfigTable.MaxMessageBytes, $"{MaxMessageBytes}")] };
 
     private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
     {

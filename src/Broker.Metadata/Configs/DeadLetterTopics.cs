@@ -1,0 +1,20 @@
+namespace Broker.Metadata;
+
+/// <summary>Recognizes and names the dead-letter topics that the broker creates.</summary>
+public static class DeadLetterTopics
+{
+    private const int MaxReadableLength = 200;
+
+    public static bool IsDefaultName(string topic) =>
+        topic.EndsWith(QueueConfigs.DeadLetterSuffix, StringComparison.Ordinal);
+
+    /// <summary>An id that is not a valid topic name gets a hash, so that subscriptions do not share a topic.</summary>
+    public static string OfSubscription(string group) =>
+        QueueConfigs.DeadLetterTopicOf(TopicNames.Check(group + QueueConfigs.DeadLetterSuffix) is null
+            ? group
+            : $"{group[..Math.Min(group.Length, MaxReadableLength)]}-{SubscriptionConfigs.HashOf(group)}");
+
+    /// <summary>Whether it is the default of a subscription, which the broker creates and writes by itself.</summary>
+    public static bool IsImplicit(string group, string topic) =>
+        SubscriptionConfigs.IsDurable(group) && topic == OfSubscription(group);
+}

@@ -1,0 +1,7 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>A client that receives from a share group without being its member.</summary>
+/// <param name="Protocol"><c>amqp</c> or <c>http</c>.</param>
+/// <param name="Broker">The id of the broker to which it is connected.</param>
+/// <param name="Receivers">Its links, or its requests in progress; 0 between an HTTP worker's requests.</param>
+public sealed record QueueReceiver(string Protocol, string ClientId, string Host, int Broker, int Receivers);

@@ -1,0 +1,8 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>The AMQP and HTTP consumers of a share group, and its dead letters.</summary>
+/// <param name="DeadLetters">
+/// The records of its dead-letter topic that were neither redriven nor received. Null if it has no such topic, if that
+/// is unavailable, or if the caller may not describe it.
+/// </param>
+public sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? DeadLetters);

@@ -1,0 +1,183 @@
+using Amqp;
+using Amqp.Framing;
+using Amqp.Types;
+using Broker.Client.Administration;
+using Broker.Client.Queues;
+using Broker.Metadata;
+using Broker.Protocol.Admin;
+using static Broker.Amqp.Tests.Support.AmqpCluster;
+
+namespace Broker.Amqp.Tests;
+
+/// <summary>What a JMS application expects of queues and subscriptions, on real brokers.</summary>
+public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCluster>
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private QueueClient Queues => cluster.Client.Queues;
+
+    [Fact]
+    public async Task A_declared_queue_is_created_on_first_use_and_takes_4_MiB()
+    {
+        Session[] sessions = [await cluster.ConnectAsync(1), await cluster.ConnectAsync(2)];
+        ReceiverLink receiver = Receiver(sessions[0], "/queues/large");
+        SenderLink sender = new(sessions[1], "out", new Target { Address = "large", Capabilities = ["queue"] }, null);
+
+        await sender.SendAsync(new Message(new byte[4 << 20]), Limit);
+
+        Assert.Equal(4 << 20, ((byte[])(await receiver.ReceiveAsync(Limit)).Body).Length);
+        Assert.True(await Queues.ExistsAsync("large", Token));
+    }
+
+    [Theory]
+    [InlineData("undeclared")]
+    [InlineData("queue://missing.dlq")]
+    [InlineData("queue://temp-queue.1.gone")]
+    public async Task Other_addresses_are_not_created(string address)
+    {
+        ReceiverLink receiver = Receiver(await cluster.ConnectAsync(), address, credit: 0);
+
+        await UntilAsync(() => Task.FromResult(receiver.Error is not null));
+
+        Assert.Equal(AmqpFault.NotFound, receiver.Error.Condition);
+    }
+
+    [Theory]
+    [InlineData("session", null)]
+    [InlineData("session-group", "customer")]
+    public async Task A_session_keeps_its_order_across_links(string queue, string? group)
+    {
+        await Queues.CreateAsync(queue, new() { Partitions = 4 }, Token);
+        Session session = await cluster.ConnectAsync();
+        foreach (string body in Numbers(12))
+            await SendAsync(session, queue, new Message(body) { Properties = new() { GroupId = group } });
+
+        Assert.Equal(Numbers(12), await AcceptAsync(Receiver(session, queue), 12));
+    }
+
+    [Theory]
+    [InlineData("plain", "plain.dlq")]
+    [InlineData("jms", "queue://jms.dlq")]
+    public async Task Dead_letters_are_counted_and_received_like_a_queue(string queue, string address)
+    {
+        Session session = await cluster.ConnectAsync();
+        await SendAsync(session, $"queue://{queue}", new Message("a"));
+        ReceiverLink worker = Receiver(session, queue);
+        worker.Reject(await worker.ReceiveAsync(Limit), new Error("app:invalid") { Description = "No price." });
+        await UntilAsync(async () => (await UsageAsync(queue)).DeadLetters == 1);
+
+        ReceiverLink reader = Receiver(session, address);
+        Message letter = await reader.ReceiveAsync(Limit);
+        reader.Accept(letter);
+
+        Assert.Equal(("a", "rejected"), (letter.Body, letter.ApplicationProperties["broker-dlq-reason"]));
+        await UntilAsync(async () => (await UsageAsync(queue)).DeadLetters == 0);
+    }
+
+    [Fact]
+    public async Task The_consumers_of_all_brokers_are_listed_until_they_leave()
+    {
+        await Queues.CreateAsync("listed", token: Token);
+        ReceiverLink first = Receiver(await cluster.ConnectAsync(1, "a"), "listed");
+        Receiver(await cluster.ConnectAsync(2, "b"), "listed", credit: 0);
+        await UntilAsync(async () => (await UsageAsync("listed")).Consumers.Count == 2);
+
+        await first.CloseAsync(Limit, null);
+
+        await UntilAsync(async () => (await UsageAsync("listed")).Consumers is [("amqp", "b", "127.0.0.1", 2, 1)]);
+    }
+
+    [Fact]
+    public async Task A_durable_subscription_backs_off_and_keeps_what_fails()
+    {
+        const string Group = "amqp.app|failing";
+        await Queues.ConfigureAsync(Group, Config(ShareConfigTable.DeliveryCountLimit, "2"), Token);
+        Session session = await cluster.ConnectAsync();
+        ReceiverLink subscriber = await SubscribeAsync(session, "failing");
+        await SendAsync(session, "failing", new Message("a"));
+
+        for (int i = 0; i < 2; i++)
+            subscriber.Modify(await subscriber.ReceiveAsync(Limit), deliveryFailed: true);
+        await UntilAsync(async () => (await UsageAsync(Group)).DeadLetters == 1);
+
+        var configs = (await Queues.DescribeConfigsAsync(Group, Token)).ToDictionary(c => c.Name, c => c.Value);
+        Assert.Equal("1000", configs[ShareConfigTable.RetryBackoffMs]);
+        Assert.Equal(["a"], await AcceptAsync(Receiver(session, "amqp.app-failing-3fae3f0ab1503cb5.dlq"), 1));
+    }
+
+    [Fact]
+    public async Task Retention_dead_letters_what_a_durable_subscription_has_not_read()
+    {
+        Session session = await cluster.ConnectAsync();
+        await (await SubscribeAsync(session, "unread")).DetachAsync();
+        await SendAsync(session, "unread", new Message("a"));
+
+        await cluster.Client.Configs.AlterAsync(ConfigResourceType.Topic, "unread", Config("retention.ms", "1"), Token);
+
+        await UntilAsync(async () => (await UsageAsync("amqp.app|unread")).DeadLetters == 1);
+    }
+
+    [Theory]
+    [InlineData("same", "1 = 1", "before")]
+    [InlineData("changed", "2 = 2", "after")]
+    [InlineData("removed", null, "after")]
+    public async Task Another_selector_starts_a_durable_subscription_again(string topic, string? selector, string first)
+    {
+        Session session = await cluster.ConnectAsync(1);
+        await (await SubscribeAsync(session, topic, "1 = 1")).DetachAsync();
+        await SendAsync(session, topic, new Message("before"));
+
+        ReceiverLink again = await SubscribeAsync(await cluster.ConnectAsync(2), topic, selector);
+        await SendAsync(session, topic, new Message("after"));
+
+        Assert.Equal([first], await AcceptAsync(again, 1));
+        await again.CloseAsync(Limit, null);
+        Assert.Empty(cluster.Brokers[2].Node.Cluster!.Image.ConfigsOfGroup($"amqp.app|{topic}"));
+    }
+
+    private static string[] Numbers(int count) => [.. Enumerable.Range(0, count).Select(i => $"{i}")];
+
+    private static Dictionary<string, string?> Config(string name, string value) => new() { [name] = value };
+
+    private static Map? Filter(string? selector) =>
+        selector is null ? null : new() { [new Symbol("s")] = new DescribedValue(0x0000468C00000004UL, selector) };
+
+    private static async Task SendAsync(Session session, string address, params IEnumerable<Message> messages)
+    {
+        var sender = new SenderLink(session, $"{Guid.NewGuid()}", address);
+        await Task.WhenAll(messages.Select(message => sender.SendAsync(message, Limit)));
+        await sender.CloseAsync(Limit, null);
+    }
+
+    private static ReceiverLink Receiver(Session session, string address, int credit = 1000, string? selector = null)
+    {
+        var source = new Source { Address = address, FilterSet = Filter(selector) };
+        var receiver = new ReceiverLink(session, $"{Guid.NewGuid()}", source, null);
+        if (credit > 0)
+            receiver.SetCredit(credit);
+        return receiver;
+    }
+
+    private static async Task<ReceiverLink> SubscribeAsync(Session session, string topic, string? selector = null)
+    {
+        var attached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var source = new Source { Address = $"topic://{topic}", Durable = 2, FilterSet = Filter(selector) };
+        var receiver = new ReceiverLink(session, topic, source, (_, _) => attached.SetResult());
+        await attached.Task.WaitAsync(Limit, Token);
+        return receiver;
+    }
+
+    private static async Task<List<string>> AcceptAsync(ReceiverLink receiver, int count)
+    {
+        List<string> bodies = [];
+        while (bodies.Count < count && await receiver.ReceiveAsync(Limit) is { } message)
+        {
+            bodies.Add((string)message.Body);
+            receiver.Accept(message);
+        }
+
+        return bodies;
+    }
+
+    private async Task<QueueUsage> UsageAsync(string group) => (await Queues.DescribeUsageAsync(group, Token))!;
+}
