@@ -33,7 +33,8 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
             "is compacted or has relaxed durability, so it could lose records. Use another topic.",
         PartitionFault.InvalidRecord =>
             "validates schemas, which a dead letter may not match. Use another topic, or turn its validation off.",
-        PartitionFault.BacklogFull => $"{Full} Run `broker queue redrive`, delete the records that you have handled with "
+        PartitionFault.BacklogFull =>
+            $"{Full} Run `broker queue redrive`, delete the records that you have handled with "
             + $"`broker topic delete-records`, or raise its {QueueConfigs.MaxBacklogBytes}.",
         _ => $"is unavailable ({fault}).",
     };
