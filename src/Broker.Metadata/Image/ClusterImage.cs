@@ -3,7 +3,7 @@ using Broker.Model;
 
 namespace Broker.Metadata;
 
-// Legal changes, each by its record and no other way:
+// Only these records change an image. Each is valid as follows:
 //   ClusterCreated        only on an image without a cluster id
 //   ReplicationDefaultSet with a positive factor
 //   FeatureLevelRaised    up only
@@ -12,16 +12,16 @@ namespace Broker.Metadata;
 //   BrokerUnfenced        of the process that is registered
 //   BrokerUnregistered    always; removes its configs too
 //   TopicCreated          name and id both free
-//   SingleReplicaCreated  of a topic that is there
-//   PartitionsAdded       directly behind the last partition
-//   TopicDeleted          of a topic that is there; its id stays in DeletedTopics until many others follow
-//   LeadershipReported    term up, or the same leader in the same term; anything else in it is passed over
-//   ProducerIdsAllocated  directly behind the last block
-//   PartitionsReassigned  of partitions that are there; see ReplicaMoves
-//   ReassignmentsFinished of the target that is under way; anything else in it is passed over
-//   PartitionsPinned      of partitions that are there
+//   SingleReplicaCreated  of an existing topic
+//   PartitionsAdded       directly after the last partition
+//   TopicDeleted          of an existing topic; its id stays in DeletedTopics until many others follow
+//   LeadershipReported    a higher term, or the same leader in the same term; other entries are ignored
+//   ProducerIdsAllocated  directly after the last block
+//   PartitionsReassigned  of existing partitions; see ReplicaMoves
+//   ReassignmentsFinished of the current target; other entries are ignored
+//   PartitionsPinned      of existing partitions
 //   BrokerDraining        of a broker that is registered; outlives its processes and incarnations
-//   TopicConfigsChanged   of a topic that is there
+//   TopicConfigsChanged   of an existing topic
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
 //   GroupConfigsChanged   always
 //   AccessChanged         always

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 public interface IScheduler
 {
     /// <summary>
-    /// Makes a loop that runs <paramref name="round"/> whenever it has been signalled. An exception that leaves a round
+    /// Creates a loop that runs <paramref name="round"/> whenever it is signalled. An exception that leaves a round
     /// is a broken invariant: it ends the process.
     /// </summary>
     ILoop CreateLoop(string name, LoopKind kind, Action round);

@@ -218,7 +218,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return found;
     }
 
-    /// <summary>Makes a replica's directory, if it is missing, durably; returns its path.</summary>
+    /// <summary>Durably creates a replica's directory if it is missing, and returns its path.</summary>
     public string MakePartition(PartitionId id)
     {
         // Flush even if it exists: a previous process may have created it and crashed before the flush.

@@ -11,7 +11,7 @@ namespace Broker.Server.Routing.Inspection;
 
 /// <summary>
 /// Gets the reports of any broker, or throws an <see cref="AdminException"/> within the call's timeout. It uses peer
-/// calls because, unlike tunnels, they are relayed around a broken link. Callers authorize. Thread-safe.
+/// calls, or tunnels for a broker before 1.1.0. Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class BrokerInspector(
     PeerMesh mesh, LocalInspection local, TunnelInspection older, TimeProvider time)
