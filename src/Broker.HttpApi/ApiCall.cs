@@ -94,7 +94,8 @@ public sealed class ApiCall
     internal Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request)
         where TRequest : class
-        where TResponse : class => RunAsync(caller => Services.Admin.RunAsync(caller, operation, request));
+        where TResponse : class =>
+        RunAsync(caller => Services.Admin.RunAsync(caller with { Timeout = TopicAdmin.Timeout }, operation, request));
 
     /// <summary>Calls a service, within the limit on administrative requests and the request-time quota.</summary>
     internal Task<T> RunAsync<T>(Func<CallContext, Task<T>> service)

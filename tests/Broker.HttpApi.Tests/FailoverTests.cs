@@ -35,6 +35,24 @@ public sealed class FailoverTests
         (await configs).Problem(503, "BROKER_NOT_AVAILABLE");
     }
 
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_redrive_waits_through_a_long_election()
+    {
+        await using var cluster = new ApiCluster();
+        await cluster.InitializeAsync();
+        await cluster.Api.OkAsync("POST queues", "{'name':'jobs','replicationFactor':3}");
+        await Task.WhenAll(cluster.Cluster[2].KillAsync(), cluster.Cluster[3].KillAsync());
+        Task<JsonNode> redrive = cluster.Api.OkAsync("POST queues/jobs/redrive", "{'deadLetterTopic':'jobs.dlq'}");
+
+        // The outage outlasts the default timeout of a call, which is 10 s.
+        await Task.Delay(TimeSpan.FromSeconds(11), Token);
+        cluster.Cluster[2].Start();
+        cluster.Cluster[3].Start();
+
+        Assert.True((bool)(await redrive)["isComplete"]!);
+    }
+
     private static async Task RunAsync(params string[] faults)
     {
         await using var cluster = new ApiCluster();
