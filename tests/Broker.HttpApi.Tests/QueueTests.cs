@@ -20,7 +20,8 @@ public sealed class QueueTests(ApiCluster cluster)
 
         JsonNode received = await Api.OkAsync("POST queues/tiny/receive", "{'waitMs':30000}");
         Assert.Equal(["a"], Column(received["records"], "value"));
-        (await Api.SendAsync("DELETE queues/tiny")).Problem(409);
+        (await Api.SendAsync("DELETE queues/tiny")).Problem(409, "Queue 'tiny' was not deleted: it has");
+        (await Api.SendAsync("POST queues/none/redrive", "{}")).Problem(400, "Group 'none' cannot be redriven: it has");
         await Api.OkAsync("DELETE queues/tiny?force=true");
         (await Api.SendAsync("GET topics/tiny")).Problem(404);
     }

@@ -90,8 +90,14 @@ internal static class QueueEndpoints
         }
         catch (AdminException e) when (e.Code == ErrorCode.PolicyViolation)
         {
-            throw new ProblemException(409, ErrorText.NameOf(e.Code), e.Message, "Drain it, or set force=true.");
+            throw new ProblemException(409, ErrorText.NameOf(e.Code), DetailOf(e), "Drain it, or set force=true.");
         }
+        catch (AdminException e) when (e.Code == ErrorCode.NonEmptyGroup)
+        {
+            throw KafkaErrors.Of(e.Code, DetailOf(e));
+        }
+
+        string DetailOf(AdminException refusal) => $"Queue '{group}' was not deleted: {refusal.Message}";
     }
 
     internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
@@ -132,6 +138,10 @@ internal static class QueueEndpoints
         catch (AdminException e) when (step is not null)
         {
             throw KafkaErrors.Of(e.Code, $"The redrive stopped after {step.Redriven} records: {e.Message}");
+        }
+        catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
+        {
+            throw KafkaErrors.Of(e.Code, $"Group '{group}' cannot be redriven: {e.Message}");
         }
     }
 
