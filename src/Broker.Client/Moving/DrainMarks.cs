@@ -17,6 +17,7 @@ public sealed class DrainMarks : IDrainMarks
     private const sbyte Set = 0;
     private const sbyte Delete = 1;
     private const string Mark = "broker.draining";
+    private const string Resumes = ". The drain then resumes by itself, unless you cancel it";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -45,9 +46,9 @@ public sealed class DrainMarks : IDrainMarks
             if (!status.IsStarted)
                 throw new RequestException(ErrorCode.NoReassignmentInProgress, failed, "the drain was cancelled");
             if (status.NoDestination is not null)
-                throw new NoRoomException(status.NoDestination);
+                throw new NoRoomException(status.NoDestination + Resumes);
             if (status.NoMajority is not null)
-                throw new RequestException(ErrorCode.InvalidReplicaAssignment, failed, status.NoMajority);
+                throw new RequestException(ErrorCode.InvalidReplicaAssignment, failed, status.NoMajority + Resumes);
             progress?.Invoke(status.ReplicasLeft);
             await Task.Delay(PollInterval, _client.Options.Clock, token).ConfigureAwait(false);
         }

@@ -79,7 +79,8 @@ public sealed class BalancedClusterTests
         // No move can start under this leader, so the next one must plan from the committed drain.
         await client.Balancer.SetMaintenanceAsync(new(leader.Id), true, Token);
         await client.Balancer.SetMaintenanceAsync(spare, true, Token);
-        await Assert.ThrowsAsync<NoRoomException>(() => client.Draining.DrainAsync(leaving, token: Token));
+        var stuck = await Assert.ThrowsAsync<NoRoomException>(() => client.Draining.DrainAsync(leaving, token: Token));
+        Assert.Contains("resumes by itself", stuck.Message);
         Assert.Contains(audit.Lines, line => line.Contains("StartDrain") && line.Contains($"broker={leaving}"));
         await UntilWarnedAsync(client, "drain_stuck", "a partition has replicas on");
 
