@@ -50,7 +50,15 @@ internal static class QueueFlaws
         new("early-job",
             Bad: story => story.Queues(5).Wait(1.9).Receives(1, value: 5),
             Good: story => story.Queues(5).Wait(2).Receives(1, value: 5)),
+
+        new("unordered-job",
+            Bad: story => story.Groups().Receives(1, 3).Receives(2, 27).Job(1, Jobs.Accept, value: 3),
+            Good: story => story.Groups().Receives(1, 3).Job(1, Jobs.Accept, value: 3).Receives(2, 27)),
     ];
+
+    /// <summary>Jobs 3 and 27 are in one ordered group.</summary>
+    private static Story Groups(this Story story) => story.Record(8, Invoke, Jobs.Order, Nothing.Value)
+        .Record(8, Ok, Jobs.Order, Nothing.Value).Queues(3).Sends(0, 0, 27, 1);
 
     private static Story Queues(this Story story, long value) =>
         story.Tells(Jobs.Queue, new Keys([0])).Sends(0, 0, value, 0);

@@ -54,7 +54,7 @@ internal sealed class Evidence(History history, Promises promises)
         "bank-total" => Require(kind => kind.Function == Functions.Accounts, "no accounts were kept") ?? Transactions,
         "nonmonotonic-commit" => Commits ?? Succeeded(Functions.Committed, "no committed offset was fetched"),
         "group-skip" => Members ?? (ReadWriteTransactions is null ? null : Commits),
-        "unfinished-job" or "returned-job" or "double-lock" or "early-job" => Deliveries,
+        "unfinished-job" or "returned-job" or "double-lock" or "early-job" or "unordered-job" => Deliveries,
         "torn-job" => Succeeded(Jobs.Process, "no job was processed in a transaction"),
         "nonlinearizable" => Succeeded(Functions.Read, "no register was read"),
         "lost-topic" => Succeeded(Functions.Create, "the workload created no topic"),

@@ -34,6 +34,7 @@ internal static class Glossary
         ["returned-job"] = "A queued record returned after a confirmed accept",
         ["double-lock"] = "Two share consumers held a record's lock under one leader",
         ["early-job"] = "A delayed record was delivered early",
+        ["unordered-job"] = "A record overtook an earlier one of its ordered group",
         ["torn-job"] = "A queued record and its result were not committed together, exactly once",
         ["nonlinearizable"] = "A register's history is not linearizable",
         ["lost-topic"] = "A created partition does not exist",

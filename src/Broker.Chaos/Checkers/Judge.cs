@@ -25,7 +25,7 @@ internal static class Judge
         new G0(), new G0Realtime(), new G1a(), new G1b(), new G1c(),
         new PrecommittedRead(), new TornTransaction(), new ConsumedTwice(), new BankTotal(),
         new ConsumerStuck(), new NonmonotonicCommit(), new GroupSkip(),
-        new UnfinishedJob(), new ReturnedJob(), new DoubleLock(), new EarlyJob(), new TornJob(),
+        new UnfinishedJob(), new ReturnedJob(), new DoubleLock(), new EarlyJob(), new UnorderedJob(), new TornJob(),
         new Nonlinearizable(), new LostTopic(), new UndeadTopic(),
         new DifferentReplicas(), new BrokerEnded(), new Unhealed(), new NoProgress(), new FaultNotFired(),
         new Unavailable(promises.Unavailability),

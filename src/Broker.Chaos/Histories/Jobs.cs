@@ -9,6 +9,9 @@ internal static class Jobs
     /// <summary><see cref="Keys"/>, from the nemesis at the start: the partitions of the queue.</summary>
     public const string Queue = "work-queue";
 
+    /// <summary>At the start, if the queue keeps each <see cref="GroupOf"/> in order.</summary>
+    public const string Order = "order-groups";
+
     public const string Receive = "receive";
     public const string Accept = "accept";
     public const string Release = "release";
@@ -35,6 +38,8 @@ internal static class Jobs
         function is Receive or Accept or Release or Reject or Renew or Process or Result or DeadLetter or Expired;
 
     public static TimeSpan? DelayOf(long value) => value % 5 == 0 ? TimeSpan.FromSeconds(1 + (value % 4)) : null;
+
+    public static long? GroupOf(long value) => value % 3 == 0 && DelayOf(value) is null ? value % 8 : null;
 
     public static TimeSpan? TimeToLiveOf(long value) => value % 7 == 0 ? TimeSpan.FromSeconds(1.5) : null;
 }

@@ -13,8 +13,9 @@ using Broker.Protocol.Records;
 namespace Broker.Chaos.Workloads.Queues;
 
 /// <summary>
-/// Producers send jobs, some delayed or expiring, and the workers of one share group accept, release, reject, renew
-/// and abandon them. In the end the queue is drained and its dead letters are read. Workers use the SDK or AMQP.
+/// Producers send jobs, some delayed, expiring, urgent or in ordered groups, and the workers of one share group accept,
+/// release, reject, renew and abandon them. In the end the queue is drained and its dead letters are read.
+/// Workers use the SDK or AMQP.
 /// </summary>
 /// <param name="inTransactions">Each accept is part of a transaction that writes the job's result.</param>
 internal sealed class Share(bool inTransactions = false) : IWorkload
@@ -29,6 +30,7 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
 
     private readonly ValueCounter _values = new();
     private readonly KnownOffsets _known = new();
+    private bool _isOrdered;
 
     public string Name => inTransactions ? "share-txn" : "share";
 
@@ -55,7 +57,10 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
         };
         await client.Queues.ConfigureAsync(GroupOf(stage), configs, token);
         if (stage.Library.Links is null)
+        {
+            await OrderAsync(stage, client, token);
             return;
+        }
 
         // A group that never reads keeps the finished jobs for the final reads.
         (string topic, string keeper) = (stage.Names.Topic(Topic), stage.Names.Group("keeper"));
@@ -108,8 +113,32 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
             _known.Note(stage.Keys.KeyOf(end.Key), end.Value.Value - 1);
     }
 
-    private static IEnumerable<KeyValuePair<string, byte[]?>> HeadersOf(long value)
+    /// <summary>Not for AMQP, whose workers continue with their prefetched jobs after they release one.</summary>
+    private async Task OrderAsync(Stage stage, BrokerClient client, CancellationToken token)
     {
+        try
+        {
+            Dictionary<string, string?> configs = new() { ["share.ordering"] = "group" };
+            configs["share.priority.enable"] = "true";
+            await client.Queues.ConfigureAsync(GroupOf(stage), configs, token);
+        }
+        catch (RequestException)
+        {
+            // The cluster is below feature level 10.
+            return;
+        }
+
+        _isOrdered = true;
+        await stage.NewProcess()
+            .DoAsync(Jobs.Order, Nothing.Value, () => Task.FromResult<OperationValue>(Nothing.Value));
+    }
+
+    private IEnumerable<KeyValuePair<string, byte[]?>> HeadersOf(long value)
+    {
+        if (_isOrdered && Jobs.GroupOf(value) is { } group)
+            yield return new(QueueHeaders.GroupId, RecordValue.Write(group));
+        if (_isOrdered && value % 11 == 0)
+            yield return new(QueueHeaders.Priority, RecordValue.Write(value % 10));
         if (Jobs.DelayOf(value) is { } delay)
             yield return new(QueueHeaders.Delay, RecordValue.Write((long)delay.TotalMilliseconds));
         if (Jobs.TimeToLiveOf(value) is { } timeToLive)
