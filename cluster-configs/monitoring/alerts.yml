@@ -329,6 +329,14 @@ groups:
           summary: "An open transaction holds jobs of a queue on broker {{ $labels.broker }}"
           description: End it, or fence its producer. See queue_held in docs/runbooks.md.
 
+      - alert: QueueIndexFull
+        expr: broker_health_condition{condition="queue_index_full"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} lacks the memory to order the whole backlog of a queue"
+          description: Add workers or memory. See queue_index_full in docs/runbooks.md.
+
       - alert: DeadLettersBlocked
         expr: broker_health_condition{condition="dead_letters_blocked"} == 1
         for: 5m

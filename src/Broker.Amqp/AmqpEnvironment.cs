@@ -1,3 +1,4 @@
+using Broker.Amqp.Selectors;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
@@ -11,5 +12,8 @@ public static class AmqpEnvironment
     public static BrokerEnvironment WithAmqp(this BrokerEnvironment environment) =>
         environment.WithExtension(ExtensionId.Amqp, context => context.Options.Amqp.Bind is { } bind
             ? new AmqpExtension(context.Listen(new ListenerOptions(AmqpSettings.Listener, bind, bind)))
-            : null);
+            : null) with
+        {
+            TypedProperties = MessageProperties.ReadStored,
+        };
 }

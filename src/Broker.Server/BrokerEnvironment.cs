@@ -5,6 +5,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Network;
+using Broker.Server.Queues.Selectors;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -57,6 +58,9 @@ public sealed partial record BrokerEnvironment
 
     internal ImmutableDictionary<ExtensionId, ExtensionFactory> Extensions { get; init; } =
         ImmutableDictionary<ExtensionId, ExtensionFactory>.Empty;
+
+    /// <summary>For selectors. A partition's leader needs it even if its own AMQP listener is off.</summary>
+    internal TypedProperties? TypedProperties { get; init; }
 
     /// <summary>Off in simulations, where the summary's timer would make a traced run differ from its seed.</summary>
     internal bool SummarizesLogs { get; init; }

@@ -85,7 +85,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     }
 
     [Fact]
-    public async Task A_controlled_shutdown_closes_connections_and_keeps_their_messages_uncounted()
+    public async Task A_controlled_shutdown_closes_connections_and_marks_their_messages_as_repeats()
     {
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(this));
         await using TestCluster cluster = await TestCluster.StartAsync(Options("PLAINTEXT", loggers), Token);
@@ -101,7 +101,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         Message again = await new ReceiverLink(new Session(after), "in", "jobs").ReceiveAsync(Limit);
 
         Assert.Equal(AmqpFault.ConnectionForced, await closed);
-        Assert.Equal(("a", 0u), (again.Body, again.Header?.DeliveryCount ?? 0));
+        Assert.Equal(("a", 1u), (again.Body, again.Header?.DeliveryCount ?? 0));
         await after.CloseAsync(Limit, null);
     }
 

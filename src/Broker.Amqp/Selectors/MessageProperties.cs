@@ -1,6 +1,7 @@
 using System.Text;
 using Broker.Amqp.Messages;
 using Broker.Amqp.Wire;
+using Broker.Protocol.Records;
 using Broker.Server.Queues.Selectors;
 
 namespace Broker.Amqp.Selectors;
@@ -29,6 +30,28 @@ internal static class MessageProperties
         object?[] values = new object?[selector.Identifiers.Count];
         Read(message, selector.Identifiers, values);
         return selector.IsTrueFor(values);
+    }
+
+    /// <inheritdoc cref="TypedProperties"/>
+    public static void ReadStored(in RecordView record, Selector selector, object?[] values)
+    {
+        // As in RecordMessage, a later property header means that a Kafka application has only copied the envelope.
+        Envelope envelope = default;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (header.Key.StartsWith("amqp."u8))
+                envelope = header.Key.SequenceEqual(Envelope.HeaderUtf8) ? new Envelope(header.Value) : default;
+        }
+
+        try
+        {
+            if (envelope.IsPresent)
+                Read(Sections.Parse(envelope.BeforeBody), selector.Identifiers, values);
+        }
+        catch (AmqpFault)
+        {
+            // Any producer can write the header. The record is then delivered with its text headers.
+        }
     }
 
     private static void Read(in Sections message, Dictionary<string, int> identifiers, object?[] values)

@@ -11,11 +11,15 @@ public static class GroupConfigPlanner
         FeatureLevelPlanner.Require(image, FeatureLevel.ExtendedConfigs, "Changing the configs of a group");
 
     /// <summary>Null if the cluster's feature level supports all of these changes.</summary>
-    public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes) =>
-        changes.Any(change => change.Operation == ConfigOperation.Set
-            && ShareConfigTable.All.Any(config => config.Name == change.Name))
+    public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes)
+    {
+        string[] names = [.. changes.Where(each => each.Operation == ConfigOperation.Set).Select(each => each.Name)];
+        if (Array.Find(names, name => name is ShareConfigTable.Ordering or ShareConfigTable.PriorityEnable) is { } set)
+            return FeatureLevelPlanner.Require(image, FeatureLevel.QueueSemantics, $"Group config '{set}'");
+        return ShareConfigTable.All.Any(config => names.Contains(config.Name))
             ? FeatureLevelPlanner.Require(image, FeatureLevel.ShareGroups, "A share group config")
             : Require(image);
+    }
 
     public static Plan Change(ClusterImage image, GroupConfigSpec spec)
     {

@@ -21,8 +21,8 @@ public static class QueueConfigs
             -1,
             -1,
             long.MaxValue,
-            "The size at which a partition refuses writes, measured from a queue's first unfinished record or another "
-            + "topic's log start; -1 for no limit."),
+            "The size at which a partition refuses writes: that of a queue's unfinished records, or of another "
+            + "topic's log; -1 for no limit."),
     ];
 
     /// <summary>The configs with which a queue's topic is created.</summary>

@@ -51,7 +51,12 @@ public static class ShareConfigTable
             IsolationLevel,
             ["read_uncommitted", "read_committed"],
             "Whether records of open and aborted transactions are delivered."),
+        Choice(
+            Ordering,
+            ["none", "group", "key", "partition"],
+            "Which records go to one consumer at a time, in order: those with the same group id, key or partition."),
         Whole(MaxRecordLocks, 2_000, 1, int.MaxValue, "The maximum number of locked records per partition."),
+        Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first."),
         Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
         Flag(RenewEnable, true, "Whether consumers may renew their locks."),
         Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),

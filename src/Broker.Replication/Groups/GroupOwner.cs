@@ -266,6 +266,15 @@ internal sealed partial class GroupOwner
     public void Transfer(BrokerId? wanted, TaskCompletionSource<bool> done)
     {
         BrokerId to = _avoidance.CheckTarget(_room.Successor(wanted, _inSync, Log.Log.LastIndex), wanted is not null);
+        if (_core.Role == RaftRole.Leader && to != BrokerId.None && _core.TransferTarget == BrokerId.None)
+        {
+            foreach (Proposal last in Machine.PrepareTransfer().Where(each => Replica.Quota.TryTake(each.Bytes)))
+            {
+                _proposals.Add(last);
+                _proposals.Append(_room, _inSync.Count);
+            }
+        }
+
         if (_core.Role != RaftRole.Leader || to == BrokerId.None || !_core.TransferLeadership(to))
             done.TrySetResult(_core.Role != RaftRole.Leader);
         else

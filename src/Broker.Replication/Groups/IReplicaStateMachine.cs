@@ -33,6 +33,9 @@ public interface IReplicaStateMachine
     /// <summary>This leader has committed an entry of its term, so it may serve reads (thesis 6.4).</summary>
     void LeaderReady(Term term);
 
+    /// <summary>Returns the entries to append just before a requested leadership transfer, which may fail.</summary>
+    IEnumerable<Proposal> PrepareTransfer() => [];
+
     /// <summary>A committed log-start entry was applied. Records below the offset may be deleted at any time.</summary>
     void LogStartMoved(Offset logStart);
 

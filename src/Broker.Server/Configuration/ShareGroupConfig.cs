@@ -33,6 +33,24 @@ internal sealed record ShareGroupConfig
     public string? DeadLetterTopic { get; init; }
 
     public bool CopiesDeadLetters { get; init; } = true;
+
+    public ShareOrdering Ordering { get; init; }
+
+    public bool HasPriorities { get; init; }
+
+    /// <summary>Whether the next record to deliver may not be the oldest available one.</summary>
+    public bool Reorders => HasPriorities || Ordering != ShareOrdering.None;
+}
+
+/// <summary>What makes records an ordered group.</summary>
+internal enum ShareOrdering
+{
+    None,
+    Group,
+
+    /// <summary>The group id, or the key of a record without one.</summary>
+    Key,
+    Partition,
 }
 
 internal enum ShareOffsetReset

@@ -47,6 +47,8 @@ internal sealed record ShareGroupOptions
             MaxRetryBackoff = maxBackoff > backoff ? maxBackoff : backoff,
             DeadLetterTopic = Text(ShareConfigTable.DeadLetterTopic) is { Length: > 0 } topic ? topic : null,
             CopiesDeadLetters = Text(ShareConfigTable.DeadLetterCopy) != "false",
+            Ordering = Enum.TryParse(Text(ShareConfigTable.Ordering), true, out ShareOrdering order) ? order : default,
+            HasPriorities = Text(ShareConfigTable.PriorityEnable) == "true",
         };
 
         string Text(string name) => configs.GetValueOrDefault(name, "");

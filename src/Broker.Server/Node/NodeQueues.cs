@@ -8,6 +8,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Security;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
@@ -28,6 +29,7 @@ internal sealed class NodeQueues
         GroupCoordinators groups,
         DiskReads decompression,
         BrokerOptions options,
+        TypedProperties? properties,
         ILoggerFactory loggers)
     {
         (PeerMesh mesh, Deadlines deadlines) = (parts.Peers.Mesh, parts.Listeners.Deadlines);
@@ -38,6 +40,7 @@ internal sealed class NodeQueues
             Cluster = cluster,
             Options = options.Groups.Share,
             Limits = options.Resources,
+            TypedProperties = properties,
             Budgets = budgets,
             Deadlines = deadlines,
             Decompression = decompression,

@@ -60,7 +60,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Transactions = NewTransactions(parts, control, options, environment);
         Queues = new NodeQueues(
             parts, control.View, control.Budgets, _host, Partitions, Groups, _decompression, options,
-            environment.Loggers);
+            environment.TypedProperties, environment.Loggers);
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
             control.Watch,

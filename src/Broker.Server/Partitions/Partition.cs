@@ -32,7 +32,6 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     private long _clientBytes;
     private long _highWatermark;
     private long _lastStable;
-    private long _backlogStart;
     private int _ledTerm = -1;
 
     /// <param name="leadershipChanged">Called by the owner when the leader, term or ISR changes.</param>
@@ -79,15 +78,23 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// <summary>The last stable offset. Never above a high watermark that is read after it.</summary>
     internal Offset LastStable => new(Volatile.Read(ref _lastStable));
 
-    /// <summary>The committed start offset of the share group that has the topic's name.</summary>
-    internal Offset BacklogStart
+    /// <summary>That of the share group that has the topic's name.</summary>
+    internal QueueProgress Progress
     {
-        get => new(Volatile.Read(ref _backlogStart));
-        set => Volatile.Write(ref _backlogStart, value.Value);
-    }
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = QueueProgress.None;
 
-    internal long BacklogBytes =>
-        Replica.BytesFrom(_settings.IsQueue ? Offset.Max(BacklogStart, Replica.LogStart) : Replica.LogStart);
+    internal long BacklogBytes
+    {
+        get
+        {
+            QueueProgress progress = _settings.IsQueue ? Progress : QueueProgress.None;
+            long all = Replica.BytesFrom(Offset.Max(progress.Start, Replica.LogStart));
+            long mixed = progress.Finished == 0 ? 0 : all - Replica.BytesFrom(progress.FinishedEnd);
+            return mixed <= 0 ? all : all - progress.ExemptBytes(mixed, _settings.MaxBacklogBytes);
+        }
+    }
 
     internal bool IsFull => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
 

@@ -39,7 +39,7 @@ internal sealed class QueueCleaner(
     {
         Dictionary<ShareReplica, long> earlier = _finished;
         _finished = led.Where(replica => replica.Partition.Settings.IsQueue)
-            .ToDictionary(replica => replica, replica => replica.Partition.BacklogStart.Value);
+            .ToDictionary(replica => replica, replica => replica.Partition.Progress.Start.Value);
         ShareReplica[] due =
             [.. _finished.Keys.Where(each => earlier.GetValueOrDefault(each) > each.Partition.Replica.LogStart.Value)];
         var topics = due.GroupBy(each => each.Topic)
@@ -63,6 +63,7 @@ internal sealed class QueueCleaner(
                 await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
             foreach (SharePartition share in replica.Led())
             {
+                share.Maintain();
                 if (share.IsQueue)
                     await share.Reader.FindOldestAsync();
                 else if (share.Config.DeadLetterTopic is not null && RetentionEnd(replica) is { } end)

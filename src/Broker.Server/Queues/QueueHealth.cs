@@ -20,6 +20,10 @@ internal static class QueueHealth
             () => replicas.Led().Count(share => share.HasOldHolds),
             "have jobs that an open transaction has held for 10 minutes; end the transaction or fence its producer");
         Add(
+            "queue_index_full",
+            () => replicas.Led().Count(share => share.Indexer.IsFull),
+            "lack the memory to order their whole backlog, so later jobs wait; add workers or memory");
+        Add(
             "dead_letters_blocked",
             () => replicas.Led().Count(share => share.AreDeadLettersBlocked),
             "cannot write their dead letters; `broker queue describe` shows the cause");

@@ -1,8 +1,10 @@
+using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
@@ -29,6 +31,11 @@ internal sealed record QueueResources
     public required ILogger Logger { get; init; }
 
     public required StateBudgets Budgets { get; init; }
+
+    public TypedProperties? TypedProperties { get; init; }
+
+    /// <summary>Limits the reads of background indexing, for a broker that takes over many backlogs at once.</summary>
+    public Turns Indexing { get; } = new(2);
 
     /// <summary>The budget of one partition, in runs and timers of all its groups.</summary>
     public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);

@@ -28,6 +28,9 @@ internal sealed class SharePartition : Deadline
     private readonly long _createdAt;
     private readonly DeadLetterPump _deadLetters;
     private readonly List<PartitionWaiter> _waiters = [];
+
+    // The members with a fetch in progress, by selector.
+    private readonly Dictionary<string, List<string>> _fetching = [];
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
     private long _timerDue = long.MaxValue;
@@ -50,6 +53,8 @@ internal sealed class SharePartition : Deadline
         _createdAt = resources.Deadlines.Now;
         Counts = resources.Traffic.Of(group, Topic);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
+        _machine?.Succession.TakeOver(replica.CommittedEnd);
+        Indexer = new BacklogIndexer(this, _budget, resources);
         _deadLetters = new DeadLetterPump(this, resources);
         Reader = new ShareReader(this, resources);
     }
@@ -65,6 +70,10 @@ internal sealed class SharePartition : Deadline
     public DeliveryCounts Counts { get; }
 
     public ShareReader Reader { get; }
+
+    public BacklogIndexer Indexer { get; }
+
+    public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || (IsQueue && IsExtended));
 
     public bool IsClosed => _isClosed;
 
@@ -92,7 +101,7 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
-                return IsQueue && Fetching.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
+                return IsQueue && _waiters.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
                     && state.Backlog > state.Delayed;
             }
@@ -121,9 +130,6 @@ internal sealed class SharePartition : Deadline
             }
         }
     }
-
-    /// <summary>The members with a fetch in progress. Use it only inside <see cref="Enter"/>.</summary>
-    public List<string> Fetching { get; } = [];
 
     public ShareGroupConfig Config
     {
@@ -177,6 +183,11 @@ internal sealed class SharePartition : Deadline
 
     private long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
 
+    private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
+
+    /// <summary>The members that compete for a fetch's records. Use it only inside <see cref="Enter"/>.</summary>
+    public List<string> FetchingLike(Acquisition fetch) => _fetching[fetch.Selector?.Text ?? ""];
+
     /// <summary>Takes the lock and brings the machine up to date. Call <see cref="Flush"/> after leaving it.</summary>
     /// <param name="machine">Null if the group has no state, or the leadership has ended.</param>
     public Lock.Scope Enter(out DeliveryMachine? machine)
@@ -206,7 +217,8 @@ internal sealed class SharePartition : Deadline
         {
             if (_isClosed)
                 return Task.FromResult(false);
-            if (_nextWrite is null && (_isReplaced || _machine?.Changes.Count > 0))
+            if (_nextWrite is null
+                && (_isReplaced || _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true }))
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
             (write, committed) = (_isProposed ? null : _nextWrite, _lastWrite);
             _isProposed = _nextWrite is not null;
@@ -232,12 +244,82 @@ internal sealed class SharePartition : Deadline
     public async Task<bool> ConfirmLeadershipAsync() =>
         await Partition.Replica.ReadBarrierAsync(CancellationToken.None) && !_isClosed;
 
+    /// <summary>True once acquired records may be sent.</summary>
+    /// <param name="confirmed">A confirmation of the leadership that the same request is waiting for, if any.</param>
+    public async Task<bool> ConfirmDeliveryAsync(Acquisition fetch, Task<bool>? confirmed)
+    {
+        bool isUnrecorded;
+        lock (_gate)
+            isUnrecorded = _machine is { } machine && machine.MarksRepeats(fetch) && machine.Repeats.Add(fetch, Uptime);
+        Task<bool> written = Flush();
+
+        // If a failover lost the acknowledgement of a group's previous record, that would return after this one.
+        return await (isUnrecorded ? written : confirmed ?? ConfirmLeadershipAsync())
+            && (!fetch.HasGroups || await written);
+    }
+
+    /// <summary>The write that passes the locks to the next leader, if it is the last one of this term.</summary>
+    public ShareWrite? PrepareTransfer()
+    {
+        lock (_gate)
+        {
+            if (_machine?.Ledger.Sent.TryFind(_machine.Ledger.Start, out _) != true)
+                return null;
+        }
+
+        ShareWrite? write = null;
+        return write = new ShareWrite(Term, () =>
+        {
+            lock (_gate)
+            {
+                if (_machine?.Succession.Prepare(Uptime) is not { } transfer)
+                    return null;
+                _machine.Ledger.Transfer = transfer;
+                byte[] entry = Encode(write!);
+                _machine.Ledger.Transfer = null;
+                _lastWrite = _nextWrite?.Committed ?? write!.Committed;
+                return entry;
+            }
+        });
+    }
+
+    /// <summary>Gives a queue with records a provisional state. Returns whether the group has any state.</summary>
+    public bool ProvideState()
+    {
+        using (Enter(out DeliveryMachine? machine))
+        {
+            if (_machine is not null || !NeedsIndex || Start is not { } start || start >= Limit)
+                return machine is not null;
+            _machine = new(new ShareLedger(start) { IsProvisional = true }, Counts, _resources.MaxEntries);
+            return true;
+        }
+    }
+
+    /// <summary>Call it periodically. It frees what is no longer used, and resumes indexing and expiry.</summary>
+    public void Maintain()
+    {
+        using (Enter(out DeliveryMachine? machine))
+        {
+            machine?.Searches.ForgetIdle(Uptime);
+            if (machine is { Ledger.IsProvisional: true } && !IsQueue)
+                (_machine, _isReplaced) = (null, true);
+        }
+
+        Indexer.Schedule();
+        if (Partition.IsAttached)
+            _ = Flush();
+    }
+
     /// <summary>Discards the state, and starts at an offset unless that is null.</summary>
     public Task<bool> Replace(long? start, bool onlyIfMissing = false)
     {
         lock (_gate)
         {
-            if (!_isClosed && (_machine is null || !onlyIfMissing))
+            if (onlyIfMissing && IsQueue && _machine is { Ledger: { IsProvisional: true } ledger })
+            {
+                (ledger.IsProvisional, ledger.ConfigIndex, _isReplaced) = (false, _resources.Cluster.Image.Index, true);
+            }
+            else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
                 _machine = start is { } offset ? new(new ShareLedger(offset), Counts, _resources.MaxEntries) : null;
 
@@ -333,20 +415,22 @@ internal sealed class SharePartition : Deadline
     /// <summary>
     /// Registers a fetch. Until <see cref="EndFetch"/> it gets a fair share, and is woken when records are ready.
     /// </summary>
-    public void BeginFetch(string member, PartitionWaiter waiter)
+    public void BeginFetch(Acquisition fetch, PartitionWaiter waiter)
     {
         lock (_gate)
         {
-            Fetching.Add(member);
+            _fetching.TryAdd(fetch.Selector?.Text ?? "", []);
+            FetchingLike(fetch).Add(fetch.Member);
             _waiters.Add(waiter);
         }
     }
 
-    public void EndFetch(string member, PartitionWaiter waiter)
+    public void EndFetch(Acquisition fetch, PartitionWaiter waiter)
     {
         lock (_gate)
         {
-            Fetching.Remove(member);
+            if (FetchingLike(fetch) is var members && members.Remove(fetch.Member) && members.Count == 0)
+                _fetching.Remove(fetch.Selector?.Text ?? "");
             _lastFetch = Uptime;
             _waiters.Remove(waiter);
             WakeIfReady();
@@ -399,6 +483,7 @@ internal sealed class SharePartition : Deadline
             _nextWrite?.Abandon();
             Reader.DropLeftover();
             _resources.Deadlines.Remove(this);
+            _resources.Deadlines.Remove(Indexer);
             WakeAll();
         }
     }
@@ -425,7 +510,7 @@ internal sealed class SharePartition : Deadline
         ShareGroupConfig config = Config;
         if (config != machine.Config)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
-        machine.Config = config;
+        machine.Configure(config, IsQueue, IsExtended);
         machine.Advance(_resources.Now, Uptime);
         if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
@@ -443,7 +528,7 @@ internal sealed class SharePartition : Deadline
 
     private void Charge()
     {
-        int entries = _isClosed ? 0 : _machine?.Entries ?? 0;
+        int entries = _isClosed ? 0 : (_machine?.Entries + _machine?.IndexEntries) ?? 0;
         _budget.Add(working: entries - _charged);
         _charged = entries;
     }
@@ -452,13 +537,21 @@ internal sealed class SharePartition : Deadline
     {
         lock (_gate)
         {
-            byte[] changes = _isReplaced || _machine is null
-                ? LedgerCodec.Replace(Group, _machine?.Ledger)
-                : LedgerCodec.Update(Group, _machine.Ledger, _machine.Changes);
-            _machine?.Changes.Clear();
-            (_nextWrite, _isProposed, _isReplaced) = (null, false, false);
+            byte[] changes = Encode(_nextWrite!);
+            (_nextWrite, _isProposed) = (null, false);
             return changes;
         }
+    }
+
+    private byte[] Encode(ShareWrite write)
+    {
+        byte[] changes = _isReplaced || _machine is null
+            ? LedgerCodec.Replace(Group, _machine?.Ledger)
+            : LedgerCodec.Update(Group, _machine.Ledger, _machine.Changes);
+        _machine?.Changes.Clear();
+        _machine?.Repeats.Writing(write.Committed);
+        _isReplaced = false;
+        return changes;
     }
 
     // The timer is never postponed, so it also wakes fetches for events that another caller handled first.

@@ -1,13 +1,12 @@
-using System.Runtime.InteropServices;
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -23,10 +22,13 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private const int MaxReadBytes = 2 << 20;
     private const int MaxBytesPerTurn = 32 << 20;
     private const int MaxReadsPerTurn = 256;
-    private const int InlineInflatedBytes = 2 << 20;
-    private const int MaxRunsPerScan = 1 << 16;
-    private const int RetainedRuns = 1 << 10;
     private const int LeftoverMs = 1_000;
+
+    /// <summary>A selector is slow to evaluate, and other fetches wait meanwhile.</summary>
+    private const int MaxSearchBytesPerTurn = 1 << 20;
+
+    /// <summary>The records that a fetch picks are scattered, so it reads past a short run of them.</summary>
+    private const int ScatteredReadBytes = 64 << 10;
 
     /// <summary>After waiting so long for older records in remote storage, fetches take local ones.</summary>
     private const int MaxDownloadMs = 2_000;
@@ -48,7 +50,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private SharedRead? _leftover;
 
     // Only the fetch that holds _turns uses these.
-    private readonly List<ScheduledRun> _runs = [];
+    private readonly BatchScanner _scanner = new(resources);
     private long _bytesPerOffset = 1 << 10;
     private (long Offset, long Since) _downloading = (-1, 0);
 
@@ -62,7 +64,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             atLeastOne: true,
             into);
 
-    /// <summary>For background work. Returns a download only if it is slow.</summary>
+    /// <summary>Waits for remote records. The outcome has a pending download only after a timeout.</summary>
     public async ValueTask<FetchOutcome> ReadOrDownloadAsync(long offset, long maxBytes, LogSlices into)
     {
         FetchOutcome outcome;
@@ -82,15 +84,23 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         if (share.MayHaveStaleConfig && !await RefreshConfigAsync())
             return PartitionFault.NotLeader;
 
+        Acquisition fetch = into.Acquisition;
+        bool isIndexCurrent =
+            (share.Config.Reorders || fetch.Selector is not null) && await share.Indexer.CatchUpAsync(into);
         await _turns.EnterAsync(CancellationToken.None);
         try
         {
+            (into.Download, into.RemoteError) = (null, null);
             DeliveryMachine? machine;
             using (share.Enter(out machine))
-                machine?.Begin(into.Acquisition, maxRecords, completesBatch, share.Fetching, share.Limit);
-            return machine is not null ? await FillAsync(new Turn(machine, into, maxBytes))
-                : share.IsClosed ? PartitionFault.NotLeader
-                : PartitionFault.Busy;
+            {
+                if (machine is not { Ledger.IsProvisional: false })
+                    return share.IsClosed ? PartitionFault.NotLeader : PartitionFault.Busy;
+                machine.Begin(fetch, maxRecords, completesBatch, share.FetchingLike(fetch), share.Limit);
+            }
+
+            var turn = new Turn(machine, into, maxBytes);
+            return await (fetch.Picker is { } picker ? PickAsync(turn, picker, isIndexCurrent) : FillAsync(turn));
         }
         finally
         {
@@ -119,6 +129,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                         machine.ForgetDelays();
                 }
 
+                delivery.Download = null;
                 var turn = new Turn(machine, delivery, int.MaxValue) { Position = position, End = end };
                 bool hasMore = await FillAsync(turn) == PartitionFault.Busy && turn.Position != position;
                 if (!hasMore && delivery.Download is null)
@@ -181,22 +192,10 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
     public void DropLeftover() => Interlocked.Exchange(ref _leftover, null)?.Release();
 
-    private static bool IsAborted(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
-    {
-        for (int i = 0; header.Attributes.IsTransactional && i < aborted.Count; i++)
-        {
-            AbortedTransaction each = aborted[i];
-            if (each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last)
-                return true;
-        }
-
-        return false;
-    }
-
     public bool NeedsState()
     {
         using (share.Enter(out DeliveryMachine? machine))
-            return machine is null && !share.IsClosed;
+            return machine is not { Ledger.IsProvisional: false } && !share.IsClosed;
     }
 
     /// <summary>Creates the state from the offset reset config. Returns whether it is committed.</summary>
@@ -243,8 +242,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
     private void EndTurn()
     {
-        _runs.Clear();
-        _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
+        _scanner.Trim();
         _turns.Leave();
         _ = share.Flush();
     }
@@ -259,19 +257,47 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return true;
     }
 
+    private async ValueTask<PartitionFault> PickAsync(Turn turn, RecordPicker picker, bool isIndexCurrent)
+    {
+        Acquisition fetch = turn.Delivery.Acquisition;
+        RecordFilter? filter = fetch.Selector is { } selector ? new(selector, resources.TypedProperties) : null;
+        PartitionFault remoteFault = PartitionFault.None;
+        while (BeginPass())
+        {
+            turn.Position = turn.UnreadableEnd;
+            turn.Classifier = filter is not null || picker.IsBeyondIndex ? new(share.Config, filter) : null;
+            PartitionFault fault = await FillAsync(turn);
+            if (fault is PartitionFault.RemoteUnavailable or PartitionFault.RemoteCorrupt)
+                remoteFault = fault;
+            else if (fetch.Count > 0 || fault != PartitionFault.None || turn.AwaitsDownload)
+                return fault;
+        }
+
+        return picker.HasRaisedDemand ? PartitionFault.Busy : remoteFault;
+
+        bool BeginPass()
+        {
+            using (share.Enter(out _))
+                return picker.BeginPass(isIndexCurrent);
+        }
+    }
+
     private async ValueTask<PartitionFault> FillAsync(Turn turn)
     {
         (Acquisition acquisition, long total) = (turn.Delivery.Acquisition, 0);
-        (turn.Delivery.Download, turn.Delivery.RemoteError) = (null, null);
+        int maxTotal = acquisition.Selector is null ? MaxBytesPerTurn : MaxSearchBytesPerTurn;
         PartitionFault remoteFault = PartitionFault.None;
         for (int reads = 0, lost = 0; TryFindReady(turn, share.Limit, out OffsetRun<bool> ready); reads++)
         {
-            if (reads == MaxReadsPerTurn || total >= MaxBytesPerTurn)
+            if (reads == MaxReadsPerTurn || total >= maxTotal)
                 return PartitionFault.Busy;
 
             // Reads grow while they yield too little, as in a long stretch of delayed records.
             long offsets = (long)(acquisition.Target - acquisition.Count) << Math.Min(reads, 16);
-            long bytes = Math.Min(Math.Min(offsets, ready.Length), MaxReadBytes) * _bytesPerOffset;
+            offsets = Math.Min(offsets, MaxReadBytes);
+            long bytes = Math.Min(offsets, ready.Length) * _bytesPerOffset;
+            if (acquisition.Picker is not null)
+                bytes = Math.Max(bytes, Math.Min(offsets * _bytesPerOffset, ScatteredReadBytes));
             bool committedOnly = share.Config.ReadCommitted;
             SharedRead read = TakeLeftover(ready.First, committedOnly)
                 ?? new SharedRead(turn.Delivery.NewRead(), ready.First, committedOnly);
@@ -282,11 +308,13 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 {
                     (turn.Delivery.Download, turn.Delivery.RemoteError) = (outcome.Download, outcome.Message);
                     remoteFault = outcome.Fault;
-                    if (acquisition.Expires || (outcome.Download is not null && !IsOverdue(ready.First)))
+                    turn.AwaitsDownload =
+                        acquisition.Expires || (outcome.Download is not null && !IsOverdue(ready.First));
+                    if (turn.AwaitsDownload)
                         break;
 
                     // The unread records stay ready, and do not block the later ones.
-                    turn.Position = ++lost < MaxLostObjects
+                    turn.Position = turn.UnreadableEnd = ++lost < MaxLostObjects
                         ? outcome.UnreadableEnd.Value
                         : Math.Max(outcome.UnreadableEnd.Value, share.Partition.Replica.LocalStart.Value);
                     continue;
@@ -353,7 +381,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read.Slices))
         {
             RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-            if (header.LastOffset.Value < turn.Position || header.Attributes.IsControl || IsAborted(header, aborted))
+            if (header.LastOffset.Value < turn.Position || !StoredBatches.IsDeliverable(header, aborted))
                 continue;
 
             SkipTo(turn, header.BaseOffset.Value);
@@ -365,11 +393,16 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             (int before, bool isReadable) = (delivery.Acquisition.Count, true);
             while (TryFindReady(turn, header.NextOffset.Value, out OffsetRun<bool> ready))
             {
-                long? end = TryScan(batch, ready.First, InlineInflatedBytes)
-                    ?? await ScanLargeAsync(batch, ready.First);
+                BatchExtent rest = new(ready.First, header.NextOffset.Value, batch.Length)
+                {
+                    Records = header.RecordCount,
+                };
+                if (header.RecordCount == header.LastOffsetDelta + 1L && TryOfferUnscanned(turn, rest))
+                    break;
+
+                long? end = await _scanner.ScanAsync(batch, ready.First, turn.Classifier);
                 isReadable = end is not null;
-                var extent = new BatchExtent(ready.First, end ?? header.NextOffset.Value, batch.Length);
-                Offer(turn, extent with { Records = header.RecordCount });
+                Offer(turn, rest with { End = end ?? rest.End });
             }
 
             turn.Position = header.NextOffset.Value;
@@ -390,7 +423,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         if (turn.IsOver || turn.Position >= limit)
             return false;
         using (share.Enter(out DeliveryMachine? machine))
-            return machine == turn.Machine && machine.TryFindReady(turn.Position, limit, out ready);
+            return turn.IsFor(machine) && turn.Machine.TryFindReady(turn.Position, limit, turn.Fetch, out ready);
     }
 
     private void SkipTo(Turn turn, long end)
@@ -398,7 +431,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         if (turn.Position >= end)
             return;
         using (share.Enter(out DeliveryMachine? machine))
-            machine?.Skip(turn.Position, end);
+            machine?.SkipFor(turn.Fetch, turn.Position, end);
         turn.Position = end;
     }
 
@@ -406,32 +439,24 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     {
         using (share.Enter(out DeliveryMachine? machine))
         {
-            if (machine == turn.Machine)
-                machine.Offer(batch, CollectionsMarshal.AsSpan(_runs), turn.Delivery.Acquisition);
+            if (turn.IsFor(machine))
+                turn.Machine.Offer(batch, _scanner.Runs, turn.Fetch);
         }
 
         turn.Position = batch.End;
     }
 
-    private Task<long?> ScanLargeAsync(ReadOnlyMemory<byte> batch, long from) =>
-        resources.Decompression.RunAsync(() => TryScan(batch, from, int.MaxValue));
-
-    /// <summary>Returns null for an unreadable batch, and lists all its offsets for the consumer to handle.</summary>
-    private long? TryScan(ReadOnlyMemory<byte> batch, long from, int maxInflatedBytes)
+    /// <summary>Saves parsing a batch without gaps again, if the index has all that the fetch needs.</summary>
+    private bool TryOfferUnscanned(Turn turn, in BatchExtent batch)
     {
-        var rules = new BatchRules(int.MaxValue, OpenCompressed: true, maxInflatedBytes)
+        if (turn.Classifier is not null || turn.Machine.Index is null)
+            return false;
+        using (share.Enter(out DeliveryMachine? machine))
         {
-            MaxBufferBytes = resources.Limits.DecompressionBytes,
-        };
-        try
-        {
-            return StoredBatches.Scan(batch, from, MaxRunsPerScan, rules, _runs);
-        }
-        catch (ProtocolException)
-        {
-            _runs.Clear();
-            _runs.Add(new(from, RecordBatchHeader.Read(batch.Span).NextOffset.Value, DeliveryWindow.Always));
-            return null;
+            if (!turn.IsFor(machine) || turn.Machine.Index?.IsUnscheduled(batch.First, batch.End) != true)
+                return false;
+            turn.Machine.Offer(batch, [new(batch.First, batch.End, DeliveryWindow.Always)], turn.Fetch);
+            return true;
         }
     }
 
@@ -448,13 +473,26 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
 
     private sealed record Turn(DeliveryMachine Machine, ShareDelivery Delivery, int MaxBytes)
     {
-        /// <summary>Only increases, because a response lists its batches in offset order.</summary>
+        /// <summary>Only increases in a pass, because a response lists its batches in offset order.</summary>
         public long Position { get; set; }
 
         public long End { get; init; } = long.MaxValue;
 
+        /// <summary>Later passes start here, after the remote records that an earlier one could not read.</summary>
+        public long UnreadableEnd { get; set; }
+
+        public bool AwaitsDownload { get; set; }
+
+        public RecordClassifier? Classifier { get; set; }
+
+        public Acquisition Fetch => Delivery.Acquisition;
+
         public bool IsOutOfBytes { get; set; }
 
-        public bool IsOver => IsOutOfBytes || Delivery.Acquisition.IsFull;
+        public bool IsOver => IsOutOfBytes || Fetch.IsFull;
+
+        /// <summary>False after an offset reset, or a config change that replaced the index.</summary>
+        public bool IsFor(DeliveryMachine? current) =>
+            current == Machine && (Fetch.Picker is null || Fetch.Picker.Index == current.Index);
     }
 }

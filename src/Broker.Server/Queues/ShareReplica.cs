@@ -42,6 +42,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);
 
+    /// <summary>The high watermark. Use it on the group's loop.</summary>
+    public long CommittedEnd { get; private set; }
+
     public bool IsLeading
     {
         get
@@ -179,9 +182,20 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         }
 
         if (_committed is not null)
-            partition.BacklogStart = new(_committed.GetValueOrDefault(topic)?.Start ?? 0);
+        {
+            partition.Progress = _committed.GetValueOrDefault(topic) is { } own
+                ? new QueueProgress(new(own.Start), new(own.FinishedEnd), own.Finished)
+                : QueueProgress.None;
+        }
+
         Inner.Committed(commit, highWatermark);
+        if (highWatermark.Value != CommittedEnd && (_led is not null || partition.Settings.IsQueue))
+            Array.ForEach(Led(), static share => share.Indexer.Schedule());
+        CommittedEnd = highWatermark.Value;
     }
+
+    IEnumerable<Proposal> IReplicaStateMachine.PrepareTransfer() =>
+        Led().Select(share => share.PrepareTransfer()).OfType<Proposal>();
 
     void IReplicaStateMachine.StatusChanged(ReplicaStatus status)
     {
@@ -304,7 +318,10 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     private void Refresh()
     {
         foreach (SharePartition each in Led())
+        {
             each.RefreshSoon();
+            each.Indexer.Schedule();
+        }
     }
 
     private readonly record struct Marker(ProducerId Producer, bool IsCommit, Offset Offset);

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Broker.Model;
-using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
 using Broker.Storage;
 
@@ -25,34 +25,17 @@ internal static class StoredBatches
     public static long TimestampOf(in RecordBatchHeader header, long delta) =>
         header.Attributes.IsLogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + delta;
 
-    /// <summary>Lists the records from an offset on. Returns where it stopped: later records are not listed.</summary>
-    /// <param name="maxRuns">Bounds the list, since a small compressed batch can hold millions of records.</param>
-    /// <exception cref="ProtocolException">The batch is unreadable or exceeds the rules.</exception>
-    public static long Scan(
-        ReadOnlyMemory<byte> batch, long from, int maxRuns, BatchRules rules, List<ScheduledRun> into)
+    /// <summary>False for control batches and those of aborted transactions.</summary>
+    public static bool IsDeliverable(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
     {
-        into.Clear();
-        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-        using var records = new RecordScanner(batch, rules);
-        for (int i = 0; i < header.RecordCount; i++)
+        for (int i = 0; header.Attributes.IsTransactional && i < aborted.Count; i++)
         {
-            if (!records.MoveNext())
-                throw new ProtocolException($"record {i} of the batch at {header.BaseOffset} is malformed");
-            long offset = header.BaseOffset.Value + records.OffsetDelta;
-            if (offset < from || offset > header.LastOffset.Value)
-                continue;
-
-            from = offset + 1;
-            DeliveryWindow window = records.WindowAt(TimestampOf(header, records.TimestampDelta));
-            if (into is [.., var last] && last.End == offset && last.Window == window)
-                into[^1] = last with { End = from };
-            else if (into.Count < maxRuns)
-                into.Add(new ScheduledRun(offset, from, window));
-            else
-                return offset;
+            AbortedTransaction each = aborted[i];
+            if (each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last)
+                return false;
         }
 
-        return header.NextOffset.Value;
+        return !header.Attributes.IsControl;
     }
 
     /// <summary>Copies an uncompressed batch with only the given records, as compaction would leave it.</summary>

@@ -1,11 +1,13 @@
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
+using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Routing;
 
@@ -16,7 +18,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
     private static readonly RouteError Closed = new(ErrorCode.InvalidRequest, "The session is closed.");
 
-    private readonly LockHolder _holder = new(router.Ids.NewGuid(), locks);
+    private readonly LockHolder _holder = new(router.Ids.NewGuid(), locks, router.Leaders, access);
     private readonly CancellationTokenSource _closing = new();
 
     /// <summary>The calls that must finish before the session's locks, transactions and queues are released.</summary>
@@ -133,6 +135,10 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     public Task<FetchResult> ReceiveAsync(
         Destination topic, string group, FetchOptions options, CancellationToken stop)
     {
+        if (QueueService.Parse(options.Selector, Image, out Selector? selector) is { } invalid)
+            return Task.FromResult(new FetchResult([], new(invalid.Code, invalid.Message!)));
+
+        options = options with { Selector = selector?.Text };
         var poll = new QueuePoll(Leaders, access, topic, group, _holder, router.Lines, options, NewPage(options));
         return locks == LockLifetime.Session && LevelError is { } error
             ? Task.FromResult(new FetchResult([], error))
@@ -146,7 +152,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             return [.. receipts.Select(_ => Closed)];
         try
         {
-            _holder.CountRecords(settlement == Settlement.Renew ? 0 : -receipts.Count);
+            _holder.SettleTimed(settlement == Settlement.Renew ? 0 : receipts.Count);
             var acknowledger = new Acknowledger(Leaders, access, locks);
             RouteError?[] errors = await acknowledger.SendAsync(group, receipts, settlement);
 
@@ -154,7 +160,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             if (Array.Exists(errors, static error => error is not (null or { Code: ErrorCode.InvalidRecordState }
                 or { Code: ErrorCode.InvalidRequest })))
             {
-                _holder.ReleaseAll(Leaders, access.Authorized);
+                _holder.ReleaseAll();
             }
 
             return errors;
@@ -274,7 +280,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
         _listing?.Dispose();
         _closing.Cancel();
         await idle;
-        _holder.ReleaseAll(Leaders, access.Authorized);
+        _holder.Close();
         _transactions.ForEach(static transaction => _ = transaction.EndAsync(commit: false));
         foreach (string queue in _temporaryQueues)
             await router.TemporaryQueues.DeleteAsync(access.Authorized, queue);

@@ -71,7 +71,8 @@ internal interface ICallerSession : IDisposable
 
     /// <summary>
     /// Locks and returns records of any partition, as soon as there are any. The broker applies delays, expiry, the
-    /// delivery limit and dead-lettering. Locks end with a leader's term: the records are then delivered again.
+    /// delivery limit and dead-lettering. Locks survive a leadership transfer. After a leader's crash, the records are
+    /// delivered again with a count of at least 2.
     /// </summary>
     /// <param name="group">The share group; for a queue, its name.</param>
     /// <param name="stop">

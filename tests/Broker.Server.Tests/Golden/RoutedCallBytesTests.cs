@@ -41,6 +41,16 @@ public sealed class RoutedCallBytesTests : IDisposable
     }
 
     [Fact]
+    public void A_selector_or_a_workers_error_follows_the_golden_bytes()
+    {
+        byte[] receive = [.. Bodies["Receive"].Single(), 2, (byte)'x'];
+        byte[] acknowledge = [.. Bodies["Acknowledge"].Single(), 2, (byte)'y'];
+        Assert.Equal("x", Assert.IsType<ReceiveCall>(Read(receive)).Selector);
+        Assert.Equal("y", Assert.IsType<AcknowledgeCall>(Read(acknowledge)).Acknowledgements[0].Error);
+        Assert.All([receive, acknowledge], bytes => Assert.Equal(bytes, Write(Read(bytes))));
+    }
+
+    [Fact]
     public void A_coordinator_call_arrives_with_its_partition() => Assert.All(
         Samples().OfType<CoordinatorCall>().Select(call => Read(Write(call with { Topic = Topic, Partitions = At }))),
         call => Assert.Equal((Topic, 7), (call.Topic, call.Partition)));
@@ -104,6 +114,7 @@ public sealed class RoutedCallBytesTests : IDisposable
             new DescribeGroupCall(Caller, "g"),
             new DeleteGroupCall(Caller, "g"),
             new AppendSchemasCall(Caller, Topic, At, batch),
+            new ClaimLocksCall(Caller, Topic, At, "g", Holder, [unread]),
         ];
     }
 }

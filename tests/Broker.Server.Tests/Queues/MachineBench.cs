@@ -13,10 +13,13 @@ internal sealed class MachineBench
 
     private readonly Dictionary<string, ShareLedger> _follower = new() { [Group] = new ShareLedger(0) };
     private readonly List<ScheduledRun> _runs = [];
+    private readonly bool _isQueue;
 
-    public MachineBench(ShareGroupConfig config, int maxEntries = int.MaxValue)
+    public MachineBench(ShareGroupConfig config, int maxEntries = int.MaxValue, bool isQueue = false)
     {
-        Machine = new DeliveryMachine(new ShareLedger(0), new DeliveryCounts(), maxEntries) { Config = config };
+        _isQueue = isQueue;
+        Machine = new DeliveryMachine(new ShareLedger(0), new DeliveryCounts(), maxEntries);
+        Machine.Configure(config, isQueue, isQueue);
         Advance(0);
     }
 
@@ -24,6 +27,11 @@ internal sealed class MachineBench
 
     /// <summary>Null for an offset without a record.</summary>
     public Func<long, DeliveryWindow?> WindowOf { get; init; } = _ => DeliveryWindow.Always;
+
+    public Func<long, RecordTraits> TraitsOf { get; init; } = _ => default;
+
+    /// <summary>The batches that fetches have read.</summary>
+    public int Reads { get; private set; }
 
     public int BatchRecords { get; init; } = 4;
 
@@ -37,27 +45,34 @@ internal sealed class MachineBench
 
     public void Advance(long milliseconds) => Machine.Advance(Now += milliseconds, Now);
 
-    public Acquisition Fetch(string member, int maxRecords, bool completesBatch = false, List<string>? fetching = null)
-    {
-        var acquisition = new Acquisition(member);
-        Machine.Begin(acquisition, maxRecords, completesBatch, fetching ?? [member], End);
-        for (long end = 0; !acquisition.IsFull && Machine.TryFindReady(end, End, out OffsetRun<bool> ready);)
-        {
-            long first = ready.First - (ready.First % BatchRecords);
-            end = Math.Min(first + BatchRecords, End);
-            _runs.Clear();
-            for (long offset = first; offset < end; offset++)
-            {
-                if (_runs is [.., var last] && last.End == offset && last.Window == WindowOf(offset))
-                    _runs[^1] = last with { End = offset + 1 };
-                else if (WindowOf(offset) is { } window)
-                    _runs.Add(new ScheduledRun(offset, offset + 1, window));
-            }
+    public Acquisition Fetch(
+        string member, int maxRecords, bool completesBatch = false, List<string>? fetching = null) =>
+        Fetch(new Acquisition(member), maxRecords, completesBatch, fetching);
 
-            Machine.Offer(new BatchExtent(first, end, BatchBytes) { Records = BatchRecords }, [.. _runs], acquisition);
+    /// <param name="matches">Stands in for the selector.</param>
+    public Acquisition Fetch(
+        Acquisition into,
+        int maxRecords,
+        bool completesBatch = false,
+        List<string>? fetching = null,
+        Func<long, bool>? matches = null)
+    {
+        while (Machine.Index?.End is { } from && from < End)
+            Machine.AddToIndex(Scan(from, Math.Min(End, from + 100), null), Math.Min(End, from + 100));
+        Machine.Begin(into, maxRecords, completesBatch, fetching ?? [into.Member], End);
+        for (int pass = 0; into.Count == 0 && (into.Picker?.BeginPass(isIndexCurrent: true) ?? pass == 0); pass++)
+        {
+            for (long end = 0; !into.IsFull && Machine.TryFindReady(end, End, into, out var ready); Reads++)
+            {
+                long first = ready.First - (ready.First % BatchRecords);
+                end = Math.Min(first + BatchRecords, End);
+                Machine.Offer(new(first, end, BatchBytes) { Records = BatchRecords }, Scan(first, end, matches), into);
+            }
         }
 
-        return acquisition;
+        if (into.Count > 0 && Machine.MarksRepeats(into) && Machine.Repeats.Add(into, Now))
+            Commit();
+        return into;
     }
 
     public ErrorCode Acknowledge(Acquisition acquisition, AcknowledgeType type) => Machine.Acknowledge(
@@ -86,19 +101,48 @@ internal sealed class MachineBench
 
     public void Commit()
     {
-        if (Machine.Changes.Count == 0)
+        if (Machine is { Changes.Count: 0, Repeats.NeedsWrite: false, Ledger.Transfer: null })
             return;
         byte[] entry = LedgerCodec.Update(Group, Machine.Ledger, Machine.Changes);
         Machine.Changes.Clear();
+        Machine.Repeats.Writing(Task.FromResult(true));
+        Machine.Ledger.Transfer = null;
         LedgerCodec.Apply(entry, _follower);
         WrittenBytes += entry.Length;
+    }
+
+    public void PrepareTransfer()
+    {
+        Machine.Ledger.Transfer = Machine.Succession.Prepare(Now);
+        Commit();
     }
 
     /// <summary>The follower restarts from a checkpoint and becomes the leader.</summary>
     public void FailOver()
     {
         LedgerCodec.Apply(LedgerCodec.Replace(Group, _follower[Group]), _follower);
-        Machine = new(_follower[Group].Clone(), new DeliveryCounts(), int.MaxValue) { Config = Machine.Config };
+        ShareGroupConfig config = Machine.Config;
+        Machine = new(_follower[Group].Clone(), new DeliveryCounts(), int.MaxValue);
+        Machine.Succession.TakeOver(End);
+        Machine.Configure(config, _isQueue, _isQueue);
         Advance(0);
+    }
+
+    private ScheduledRun[] Scan(long first, long end, Func<long, bool>? matches)
+    {
+        _runs.Clear();
+        for (long at = first; at < end; at++)
+        {
+            if (WindowOf(at) is not { } window)
+                continue;
+            bool isUnmatched = matches?.Invoke(at) == false;
+            ScheduledRun run = new(at, at, window) { Traits = TraitsOf(at), IsUnmatched = isUnmatched };
+            if (_runs is [.., var last] && last with { First = at } == run)
+                _runs[^1] = last with { End = at + 1 };
+            else
+                _runs.Add(run with { End = at + 1 });
+        }
+
+        return [.. _runs];
     }
 }

@@ -99,7 +99,8 @@ internal sealed class ShareFetchHandler(
 
         foreach (PartitionId id in request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [])
             parts.Of(id).Fetches = true;
-        response.ErrorCode = await RunAsync(round, LimitsOf(request, context), context);
+        (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
+            ?? (await RunAsync(round, LimitsOf(request, context), context), null);
         if (isFinal)
             sessions.Close(session);
         else if (!sessions.Delivered(session, round))
@@ -114,6 +115,7 @@ internal sealed class ShareFetchHandler(
             response.DeliveryLimit = config.DeliveryCountLimit;
             response.HasDeadLetterTopic = config.DeadLetterTopic is not null;
             response.SupportsTransactions = queues.SupportsTransactions;
+            response.SupportsSelectors = queues.SupportsSelectors;
         }
 
         foreach (SharePart part in parts.ById.Values)

@@ -52,7 +52,10 @@ internal sealed class ShareAcknowledgeHandler(QueueService queues, ShareSessions
             {
                 SharePart part = parts.Of(new PartitionId(topic.TopicId, partition.PartitionIndex));
                 foreach (ShareAcknowledgeRequest.AcknowledgementBatch ack in partition.AcknowledgementBatches)
-                    parts.Acknowledge(part, ack.FirstOffset, ack.LastOffset, ack.AcknowledgeTypes, ack.IsUnread);
+                {
+                    parts.Acknowledge(
+                        part, ack.FirstOffset, ack.LastOffset, ack.AcknowledgeTypes, ack.IsUnread, ack.ErrorMessage);
+                }
             }
         }
 

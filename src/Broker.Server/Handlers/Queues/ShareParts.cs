@@ -16,7 +16,8 @@ internal sealed class ShareParts(ShareRound round, bool allowsRenew)
         ById.TryGetValue(id, out SharePart? part) ? part : ById[id] = round.Add(new TopicRef(null, id.Topic), id.Index);
 
     /// <param name="types">One for the whole range, or one per offset.</param>
-    public void Acknowledge(SharePart part, long first, long last, List<sbyte> types, bool isUnread = false)
+    public void Acknowledge(
+        SharePart part, long first, long last, List<sbyte> types, bool isUnread = false, string? error = null)
     {
         if (first > last || (types.Count != 1 && last - first != types.Count - 1) || types.Count == 0)
         {
@@ -32,7 +33,7 @@ internal sealed class ShareParts(ShareRound round, bool allowsRenew)
             if (type == AcknowledgeType.Renew && !allowsRenew)
                 Refuse(part, "Renewing a lock needs version 2 and IsRenewAck.");
             long through = end == types.Count ? last : first + end - 1;
-            part.Acknowledgements.Add(new(first + start, through, type) { IsUnread = isUnread });
+            part.Acknowledgements.Add(new(first + start, through, type) { IsUnread = isUnread, Error = error });
         }
     }
 

@@ -27,6 +27,8 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>The batch covers the pending records below this offset.</summary>
     public long End { get; private set; }
 
+    public RangeMap<WorkerError> Errors { get; init; } = new();
+
     public int Count => _letters.Count;
 
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
@@ -187,6 +189,9 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
             RecordStatus.Exhausted => "delivery-limit",
             _ => "expired",
         };
+        Header[] error = Errors.TryFind(offset, out OffsetRun<WorkerError> given) && given.First == offset
+            ? [Text(QueueHeaders.DeadLetterError, given.Value.Text)]
+            : [];
         return
         [
             Text(QueueHeaders.DeadLetterTopic, origin.Topic),
@@ -196,6 +201,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
             Text(QueueHeaders.DeadLetterGroup, group),
             Number(QueueHeaders.DeadLetterDeliveryCount, run.Value.Deliveries),
             Text(QueueHeaders.DeadLetterReason, reason),
+            .. error,
             Number(QueueHeaders.DeadLetterHops, hops),
         ];
     }

@@ -119,7 +119,13 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
         int source = share.Partition.Id.Index;
         long now = resources.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, now);
+        RangeMap<WorkerError> errors;
+        using (share.Enter(out _))
+            errors = machine.Ledger.Errors.Clone();
+        var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, now)
+        {
+            Errors = errors,
+        };
         byte[]? bytes;
         using (var read = new LogSlices())
         {

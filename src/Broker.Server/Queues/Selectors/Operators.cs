@@ -30,6 +30,10 @@ internal static class Operators
     {
         if (left is null || right is null)
             return null;
+        if (left is HeaderText first)
+            left = right is string or HeaderText ? first.Text : first.Parse();
+        if (right is HeaderText second)
+            right = left is string ? second.Text : second.Parse();
         if ((left, right) is (string, string) or (bool, bool))
             return Of(symbol is "=" or "<>" && left.Equals(right) == (symbol == "="));
         if (Number(left) is not { } x || Number(right) is not { } y)

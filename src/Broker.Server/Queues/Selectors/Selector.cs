@@ -11,6 +11,9 @@ internal sealed class Selector(string text, Expression root, Dictionary<string, 
     /// <summary>The position of each identifier's value.</summary>
     public Dictionary<string, int> Identifiers => identifiers;
 
+    /// <summary>The correlation id that every matching record has, or null.</summary>
+    public string? CorrelationId { get; init; }
+
     /// <exception cref="FormatException">The selector is invalid or exceeds a limit.</exception>
     public static Selector Parse(string text) => new SelectorParser(text).Parse();
 

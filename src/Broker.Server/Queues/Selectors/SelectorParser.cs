@@ -27,13 +27,19 @@ internal sealed class SelectorParser(string text)
         if (text.Length > MaxLength)
             throw SelectorLexer.Invalid($"a selector has at most {MaxLength} characters", MaxLength);
         Advance();
-        Expression root = As(Kind.Boolean, Or());
+        Node whole = Or();
+        Expression root = As(Kind.Boolean, whole);
         return _token.Kind == TokenKind.End
-            ? new Selector(text, root, _identifiers)
+            ? new Selector(text, root, _identifiers) { CorrelationId = whole.CorrelationId }
             : throw Invalid($"unexpected '{_token.Text}'");
     }
 
-    private static Node Constant(Kind kind, object? value) => new(kind, _ => value);
+    private static Node Constant(Kind kind, object? value) => new(kind, _ => value) { Text = value as string };
+
+    // JMS clients show ids that are not strings with this prefix, so their header has another text.
+    private static string? CorrelationIdOf(Node name, Node value) =>
+        name is { Kind: Kind.Any, Text: "JMSCorrelationID" } && value is { Kind: Kind.String, Text: { } id }
+        && !id.StartsWith("ID:AMQP_", StringComparison.Ordinal) ? id : null;
 
     private Node Or() => Junction("OR", And, decisive: true);
 
@@ -46,9 +52,15 @@ internal sealed class SelectorParser(string text)
             return first;
 
         List<Expression> operands = [As(Kind.Boolean, first)];
+        string? id = first.CorrelationId;
         while (Take(keyword))
-            operands.Add(As(Kind.Boolean, operand()));
-        return new(Kind.Boolean, values => Operators.Junction(operands, values, decisive));
+        {
+            Node next = operand();
+            operands.Add(As(Kind.Boolean, next));
+            id = decisive ? null : id ?? next.CorrelationId;
+        }
+
+        return new(Kind.Boolean, values => Operators.Junction(operands, values, decisive)) { CorrelationId = id };
     }
 
     private Node Not()
@@ -66,8 +78,12 @@ internal sealed class SelectorParser(string text)
         {
             string symbol = Advance().Text;
             Kind kind = symbol is "=" or "<>" ? Kind.Any : Kind.Number;
-            (Expression first, Expression second) = (As(kind, left), As(kind, Sum()));
-            return new(Kind.Boolean, values => Operators.Compare(symbol, first(values), second(values)));
+            (Expression first, Node right) = (As(kind, left), Sum());
+            Expression second = As(kind, right);
+            return new(Kind.Boolean, values => Operators.Compare(symbol, first(values), second(values)))
+            {
+                CorrelationId = symbol == "=" ? CorrelationIdOf(left, right) ?? CorrelationIdOf(right, left) : null,
+            };
         }
 
         if (Take("IS"))
@@ -168,7 +184,7 @@ internal sealed class SelectorParser(string text)
             case { Kind: TokenKind.Identifier }:
                 _identifiers.TryAdd(token.Text, _identifiers.Count);
                 int at = _identifiers[token.Text];
-                return new(Kind.Any, values => values[at]);
+                return new(Kind.Any, values => values[at]) { Text = token.Text };
             case { Text: "TRUE" or "FALSE" }:
                 return Constant(Kind.Boolean, token.Text == "TRUE");
             case { Text: "NULL" }:
@@ -191,9 +207,13 @@ internal sealed class SelectorParser(string text)
         return node;
     }
 
-    private Expression As(Kind kind, Node node) => kind == Kind.Any || node.Kind == Kind.Any || node.Kind == kind
-        ? node.Evaluate
-        : throw Invalid($"expected a {kind.ToString().ToLowerInvariant()} before this");
+    private Expression As(Kind kind, Node node) => kind == Kind.Any || node.Kind == kind ? node.Evaluate
+        : node.Kind != Kind.Any ? throw Invalid($"expected a {kind.ToString().ToLowerInvariant()} before this")
+        : values => node.Evaluate(values) switch
+        {
+            HeaderText header => kind == Kind.String ? header.Text : header.Parse(),
+            var value => value,
+        };
 
     private string StringLiteral() =>
         _token.Kind == TokenKind.String ? Advance().Text : throw Invalid("expected a string in single quotes");
@@ -223,5 +243,12 @@ internal sealed class SelectorParser(string text)
 
     private FormatException Invalid(string problem) => SelectorLexer.Invalid(problem, _token.Position);
 
-    private readonly record struct Node(Kind Kind, Expression Evaluate);
+    private readonly record struct Node(Kind Kind, Expression Evaluate)
+    {
+        /// <summary>The name of an identifier, or the value of a string literal.</summary>
+        public string? Text { get; init; }
+
+        /// <summary>The node is true only for this correlation id.</summary>
+        public string? CorrelationId { get; init; }
+    }
 }

@@ -1,4 +1,5 @@
 using Broker.Protocol.Records;
+using Broker.Server.Queues.Selectors;
 
 namespace Broker.Server.Queues.State;
 
@@ -24,8 +25,24 @@ internal sealed class Acquisition(string member)
     /// <summary>Expires the records that it reaches instead of locking them.</summary>
     public bool Expires { get; set; }
 
-    /// <summary>Its locks do not expire. They end when the member acknowledges them or leaves.</summary>
-    public bool NeverExpires { get; set; }
+    public LockKind Kind { get; set; }
+
+    /// <summary>
+    /// Its locks end when the member acknowledges them or leaves. Such a member handles its records one after another,
+    /// so it may hold several of an ordered group.
+    /// </summary>
+    public bool NeverExpires => Kind == LockKind.Session;
+
+    public Selector? Selector { get; set; }
+
+    /// <summary>Null if the fetch takes the ready records in offset order.</summary>
+    public RecordPicker? Picker { get; set; }
+
+    /// <summary>Whether it has records of an ordered group.</summary>
+    public bool HasGroups { get; set; }
+
+    /// <summary>Its one record may have crashed a session, which must now hold no other.</summary>
+    public bool IsIsolated { get; set; }
 
     public bool IsFull => Count >= Target;
 
@@ -41,15 +58,21 @@ internal sealed class Acquisition(string member)
     public void Clear()
     {
         Ranges.Clear();
-        Count = 0;
+        (Count, HasGroups, IsIsolated) = (0, false, false);
     }
 }
 
 /// <param name="Last">Inclusive.</param>
 internal readonly record struct AcquiredRange(long First, long Last, short DeliveryCount);
 
-/// <summary>Consecutive records of one batch with the same delivery and expiry times.</summary>
-internal readonly record struct ScheduledRun(long First, long End, DeliveryWindow Window);
+/// <summary>Consecutive records of one batch with the same times and traits.</summary>
+internal readonly record struct ScheduledRun(long First, long End, DeliveryWindow Window)
+{
+    public RecordTraits Traits { get; init; }
+
+    /// <summary>They do not match the fetch's selector.</summary>
+    public bool IsUnmatched { get; init; }
+}
 
 /// <summary>The offsets and the size of a record batch.</summary>
 internal readonly record struct BatchExtent(long First, long End, int Bytes)

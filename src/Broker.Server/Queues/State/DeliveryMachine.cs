@@ -10,6 +10,8 @@ namespace Broker.Server.Queues.State;
 /// </summary>
 internal sealed class DeliveryMachine
 {
+    private const int MaxErrors = 4_096;
+
     private readonly LockTable _locks = new();
     private readonly Dictionary<ProducerId, long> _heldSince = [];
     private readonly ReadySet _ready;
@@ -18,18 +20,26 @@ internal sealed class DeliveryMachine
     private long _now;
     private long _uptime;
     private long _logStart;
+    private bool _isQueue;
+    private bool _isExtended;
 
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
-    // Unexamined offsets below the frontier: remote records that fetches skipped while they were unreadable.
+    // Unexamined offsets below the frontier: records that fetches passed over, or could not download.
     private readonly RangeMap<bool> _passed = new();
+
+    // Records with one delivery left whose session was lost. After a failover, one more loss finds them again.
+    private readonly RangeMap<bool> _suspects = new();
 
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
     public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.Start);
         _ready = new ReadySet(ledger, _locks);
+        Searches = new SelectorSearches(maxEntries / 16);
+        Repeats = new RepeatMarks(ledger);
+        Succession = new LockSuccession(ledger, _locks, _ready, Repeats);
         foreach (OffsetRun<RecordState> run in ledger.Runs)
         {
             _frontier = run.End;
@@ -38,7 +48,16 @@ internal sealed class DeliveryMachine
         }
     }
 
-    public ShareGroupConfig Config { get; set; } = new();
+    public ShareGroupConfig Config { get; private set; } = new();
+
+    /// <summary>Null unless the group is a queue's own, or its config reorders records.</summary>
+    public BacklogIndex? Index { get; private set; }
+
+    public SelectorSearches Searches { get; }
+
+    public RepeatMarks Repeats { get; }
+
+    public LockSuccession Succession { get; }
 
     /// <summary>Includes the changes that are not committed yet.</summary>
     public ShareLedger Ledger { get; }
@@ -54,6 +73,9 @@ internal sealed class DeliveryMachine
     public long Delayed => _ready.DelayedAt(_now);
 
     public int Entries => Ledger.Entries + _ready.Timers;
+
+    /// <summary>These count in the budget, but have limits of their own.</summary>
+    public int IndexEntries => (Index?.Entries ?? 0) + Searches.Entries;
 
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
     public bool IsOverBudget { get; set; }
@@ -83,6 +105,21 @@ internal sealed class DeliveryMachine
 
     private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
 
+    /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
+    public void Configure(ShareGroupConfig config, bool isQueue, bool isExtended)
+    {
+        bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted)
+            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted);
+        (Config, _isQueue, _isExtended) = (config, isQueue, isExtended);
+        if (!isExtended || !(isQueue || config.Reorders))
+            Index = null;
+        else if (Index is null || !keepsIndex)
+            Index = new BacklogIndex(Ledger, _locks);
+    }
+
+    /// <summary>Kafka consumers of a plain share group keep Kafka's delivery counts.</summary>
+    public bool MarksRepeats(Acquisition fetch) => _isExtended && (_isQueue || fetch.NeverExpires);
+
     /// <summary>Expires locks and ends backoffs.</summary>
     /// <param name="now">Unix milliseconds, for the times that outlive this leader.</param>
     /// <param name="uptime">Monotonic milliseconds, for locks.</param>
@@ -96,7 +133,9 @@ internal sealed class DeliveryMachine
         _locks.NextExpiry = long.MaxValue;
         foreach (OffsetRun<RecordLock> run in _locks.Runs)
         {
-            if (run.Value.Expiry < uptime)
+            if (run.Value.Expiry < uptime && run.Value.Kind == LockKind.Unclaimed)
+                Succession.Lapse(run);
+            else if (run.Value.Expiry < uptime)
                 Release(run, backsOff: true);
             else
                 _locks.NextExpiry = Math.Min(_locks.NextExpiry, run.Value.Expiry);
@@ -110,14 +149,13 @@ internal sealed class DeliveryMachine
         if (logStart <= Ledger.Start)
             return 0;
 
-        long before = Ledger.Start + Ledger.Finished;
+        long removed = Ledger.IsProvisional ? 0 : Ledger.Unfinished(0, logStart).Sum(run => run.Length);
         foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(0, logStart))
             _locks.Remove(run);
         DeadLetters.Remove(0, logStart);
         _passed.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
         ForgetDelays();
-        long removed = Ledger.Start + Ledger.Finished - before;
         CountLoss(DeliveryEvent.Removed, removed);
         return removed;
     }
@@ -142,7 +180,7 @@ internal sealed class DeliveryMachine
 
         // Skipped records count as new, so they wait for the budget too. The oldest do not: finishing them frees
         // budget.
-        while (isFound && IsSaturated && run.First - Ledger.Start >= Config.MaxRecordLocks
+        while (isFound && run.First < limit && IsSaturated && run.First - Ledger.Start >= Config.MaxRecordLocks
             && _passed.TryFind(run.First, out OffsetRun<bool> passed) && passed.First == run.First)
         {
             isFound = _ready.Runs.TryFind(passed.End, out run);
@@ -152,11 +190,28 @@ internal sealed class DeliveryMachine
             && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
     }
 
+    /// <summary>Finds the next offsets that a fetch should read in its current pass.</summary>
+    public bool TryFindReady(long from, long limit, Acquisition fetch, out OffsetRun<bool> run)
+    {
+        while (TryFindReady(from, limit, out run))
+        {
+            long allowed = run.First;
+            if (fetch.Picker?.TryFind(allowed, limit, out run) == false)
+                return false;
+            if (run.First == allowed || !IsSaturated)
+                return true;
+            from = run.First;
+        }
+
+        return false;
+    }
+
     /// <summary>Starts a fetch, and limits it to a fair share if other members are fetching too.</summary>
-    /// <param name="fetching">The members with a fetch in progress, including this one.</param>
+    /// <param name="fetching">The members with a fetch in progress for the same selector, including this one.</param>
     /// <param name="limit">The end of the readable log.</param>
     public void Begin(Acquisition into, int maxRecords, bool completesBatch, List<string> fetching, long limit)
     {
+        _ready.IsSelective = Index is { Reorders: true } || Searches.Entries > 0;
         _ready.EndDelays(_now);
         long ceiling = Math.Min(Config.MaxRecordLocks - InFlight, completesBatch ? 2L * maxRecords : maxRecords);
         int rivals = 0, members = _locks.Holders;
@@ -182,10 +237,19 @@ internal sealed class DeliveryMachine
             ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
         }
 
-        // Locks that never expire could starve a later member forever, so most of the free ones are left unused.
+        // Locks that never expire could starve a later member forever, so many of the free ones are left unused.
         if (into.NeverExpires && _locks.HeldBy(into.Member) is var own)
-            ceiling = Math.Min(ceiling, Math.Max(1, (Config.MaxRecordLocks - InFlight + own) / 4) - own);
+        {
+            long allowed = Math.Max(1, (Config.MaxRecordLocks - InFlight + own) / (members == 1 ? 2 : 4));
+            ceiling = _locks.HasUnclaimed(into.Member) ? 0 : Math.Min(ceiling, allowed - own);
+        }
 
+        into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, _locks, _ready, Index)
+        {
+            KeepsOrder = IsSequential(into.Kind) && members == 1 && into.Selector is null,
+        };
+        into.Picker?.Select(Searches, _uptime);
+        into.Picker?.ShareGroups(rivals > 0 ? members : 1);
         into.IsThrottled = false;
         into.Ceiling = (int)Math.Max(0, ceiling);
         into.Target = Math.Min(into.Ceiling, maxRecords);
@@ -199,6 +263,65 @@ internal sealed class DeliveryMachine
             TakeReady(run.First, run.End);
             Store(run.First, run.End, RecordState.Finished);
         }
+    }
+
+    /// <summary>
+    /// Like <see cref="Skip"/>. A search leaves indexed gaps to finish with the record before them: among unmatched
+    /// records, each would take a run.
+    /// </summary>
+    public void SkipFor(Acquisition fetch, long first, long end)
+    {
+        if (first < end && (fetch.Selector is null || Index?.MarkOf(first) != IndexBlock.Gap))
+            Skip(first, end);
+    }
+
+    /// <summary>Extends the index up to an offset.</summary>
+    /// <param name="records">All deliverable records from the end of the index to there, in order.</param>
+    public void AddToIndex(ReadOnlySpan<ScheduledRun> records, long end)
+    {
+        long at = Index!.End;
+        foreach (ScheduledRun run in records)
+        {
+            IndexGap(at, run.First);
+            at = Math.Max(at, run.End);
+            if (run.First >= Ledger.FinishedEnd)
+            {
+                Index.Add(run);
+                continue;
+            }
+
+            foreach (OffsetRun<RecordState> open in Ledger.Unfinished(run.First, run.End))
+                Index.Add(run with { First = open.First, End = open.End });
+        }
+
+        IndexGap(at, end);
+        Index.End = Math.Max(at, end);
+    }
+
+    /// <summary>Expires records without a fetch. Returns whether any of them can still expire later.</summary>
+    public bool Expire(in ScheduledRun records)
+    {
+        bool remains = false;
+        foreach ((long first, long end, RecordState state) in Ledger.Unfinished(records.First, records.End))
+        {
+            bool isDue = records.Window.ExpiresAt <= _now && state.Status == RecordStatus.Available
+                && !(_ready.BackingOff.TryFind(first, out var backoff) && backoff.First < end)
+                && !(IsSaturated && first - Ledger.Start >= Config.MaxRecordLocks);
+            remains |= !isDue && !state.IsDeadLetter;
+            for (long at = first; isDue && at < end;)
+            {
+                bool isLocked = _locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked) && locked.First < end;
+                if ((isLocked ? locked.First : end) is var free && free > at)
+                {
+                    TakeReady(at, free);
+                    Abandon(at, free, RecordStatus.Expired, state.Deliveries);
+                }
+
+                (at, remains) = (isLocked ? locked.End : end, remains || isLocked);
+            }
+        }
+
+        return remains;
     }
 
     /// <summary>Finishes an offset without a record, if fetches have examined exactly the offsets before it.</summary>
@@ -220,18 +343,21 @@ internal sealed class DeliveryMachine
         long end = batch.First;
         foreach (ScheduledRun scheduled in records)
         {
-            Skip(end, scheduled.First);
+            SkipFor(into, end, scheduled.First);
             end = scheduled.End;
-            foreach (OffsetRun<bool> run in _ready.Runs.Within(scheduled.First, end))
+            if (scheduled.IsUnmatched)
+                into.Picker!.Exclude(scheduled.First, end);
+            for (long at = scheduled.First; TryFindOffered(at, end, into, out OffsetRun<bool> run);)
             {
-                for (long at = run.First; at < run.End && !into.IsFull;)
-                    at = Examine(scheduled with { First = at, End = run.End }, batch, into);
+                if (into.IsFull || into.Picker?.StopsAt(run.First, scheduled.Traits) == true)
+                    return;
+                at = Examine(scheduled with { First = run.First, End = Math.Min(run.End, end) }, batch, into);
                 if (into.IsFull)
                     return;
             }
         }
 
-        Skip(end, batch.End);
+        SkipFor(into, end, batch.End);
     }
 
     /// <summary>Applies all of the acknowledgements or, with an error, none.</summary>
@@ -244,6 +370,7 @@ internal sealed class DeliveryMachine
         {
             foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
                 Apply(each.Type, each.IsUnread, run);
+            KeepError(each);
         }
 
         return default;
@@ -266,7 +393,7 @@ internal sealed class DeliveryMachine
         {
             foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
             {
-                RecordState released = Released(run.Value.Deliveries, backsOff: true);
+                RecordState released = Released(run.Value, backsOff: true);
                 RecordState committed = each.Type switch
                 {
                     AcknowledgeType.Accept => RecordState.Finished,
@@ -278,6 +405,8 @@ internal sealed class DeliveryMachine
                 Ledger.AddHold(producer, run.First, run.End, hold);
                 added.Set(run.First, run.End, hold);
             }
+
+            KeepError(each);
         }
 
         return default;
@@ -289,7 +418,7 @@ internal sealed class DeliveryMachine
         if (!Ledger.Holds.TryGetValue(producer, out RangeMap<Hold>? holds))
             return false;
 
-        bool hasWork = false;
+        bool hasWork = Index is { Groups: > 0 };
         foreach (OffsetRun<Hold> run in holds.Within(Ledger.Start, long.MaxValue))
         {
             (RecordState outcome, RecordState stored) = (run.Value.Outcome(isCommit), run.Value.Stored(isCommit));
@@ -308,6 +437,12 @@ internal sealed class DeliveryMachine
 
         _heldSince.Remove(producer);
         Ledger.EndTransaction(producer, isCommit);
+        foreach (OffsetRun<Hold> run in holds)
+        {
+            if (run.Value.Stored(isCommit) == RecordState.Finished)
+                NoteFinished(run.First, run.End);
+        }
+
         return hasWork;
     }
 
@@ -316,8 +451,17 @@ internal sealed class DeliveryMachine
     {
         foreach (OffsetRun<RecordLock> run in _locks.Runs)
         {
-            if (run.Value.Member == member)
-                Release(run, backsOff: false);
+            if (run.Value.Member != member)
+                continue;
+
+            // Any record that a session held may have crashed it, so only one that it held alone is given up.
+            int spared = DeliveryLimit - 1;
+            bool isSpared = _isExtended && run.Value.Kind is LockKind.Session or LockKind.Unclaimed
+                && spared > 0 && run.Value.Deliveries >= spared
+                && !(_suspects.TryFind(run.First, out var suspect) && suspect.First == run.First);
+            if (isSpared)
+                _suspects.Set(run.First, run.End, true);
+            Release(isSpared ? run with { Value = run.Value with { Deliveries = spared } } : run, backsOff: false);
         }
     }
 
@@ -328,7 +472,9 @@ internal sealed class DeliveryMachine
         {
             foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(range.First, range.Last + 1))
             {
-                if (run.Value.Member != acquisition.Member || run.Value.Deliveries != range.DeliveryCount)
+                bool isSame = run.Value.Deliveries == range.DeliveryCount
+                    || (run.Value.Deliveries, range.DeliveryCount) is (1, 2);
+                if (run.Value.Member != acquisition.Member || !isSame)
                     continue;
                 _locks.Remove(run);
                 _ready.Add(run.First, run.End);
@@ -341,6 +487,47 @@ internal sealed class DeliveryMachine
         foreach (OffsetRun<RecordState> run in DeadLetters.Within(first, end))
             Store(run.First, run.End, RecordState.Finished);
         DeadLetters.Remove(first, end);
+    }
+
+    /// <summary>Whether a set has an offset. Lowers the end to where that changes.</summary>
+    private static bool StartsIn(RangeMap<bool> set, long first, ref long end)
+    {
+        if (!set.TryFind(first, out OffsetRun<bool> run))
+            return false;
+        end = Math.Min(end, run.First == first ? run.End : run.First);
+        return run.First == first;
+    }
+
+    private bool IsSequential(LockKind kind) =>
+        Config.Ordering != ShareOrdering.None && kind is LockKind.Session or LockKind.Unclaimed;
+
+    private bool TryFindOffered(long from, long end, Acquisition fetch, out OffsetRun<bool> run) =>
+        fetch.Picker is { } picker
+            ? picker.TryFind(from, end, out run)
+            : _ready.Runs.TryFind(from, out run) && run.First < end;
+
+    private void IndexGap(long first, long end)
+    {
+        if (first >= end)
+            return;
+        foreach (OffsetRun<RecordState> run in Ledger.Unfinished(first, end))
+        {
+            if (run.Length >= IndexBlock.Size || Ledger.IsFinished(run.First - 1, run.First))
+                Skip(run.First, run.End);
+            else if (run.Value == default && _ready.Runs.TryFind(run.First, out var ready) && ready.First == run.First)
+                Index!.AddGap(run.First, Math.Min(run.End, ready.End));
+        }
+    }
+
+    private void KeepError(in Acknowledgement failure)
+    {
+        if (!_isExtended || WorkerError.Truncate(failure.Error) is not { } text)
+            return;
+        foreach (OffsetRun<RecordState> run in Ledger.Unfinished(failure.First, failure.Last + 1))
+        {
+            if (run.Value.Status != RecordStatus.Available && Ledger.Errors.Count < MaxErrors && !IsSaturated)
+                Ledger.Errors.Set(run.First, run.End, new WorkerError(text));
+        }
     }
 
     /// <summary>Handles a prefix of ready records that share one state, and returns its end.</summary>
@@ -373,15 +560,19 @@ internal sealed class DeliveryMachine
             into.IsThrottled = true;
         }
 
-        if (deliveries >= 2 && deliveries == DeliveryLimit - 1)
+        bool isSuspect = into.NeverExpires && StartsIn(_suspects, first, ref end);
+        if (isSuspect || (deliveries >= 2 && deliveries == DeliveryLimit - 1))
             into.Target = into.Ceiling = 1;
         if (into.IsFull)
             return first;
 
         end = Math.Min(end, first + into.Target - into.Count);
+        bool mayRepeat = deliveries == 0 && MarksRepeats(into) && StartsIn(Repeats.Possible, first, ref end);
         long expiry = into.NeverExpires ? long.MaxValue : LockExpiry;
-        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, expiry));
-        into.Add(first, end, deliveries + 1);
+        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, expiry, into.Kind));
+        into.Add(first, end, mayRepeat ? 2 : deliveries + 1);
+        into.IsIsolated = isSuspect;
+        into.Picker?.Took(first, end);
         if (deliveries > 0)
             _counts.Add(DeliveryEvent.Redelivered, end - first);
         return end;
@@ -444,7 +635,7 @@ internal sealed class DeliveryMachine
     private void Release(in OffsetRun<RecordLock> run, bool backsOff)
     {
         _locks.Remove(run);
-        RecordState state = Released(run.Value.Deliveries, backsOff);
+        RecordState state = Released(run.Value, backsOff);
         if (state.IsDeadLetter)
         {
             Abandon(run.First, run.End, state.Status, state.Deliveries);
@@ -455,8 +646,11 @@ internal sealed class DeliveryMachine
         _ready.Add(run.First, run.End, state.NotBefore);
     }
 
-    private RecordState Released(int deliveries, bool backsOff)
+    private RecordState Released(in RecordLock held, bool backsOff)
     {
+        // A session's first retry is immediate: JMS applications expect that of a rollback.
+        int deliveries = held.Deliveries;
+        backsOff &= deliveries > 1 || !IsSequential(held.Kind);
         if (deliveries >= DeliveryLimit)
             return new RecordState(RecordStatus.Exhausted, deliveries);
 
@@ -505,5 +699,13 @@ internal sealed class DeliveryMachine
     {
         Ledger.Set(first, end, state);
         Changes.Set(first, end, state);
+        if (state == RecordState.Finished)
+            NoteFinished(first, end);
+    }
+
+    private void NoteFinished(long first, long end)
+    {
+        _suspects.Remove(first, end);
+        Skip(end, Index?.Finish(first, end) ?? end);
     }
 }

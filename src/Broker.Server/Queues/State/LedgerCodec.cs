@@ -7,7 +7,8 @@ namespace Broker.Server.Queues.State;
 /// The stored form of a change to a ledger, in log entries and checkpoints: an operation byte, the group, the start
 /// offset, the config index, the number of runs, and for each run its distance from the previous one, its length and
 /// its state. Numbers are unsigned varints. A deletion ends after the group. With <see cref="HoldsFlag"/>, the number
-/// of producers follows, and for each its id and its runs of holds.
+/// of producers follows, and for each its id and its runs of holds. With <see cref="ExtensionFlag"/>, the rest is:
+/// whether the state is provisional, all sent runs, the errors of the changed records, and an optional lock transfer.
 /// </summary>
 internal static class LedgerCodec
 {
@@ -17,6 +18,9 @@ internal static class LedgerCodec
 
     /// <summary>Set in the operation byte, so that a broker that does not support holds rejects the change.</summary>
     private const byte HoldsFlag = 0x10;
+
+    /// <summary>From feature level 10.</summary>
+    private const byte ExtensionFlag = 0x20;
 
     public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>
         Encode(UpdateCode, group, ledger, changes, []);
@@ -36,7 +40,7 @@ internal static class LedgerCodec
     {
         using var reader = new BinaryReader(new MemoryStream(change));
         byte code = reader.ReadByte();
-        int operation = code & ~HoldsFlag;
+        int operation = code & ~(HoldsFlag | ExtensionFlag);
         if (operation is < UpdateCode or > DeleteCode)
             throw new StorageException($"Share state operation {code} is unsupported: upgrade this broker.");
 
@@ -55,13 +59,16 @@ internal static class LedgerCodec
         ledger.ConfigIndex = reader.Read7BitEncodedInt64();
         foreach (OffsetRun<RecordState> run in ReadRuns(reader, ReadState))
             ledger.Set(run.First, run.End, run.Value);
-        for (int left = code == operation ? 0 : reader.Read7BitEncodedInt(); left > 0; left--)
+        for (int left = (code & HoldsFlag) == 0 ? 0 : reader.Read7BitEncodedInt(); left > 0; left--)
         {
             var producer = new ProducerId(reader.Read7BitEncodedInt64());
             foreach (OffsetRun<Hold> run in ReadRuns(reader, ReadHold))
                 ledger.AddHold(producer, run.First, run.End, run.Value);
         }
 
+        (ledger.IsProvisional, ledger.Sent, ledger.Transfer) = (false, new(), null);
+        if ((code & ExtensionFlag) != 0)
+            ReadExtension(reader, ledger);
         ledger.Set(0, start, RecordState.Finished);
         return ledger.Entries - before;
     }
@@ -75,7 +82,8 @@ internal static class LedgerCodec
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        writer.Write(holds.Count == 0 ? operation : (byte)(operation | HoldsFlag));
+        bool isExtended = ledger is not (null or { IsProvisional: false, Sent.Count: 0, Errors.Count: 0 });
+        writer.Write((byte)(operation | (holds.Count > 0 ? HoldsFlag : 0) | (isExtended ? ExtensionFlag : 0)));
         writer.Write(group);
         if (ledger is null || runs is null)
             return bytes.ToArray();
@@ -85,14 +93,73 @@ internal static class LedgerCodec
         WriteRuns(writer, runs, WriteState);
         if (holds.Count > 0)
             writer.Write7BitEncodedInt(holds.Count);
+        RangeMap<WorkerError> errors = new();
+        CopyErrors(ledger, runs, errors);
         foreach ((ProducerId producer, RangeMap<Hold> held) in holds)
         {
             writer.Write7BitEncodedInt64(producer.Value);
             WriteRuns(writer, held, WriteHold);
+            CopyErrors(ledger, held, errors);
         }
 
+        if (isExtended)
+            WriteExtension(writer, ledger, errors);
         return bytes.ToArray();
     }
+
+    private static void CopyErrors<T>(ShareLedger ledger, RangeMap<T> changed, RangeMap<WorkerError> into)
+        where T : struct, IEquatable<T>
+    {
+        if (ledger.Errors.Count == 0)
+            return;
+        foreach (OffsetRun<T> run in changed)
+        {
+            foreach (OffsetRun<WorkerError> error in ledger.Errors.Within(run.First, run.End))
+                into.Set(error.First, error.End, error.Value);
+        }
+    }
+
+    private static void WriteExtension(BinaryWriter writer, ShareLedger ledger, RangeMap<WorkerError> errors)
+    {
+        writer.Write(ledger.IsProvisional);
+        WriteRuns(writer, ledger.Sent, static (_, _) => { });
+        WriteRuns(writer, errors, static (to, error) => to.Write(error.Text));
+        writer.Write(ledger.Transfer is not null);
+        if (ledger.Transfer is not { } transfer)
+            return;
+        WriteRuns(writer, transfer.Locks, WriteLock);
+        WriteRuns(writer, transfer.Repeats, static (_, _) => { });
+    }
+
+    private static void ReadExtension(BinaryReader reader, ShareLedger ledger)
+    {
+        ledger.IsProvisional = reader.ReadBoolean();
+        ReadInto(ledger.Sent, reader, static _ => true);
+        ReadInto(ledger.Errors, reader, static from => new WorkerError(from.ReadString()));
+        if (!reader.ReadBoolean())
+            return;
+        ledger.Transfer = new LockTransfer(new(), new());
+        ReadInto(ledger.Transfer.Locks, reader, ReadLock);
+        ReadInto(ledger.Transfer.Repeats, reader, static _ => true);
+    }
+
+    private static void ReadInto<T>(RangeMap<T> map, BinaryReader reader, Func<BinaryReader, T> read)
+        where T : struct, IEquatable<T>
+    {
+        foreach (OffsetRun<T> run in ReadRuns(reader, read))
+            map.Set(run.First, run.End, run.Value);
+    }
+
+    private static void WriteLock(BinaryWriter writer, RecordLock held)
+    {
+        writer.Write(held.Member);
+        writer.Write7BitEncodedInt(held.Deliveries);
+        writer.Write7BitEncodedInt64(held.Expiry);
+        writer.Write((byte)held.Kind);
+    }
+
+    private static RecordLock ReadLock(BinaryReader reader) => new(
+        reader.ReadString(), reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt64(), (LockKind)reader.ReadByte());
 
     private static void WriteRuns<T>(BinaryWriter writer, RangeMap<T> runs, Action<BinaryWriter, T> write)
         where T : struct, IEquatable<T>

@@ -1,12 +1,29 @@
 namespace Broker.Server.Queues.State;
 
+/// <summary>The numbers are stored.</summary>
+internal enum LockKind : byte
+{
+    /// <summary>Timed. It ends with the leader, because Kafka clients acknowledge only where they fetched.</summary>
+    ShareSession = 0,
+
+    /// <summary>Timed. Its receipt is valid on any broker.</summary>
+    Receipt = 1,
+
+    /// <summary>It lasts as long as a routed session.</summary>
+    Session = 2,
+
+    /// <summary>A session's lock from the previous leader. It lapses unless the session claims it.</summary>
+    Unclaimed = 3,
+}
+
 /// <param name="Expiry">In milliseconds of the monotonic clock.</param>
-internal readonly record struct RecordLock(string Member, int Deliveries, long Expiry);
+internal readonly record struct RecordLock(string Member, int Deliveries, long Expiry, LockKind Kind);
 
 /// <summary>The acquisition locks of a share-partition, and how many each member holds.</summary>
 internal sealed class LockTable
 {
     private readonly Dictionary<string, long> _held = [];
+    private readonly HashSet<string> _unclaimed = [];
 
     public RangeMap<RecordLock> Runs { get; } = new();
 
@@ -17,19 +34,31 @@ internal sealed class LockTable
 
     public long HeldBy(string member) => _held.GetValueOrDefault(member);
 
+    public string? HolderOf(long offset) =>
+        Runs.TryFind(offset, out OffsetRun<RecordLock> run) && run.First == offset ? run.Value.Member : null;
+
+    /// <summary>Such a member has no other locks.</summary>
+    public bool HasUnclaimed(string member) => _unclaimed.Contains(member);
+
     /// <summary>Locks offsets that are not locked.</summary>
     public void Add(long first, long end, in RecordLock held)
     {
         Runs.Set(first, end, held);
         _held[held.Member] = HeldBy(held.Member) + end - first;
         NextExpiry = Math.Min(NextExpiry, held.Expiry);
+        if (held.Kind == LockKind.Unclaimed)
+            _unclaimed.Add(held.Member);
+        else
+            _unclaimed.Remove(held.Member);
     }
 
     public void Remove(in OffsetRun<RecordLock> run)
     {
         Runs.Remove(run.First, run.End);
-        if ((_held[run.Value.Member] -= run.Length) == 0)
-            _held.Remove(run.Value.Member);
+        if ((_held[run.Value.Member] -= run.Length) > 0)
+            return;
+        _held.Remove(run.Value.Member);
+        _unclaimed.Remove(run.Value.Member);
     }
 
     public bool HoldsAll(string member, long first, long end)

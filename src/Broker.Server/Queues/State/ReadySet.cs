@@ -13,7 +13,6 @@ internal sealed class ReadySet
     private readonly LockTable _locks;
     private readonly PriorityQueue<(long First, long End), long> _backoffs = new();
     private readonly DelayIndex _delays;
-    private long _backingOff;
 
     public ReadySet(ShareLedger ledger, LockTable locks)
     {
@@ -25,14 +24,21 @@ internal sealed class ReadySet
     /// <summary>The last run is endless: it stands for the records that no fetch has reached.</summary>
     public RangeMap<bool> Runs { get; } = new();
 
+    public RangeMap<bool> BackingOff { get; } = new();
+
+    /// <summary>Whether fetches pass over ready offsets, so that many runs do not mean much pending work.</summary>
+    public bool IsSelective { get; set; }
+
     public int Timers => _backoffs.Count + _delays.Count;
 
     /// <summary>When more offsets become ready, in Unix milliseconds.</summary>
     public long NextDue => Math.Min(
         _backoffs.TryPeek(out _, out long due) ? due : long.MaxValue,
-        Runs.Count < MaxWokenRuns ? _delays.NextDue : long.MaxValue);
+        CanWake ? _delays.NextDue : long.MaxValue);
 
-    public long DelayedAt(long now) => _backingOff + _delays.DelayedAt(now);
+    private bool CanWake => IsSelective || Runs.Count < MaxWokenRuns;
+
+    public long DelayedAt(long now) => BackingOff.Length + _delays.DelayedAt(now);
 
     public void Add(long first, long end, long notBefore = 0)
     {
@@ -43,7 +49,7 @@ internal sealed class ReadySet
         }
 
         _backoffs.Enqueue((first, end), notBefore);
-        _backingOff += end - first;
+        BackingOff.Set(first, end, true);
     }
 
     public void Delay(long first, long end, long due, in BatchExtent batch, long now) =>
@@ -54,7 +60,7 @@ internal sealed class ReadySet
         while (_backoffs.TryPeek(out (long First, long End) range, out long due) && due <= now)
         {
             _backoffs.Dequeue();
-            _backingOff -= range.End - range.First;
+            BackingOff.Remove(range.First, range.End);
             Add(range.First, range.End);
             if (_backoffs.Count == 0)
                 _backoffs.TrimExcess();
@@ -63,7 +69,7 @@ internal sealed class ReadySet
 
     public void EndDelays(long now)
     {
-        int blocks = Runs.Count < MaxWokenRuns ? MaxWokenRuns : 0;
+        int blocks = CanWake ? MaxWokenRuns : 0;
         while (blocks-- > 0 && _delays.TryTakeDue(now, out long first, out long end))
         {
             for (long at = Math.Max(first, _ledger.Start); at < end;)
@@ -82,7 +88,7 @@ internal sealed class ReadySet
         Runs.Clear();
         _backoffs.Clear();
         _delays.Clear();
-        _backingOff = 0;
+        BackingOff.Clear();
         for (long at = _ledger.Start; at < long.MaxValue;)
         {
             OffsetRun<RecordState> run = _ledger.At(at);

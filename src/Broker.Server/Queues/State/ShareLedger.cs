@@ -8,9 +8,10 @@ namespace Broker.Server.Queues.State;
 /// </summary>
 internal sealed class ShareLedger(long start)
 {
-    // The weights of holds in the memory budget, relative to a run.
+    // The weights in the memory budget, relative to a run.
     private const int EntriesPerHold = 2;
     private const int EntriesPerProducer = 6;
+    private const int EntriesPerError = 24;
 
     private readonly SortedDictionary<ProducerId, RangeMap<Hold>> _holds = [];
     private int _holdEntries;
@@ -20,6 +21,21 @@ internal sealed class ShareLedger(long start)
 
     /// <summary>The number of finished offsets after <see cref="Start"/>.</summary>
     public long Finished { get; private set; }
+
+    /// <summary>No offset from here on is finished.</summary>
+    public long FinishedEnd { get; private set; } = start;
+
+    /// <summary>The leader created this state to index and expire a queue that no consumer has fetched yet.</summary>
+    public bool IsProvisional { get; set; }
+
+    /// <summary>Includes each unfinished record that may have been sent. It is replaced, never changed.</summary>
+    public RangeMap<bool> Sent { get; set; } = new();
+
+    /// <summary>Set if the last change preceded a leadership transfer.</summary>
+    public LockTransfer? Transfer { get; set; }
+
+    /// <summary>For pending dead letters and held records.</summary>
+    public RangeMap<WorkerError> Errors { get; private init; } = new();
 
     /// <summary>A metadata index that includes the newest group config used for this state.</summary>
     public long ConfigIndex { get; set; }
@@ -33,7 +49,7 @@ internal sealed class ShareLedger(long start)
     public long Held => _holds.Values.Sum(holds => holds.Length);
 
     /// <summary>The size in the units of <see cref="ShareBudget"/>.</summary>
-    public int Entries => Runs.Count + _holdEntries;
+    public int Entries => Runs.Count + _holdEntries + (EntriesPerError * Errors.Count) + (Transfer?.Entries ?? 0);
 
     public void Set(long first, long end, RecordState state)
     {
@@ -44,10 +60,13 @@ internal sealed class ShareLedger(long start)
         foreach (OffsetRun<RecordState> old in Runs.Within(first, end))
             Finished -= old.Value == RecordState.Finished ? old.Length : 0;
         Runs.Set(first, end, state);
+        if (Errors.Count > 0 && state.Status is RecordStatus.Available or RecordStatus.Finished)
+            Errors.Remove(first, end);
         if (state != RecordState.Finished)
             return;
 
         Finished += end - first;
+        FinishedEnd = Math.Max(FinishedEnd, end);
         if (first == Start && Runs.TryFind(first, out OffsetRun<RecordState> prefix))
         {
             Runs.Remove(first, prefix.End);
@@ -91,10 +110,35 @@ internal sealed class ShareLedger(long start)
         : run.First > offset ? new(offset, run.First, default)
         : run;
 
+    public bool IsFinished(long first, long end) =>
+        end <= Start || (At(first) is var run && run.Value == RecordState.Finished && run.End >= end);
+
+    /// <summary>The ledger may change during the iteration.</summary>
+    public IEnumerable<OffsetRun<RecordState>> Unfinished(long first, long end)
+    {
+        while ((first = Math.Max(first, Start)) < end)
+        {
+            OffsetRun<RecordState> run = At(first);
+            first = Math.Min(run.End, end);
+            if (run.Value != RecordState.Finished)
+                yield return run with { End = first };
+        }
+    }
+
     public ShareLedger Clone()
     {
-        var copy = new ShareLedger(Start) { Finished = Finished, ConfigIndex = ConfigIndex, Runs = Runs.Clone() };
-        copy._holdEntries = _holdEntries;
+        var copy = new ShareLedger(Start)
+        {
+            Finished = Finished,
+            FinishedEnd = FinishedEnd,
+            IsProvisional = IsProvisional,
+            Sent = Sent,
+            Transfer = Transfer,
+            Errors = Errors.Clone(),
+            ConfigIndex = ConfigIndex,
+            Runs = Runs.Clone(),
+            _holdEntries = _holdEntries,
+        };
         foreach ((ProducerId producer, RangeMap<Hold> holds) in _holds)
             copy._holds.Add(producer, holds.Clone());
         return copy;

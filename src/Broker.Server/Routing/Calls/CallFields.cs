@@ -36,6 +36,7 @@ internal readonly record struct CallFields(
         SubscribeCall call => Of(call.AsReceive()),
         AcknowledgeCall call =>
             new(call.Group, call.Holder, Acknowledgements: call.Acknowledgements, Transaction: call.Transaction),
+        ClaimLocksCall call => new(call.Group, call.Holder, Acknowledgements: call.Held),
         ReleaseLocksCall call => new(Holder: call.Holder),
         InitTransactionCall call => new(Limits: new(0, 0, call.TransactionTimeout), Transaction: call.Claim),
         EndTransactionCall call => new(Commits: call.Commits, Transaction: call.Claim),
@@ -60,6 +61,7 @@ internal readonly record struct CallFields(
         CallKind.Subscribe => new SubscribeCall(caller, topic, partitions, Group, Holder),
         CallKind.Acknowledge =>
             new AcknowledgeCall(caller, topic, partitions, Group, Holder, Acknowledgements, Transaction),
+        CallKind.ClaimLocks => new ClaimLocksCall(caller, topic, partitions, Group, Holder, Acknowledgements),
         CallKind.ReleaseLocks => new ReleaseLocksCall(caller, Holder),
         CallKind.InitTransaction when Transaction is { } claim =>
             new InitTransactionCall(caller, claim, Limits.Wait) { Topic = topic, Partitions = partitions },

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Routing.Reading;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Calls;
@@ -22,6 +23,8 @@ internal sealed class LeaderCalls(
     public IClusterView Cluster => cluster;
 
     public Deadlines Deadlines => deadlines;
+
+    public LockHolders Holders { get; } = new();
 
     public CancellationToken Stopping => _stopping.Token;
 

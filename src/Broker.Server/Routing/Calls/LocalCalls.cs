@@ -40,6 +40,7 @@ internal sealed partial class LocalCalls(
                 ReceiveCall receive => await queues.ReceiveAsync(receive, locks, unlocks: false),
                 SubscribeCall subscribe => await queues.ReceiveAsync(subscribe.AsReceive(), locks, unlocks: true),
                 AcknowledgeCall acknowledge => new([await queues.AcknowledgeAsync(acknowledge)]),
+                ClaimLocksCall claim => RoutedResult.Of(call, queues.Claim(claim, locks)),
                 ReleaseLocksCall release => Release(release, locks),
                 InitTransactionCall init => new([await InitTransactionAsync(init)]),
                 EndTransactionCall end => new([await EndTransactionAsync(end)]),

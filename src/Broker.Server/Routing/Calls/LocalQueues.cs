@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;
@@ -20,8 +21,12 @@ internal sealed class LocalQueues(QueueService queues)
             foreach (ReadPosition each in call.Partitions)
             {
                 SharePart part = round.Add(new TopicRef(null, call.Topic), each.Partition);
-                (part.Fetches, part.Delivery.Acquisition.NeverExpires) = (true, call.HoldsLocks);
+                part.Fetches = true;
+                part.Delivery.Acquisition.Kind = call.HoldsLocks ? LockKind.Session : LockKind.Receipt;
             }
+
+            if (queues.Select(round, call.Selector) is { } invalid)
+                return RoutedResult.Of(call, invalid.Code, invalid.Message);
 
             (int maxRecords, int maxBytes, TimeSpan wait) = call.Limits;
             ErrorCode error = await queues.RunAsync(call.Caller, round, new(maxRecords, maxBytes, wait));
@@ -66,8 +71,17 @@ internal sealed class LocalQueues(QueueService queues)
             : new(call.Partition, ErrorCode.RequestTimedOut, "The leader changed during the acknowledgement.");
     }
 
+    public ErrorCode Claim(ClaimLocksCall call, SessionLocks locks)
+    {
+        var partition = new PartitionId(call.Topic, call.Partition);
+        ErrorCode error = queues.Claim(call.Group, call.Holder.ToString(), partition, call.Held);
+        locks.Add(call.Holder, call.Group, partition);
+        return error;
+    }
+
     private static PartResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
     {
+        Offset = part.Delivery.Acquisition.IsIsolated ? part.Delivery.Ranges[0].First : -1,
         Ranges = part.Delivery.Ranges,
         IsDownloading = part.Delivery.Download is not null,
         Records = part.Delivery.Bytes > 0 ? new RecordBytes(part.Delivery.Batches) : default,

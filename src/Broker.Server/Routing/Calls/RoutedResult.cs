@@ -25,7 +25,10 @@ internal sealed class RoutedResult(PartResult[] parts) : IDisposable
 /// </param>
 internal sealed record PartResult(int Index, ErrorCode Error, string? Message = null)
 {
-    /// <summary>The base offset of a write, the offset looked up, or the first offset that a read can return.</summary>
+    /// <summary>
+    /// The base offset of a write, the offset looked up, the first offset that a read can return, or the offset of a
+    /// received record that the session must hold alone.
+    /// </summary>
     public long Offset { get; init; } = -1;
 
     /// <summary>The end of the log at the read's isolation level, or a described group's member count.</summary>

@@ -17,4 +17,5 @@ internal enum CallKind : sbyte
     DescribeGroup = 12,
     DeleteGroup = 13,
     AppendSchemas = 14,
+    ClaimLocks = 20,
 }

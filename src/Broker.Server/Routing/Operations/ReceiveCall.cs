@@ -33,6 +33,11 @@ internal sealed record AcknowledgeCall(
     IReadOnlyList<Acknowledgement> Acknowledgements, TransactionClaim? Transaction = null)
     : RoutedCall(CallKind.Acknowledge, Caller, Topic, Partitions);
 
+/// <summary>Lists all records that a session holds in one partition, for a new leader. From feature level 10.</summary>
+internal sealed record ClaimLocksCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder,
+    IReadOnlyList<Acknowledgement> Held) : RoutedCall(CallKind.ClaimLocks, Caller, Topic, Partitions);
+
 /// <summary>Releases the holder's session locks in all partitions of one broker.</summary>
 internal sealed record ReleaseLocksCall(CallContext Caller, Guid Holder)
     : RoutedCall(CallKind.ReleaseLocks, Caller, default, []);

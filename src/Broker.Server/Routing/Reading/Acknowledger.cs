@@ -24,20 +24,28 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
         var errors = new RouteError?[receipts.Count];
         var sets = Enumerable.Range(0, errors.Length)
             .GroupBy(index => receipts[index] with { Offset = 0, Error = null });
-        if (access.AuthorizeGroup(AclOperation.Read, group) is { } denial)
-            Array.Fill(errors, denial);
-        else
-            await Waiting.AllAsync(sets.Select(set => SendSetAsync([.. set])));
+        RouteError? denial = access.AuthorizeGroup(AclOperation.Read, group);
+        await Waiting.AllAsync(sets.Select(set => SettleAsync(set.Key, [.. set])));
         return errors;
+
+        async Task SettleAsync(Receipt key, int[] set)
+        {
+            // In a transaction, the holder is another session.
+            LockHolder? holder = settlement == Settlement.Renew ? null : leaders.Holders.Find(key.Holder);
+            IEnumerable<long> offsets = set.Select(index => receipts[index].Offset);
+            holder?.Settle(group, new(key.Topic, key.Partition), offsets, isComplete: false);
+            await SendSetAsync(set);
+            holder?.Settle(group, new(key.Topic, key.Partition), offsets, isComplete: true);
+        }
 
         async Task SendSetAsync(int[] set)
         {
             List<Acknowledgement> ranges = RangesOf(set.Select(index => receipts[index]), settlement);
-            RouteError? error = await CallAsync(group, receipts[set[0]], ranges, transaction);
+            RouteError? error = denial ?? await CallAsync(group, receipts[set[0]], ranges, transaction);
 
             // The leader applies all of a call or nothing. A lock that was lost must not leave the others in place.
             if (error is { Code: ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest } && set.Length > 1
-                && locks == LockLifetime.Session && transaction is null)
+                && locks == LockLifetime.Session && transaction is null && denial is null)
             {
                 await Waiting.AllAsync(set.Select(index => SendSetAsync([index])));
                 foreach (int index in set.Where(index => error.MayHaveSucceeded && errors[index] is not null))

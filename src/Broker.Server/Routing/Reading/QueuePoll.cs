@@ -1,7 +1,9 @@
+using System.Runtime.InteropServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
@@ -13,7 +15,11 @@ internal sealed class QueuePoll(
     LeaderCalls leaders, CallerAccess access, Destination destination, string group, LockHolder holder,
     ReceiveLines lines, FetchOptions options, RecordDecoder page) : LeaderPoll<ReceiveCall>(leaders, options, page)
 {
+    private static readonly TimeSpan MaxIdleWait = TimeSpan.FromSeconds(1);
+
     private int _lockDurationMs;
+
+    protected override bool IsDecided => base.IsDecided || holder.IsIsolating;
 
     protected override Routed<TopicImage> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
         ? denial
@@ -21,12 +27,22 @@ internal sealed class QueuePoll(
 
     /// <summary>
     /// A session that holds records skips the line: it may have to wait for its fair share of the locks, and would
-    /// block other receives meanwhile.
+    /// block other receives meanwhile. So does one with a selector, which waits for other records than they do.
     /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
+        if ((holder.IsIsolating || holder.AwaitedPartition >= 0) && holder.WhenIdle() is { IsCompleted: false } idle)
+        {
+            TimeSpan pause = Remaining(end) is var left && left < MaxIdleWait ? left : MaxIdleWait;
+            await Waiting.FirstAsync([idle, Task.Delay(pause, Leaders.Deadlines.Time, stop)]);
+        }
+
+        holder.IsIsolating &= holder.HasRecords;
+        if (holder.IsIsolating)
+            return;
+
         TimeSpan wait = Remaining(end);
-        using IDisposable? place = wait == TimeSpan.Zero || holder.HasRecords
+        using IDisposable? place = wait == TimeSpan.Zero || holder.HasRecords || Options.Selector is not null
             ? null
             : await lines.EnterAsync(group, destination.Id, wait, stop);
         await base.PollAsync(end, stop);
@@ -34,7 +50,9 @@ internal sealed class QueuePoll(
 
     protected override ReceiveCall Plan(TopicImage topic)
     {
-        (int count, uint rotation) = (topic.Partitions.Count, lines.NextRotation());
+        int count = topic.Partitions.Count;
+        uint rotation = holder.AwaitedPartition >= 0 ? (uint)holder.AwaitedPartition : lines.NextRotation();
+        holder.AwaitedPartition = -1;
         ReadPosition[] all =
             [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
         return new(access.Authorized, topic.Id, all, group, holder.Id, holder.Lifetime == LockLifetime.Session)
@@ -58,11 +76,23 @@ internal sealed class QueuePoll(
         }
 
         _lockDurationMs = part.LockDurationMs;
-        if (part.Ranges.Count > 0)
+        if (part.Ranges.Count == 0)
+            return;
+
+        // Only this broker knows what the session holds in other partitions.
+        bool isIsolated = part.Offset >= 0;
+        if (holder.IsIsolating || (isIsolated && holder.HasRecords))
         {
-            (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
-            Unlock(leader, call, part, next, hasFailed: failure is not null);
+            holder.AwaitedPartition = isIsolated ? part.Index : holder.AwaitedPartition;
+            Unlock(leader, call, part, 0, hasFailed: false);
+            return;
         }
+
+        int before = Page.Records.Count;
+        (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
+        holder.Received(group, new(call.Topic, part.Index), leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
+        holder.IsIsolating = isIsolated && Page.Records.Count > before;
+        Unlock(leader, call, part, next, hasFailed: failure is not null);
     }
 
     protected override void Discard(BrokerId leader, ReceiveCall call, RoutedResult result)
@@ -71,11 +101,8 @@ internal sealed class QueuePoll(
             Array.ForEach(result.Parts, part => Unlock(leader, call, part, 0, hasFailed: false));
     }
 
-    protected override FetchResult Complete(FetchResult result)
-    {
-        holder.CountRecords(result.Records.Count);
-        return result with { LockDuration = TimeSpan.FromMilliseconds(_lockDurationMs) };
-    }
+    protected override FetchResult Complete(FetchResult result) =>
+        result with { LockDuration = TimeSpan.FromMilliseconds(_lockDurationMs) };
 
     /// <summary>If this call fails, the locks end with the leader's term, the lane or their duration.</summary>
     /// <param name="hasFailed">

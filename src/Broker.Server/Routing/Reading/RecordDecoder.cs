@@ -41,10 +41,6 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
     private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PartResult part) =>
         Enumerable.Range(0, part.Records.PieceCount).SelectMany(index => StoredBatches.In(part.Records.Piece(index)));
 
-    private static bool IsVisible(RecordBatchHeader header, PartResult part) => !header.Attributes.IsControl
-        && !(header.Attributes.IsTransactional && part.Aborted.Any(each =>
-            each.Producer == header.ProducerId && each.First <= header.BaseOffset && header.BaseOffset <= each.Last));
-
     private (long Next, string? Failure) Add(PollCall call, PartResult part, long next)
     {
         // Checked here and not earlier: one batch can queue thousands of readers at the decompression loop.
@@ -58,7 +54,8 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             foreach (ReadOnlyMemory<byte> batch in BatchesOf(part))
             {
                 RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-                if (header.NextOffset.Value > next && header.RecordCount > 0 && IsVisible(header, part)
+                if (header.NextOffset.Value > next && header.RecordCount > 0
+                    && StoredBatches.IsDeliverable(header, part.Aborted)
                     && !TryAddBatch(call, part, batch, ref next, ref range))
                 {
                     break;

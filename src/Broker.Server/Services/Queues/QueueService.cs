@@ -8,6 +8,8 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Selectors;
+using Broker.Server.Queues.State;
 using Broker.Server.Security;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Services.Share;
@@ -28,6 +30,9 @@ internal sealed class QueueService(
     private static readonly TimeSpan BusyRetry = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(4);
 
+    /// <summary>How long a fetch may exceed its wait time to finish searching the backlog.</summary>
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(3);
+
     private uint _rounds;
 
     /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
@@ -36,6 +41,36 @@ internal sealed class QueueService(
     public required ShareGroupService Groups { private get; init; }
 
     public bool SupportsTransactions => cluster.Image.Level >= FeatureLevel.TransactionalAcknowledgements;
+
+    public bool SupportsSelectors => cluster.Image.Level >= FeatureLevel.QueueSemantics;
+
+    /// <summary>Returns why a selector cannot be used, or null. A blank one selects all records.</summary>
+    public static (ErrorCode Code, string? Message)? Parse(string? text, ClusterImage image, out Selector? selector)
+    {
+        selector = null;
+        if (string.IsNullOrWhiteSpace(text))
+            return null;
+        if (FeatureLevelPlanner.Require(image, FeatureLevel.QueueSemantics, "A selector") is { } old)
+            return (ErrorCode.UnsupportedVersion, old.Message);
+        try
+        {
+            selector = Selector.Parse(text);
+            return null;
+        }
+        catch (FormatException invalid)
+        {
+            return (ErrorCode.InvalidRequest, invalid.Message);
+        }
+    }
+
+    /// <summary>Applies a selector to the round's parts. Returns why it cannot be used, or null.</summary>
+    public (ErrorCode Code, string? Message)? Select(ShareRound round, string? text)
+    {
+        (ErrorCode, string?)? error = Parse(text, cluster.Image, out Selector? selector);
+        foreach (SharePart part in round.Parts)
+            part.Delivery.Acquisition.Selector = selector;
+        return error;
+    }
 
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
     {
@@ -83,8 +118,8 @@ internal sealed class QueueService(
         // request's acknowledgements rules that out without another round trip.
         foreach (SharePart part in fetching)
         {
-            if (part.Delivery.Ranges.Count > 0)
-                part.Acquired = (hasWaited ? null : part.Acknowledged) ?? part.Share!.ConfirmLeadershipAsync();
+            if (part.Delivery.Acquisition is { Count: > 0 } acquired)
+                part.Acquired = part.Share!.ConfirmDeliveryAsync(acquired, hasWaited ? null : part.Acknowledged);
         }
 
         await ConfirmAsync(call, round);
@@ -99,6 +134,15 @@ internal sealed class QueueService(
             if (replicas.Find(id) is { } replica && replica.Find(group, false, out var share) == ErrorCode.None)
                 share?.Update(machine => machine.ReleaseAll(member));
         }
+    }
+
+    /// <summary>Keeps the locks that a session held under the previous leader.</summary>
+    public ErrorCode Claim(string group, string member, PartitionId id, IEnumerable<Acknowledgement> held)
+    {
+        SharePartition? share = null;
+        ErrorCode error = replicas.Find(id)?.Find(group, false, out share) ?? ErrorCode.NotLeaderOrFollower;
+        share?.Update(machine => machine.Succession.Claim(member, held));
+        return error;
     }
 
     private static void Acknowledge(ShareRound round, SharePart part)
@@ -188,7 +232,8 @@ internal sealed class QueueService(
             wait.End();
         using CancellationTokenRegistration registration =
             call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
-        parts.ForEach(part => part.Share!.BeginFetch(round.Member, wait));
+        parts.ForEach(part => part.Share!.BeginFetch(part.Delivery.Acquisition, wait));
+        long searchEnd = deadlines.After(limits.MaxWait + SearchTimeout);
         try
         {
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
@@ -202,7 +247,8 @@ internal sealed class QueueService(
                 bool isLast = wait.IsOver;
                 bool isBusy = (isLast || limits.MinBytes <= 1 || await HasMinBytesAsync(parts, limits.MinBytes))
                     && await AcquireAsync(parts, round.Rotation, limits);
-                if (isLast || round.Parts.Exists(IsUrgent))
+                bool isSearching = isBusy && parts[0].Delivery.Acquisition.Selector is not null;
+                if ((isLast && !(isSearching && deadlines.Now < searchEnd)) || round.Parts.Exists(IsUrgent))
                     return hasWaited;
 
                 if (isBusy)
@@ -220,7 +266,7 @@ internal sealed class QueueService(
             foreach (SharePart part in parts)
             {
                 part.Share!.Partition.Unwatch(wait);
-                part.Share.EndFetch(round.Member, wait);
+                part.Share.EndFetch(part.Delivery.Acquisition, wait);
             }
         }
     }

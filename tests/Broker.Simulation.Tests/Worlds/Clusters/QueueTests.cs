@@ -106,5 +106,17 @@ public sealed class QueueTests
         Assert.All(_violations, violation => Assert.Contains("early", violation));
     }
 
+    [Fact]
+    public void The_checker_finds_a_record_that_overtakes_one_of_its_group()
+    {
+        (int first, int second) = (_ledger.Add(due: 0, group: 1), _ledger.Add(due: 0, group: 1));
+        _ledger.Delivered(At(10) with { Id = first, Offset = 1 });
+        _ledger.Delivered(At(20) with { Id = second, Offset = 2 });
+        Assert.Empty(_violations);
+        _ledger.Delivered(At(30) with { Id = first, Offset = 1 });
+        _ledger.Acknowledged(first, QueueOutcome.Accept, 40, confirmed: 50);
+        Assert.Equal(2, _violations.Count(violation => violation.Contains("out of order")));
+    }
+
     private static QueueDelivery At(long time) => new(0, 0, LeaderEpoch: 1, time, time);
 }

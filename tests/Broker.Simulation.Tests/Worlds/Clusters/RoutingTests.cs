@@ -106,7 +106,7 @@ public sealed class RoutingTests
         ICallerSession[] sessions = [world.Open(broker), world.Open(broker), world.Open(broker)];
         FetchResult[] held =
             [.. sessions.Select(each => world.Run(broker, () => each.ReceiveAsync(queue, "jobs", Waits, Never)))];
-        Assert.Equal([500, 375, 281], held.Select(result => result.Records.Count));
+        Assert.Equal([1000, 250, 187], held.Select(result => result.Records.Count));
 
         Receipt[] receipts = Receipts(held[0])[..3];
         world.Run(broker, () => sessions[0].AcknowledgeAsync("jobs", [receipts[1]], Settlement.Return));

@@ -21,6 +21,7 @@ internal sealed class QueueWorkload
 
     private const string DeadLetters = "dead-jobs";
     private const int Partitions = 2;
+    private const int GroupsPerPartition = 12;
     private const int Workers = 5;
     private const int TransactionalWorkers = 4;
 
@@ -50,6 +51,9 @@ internal sealed class QueueWorkload
     }
 
     public QueueLedger Ledger { get; }
+
+    /// <summary>Whether records have ordered groups and priorities.</summary>
+    public bool IsOrdered { get; init; }
 
     public Task Run(Func<bool> isOver) => _client.Begin(async () =>
     {
@@ -124,6 +128,8 @@ internal sealed class QueueWorkload
                 new() { Name = ShareConfigTable.SessionTimeoutMs, Value = "1000" },
             },
         });
+        foreach ((string name, string value) in QueueConfigs.NewGroupConfigs.Where(_ => IsOrdered).OrderBy(c => c.Key))
+            request.Resources[0].Configs.Add(new() { Name = name, Value = value });
         _isConfigured = _topic is not null && _deadLetters is not null
             && (await _client.TryAskAsync(_client.AnyBroker(), request, 1))?.Responses[0].ErrorCode == ErrorCode.None;
     }
@@ -146,7 +152,7 @@ internal sealed class QueueWorkload
             return false;
 
         using var batch = new RecordBatchBuilder(_client.Queue.Chance(0.3) ? CompressionType.Lz4 : default);
-        List<int> ids = [.. Enumerable.Range(0, _client.Random.Next(1, 7)).Select(_ => AppendRecord(batch))];
+        List<int> ids = [.. Enumerable.Range(0, _client.Random.Next(1, 7)).Select(_ => AppendRecord(batch, index))];
         var request = new ProduceRequest { Acks = -1, TimeoutMs = 1500 };
         request.TopicData.Add(
             new() { Name = Topic, PartitionData = { new() { Index = index, Records = batch.Build().ToArray() } } });
@@ -159,7 +165,7 @@ internal sealed class QueueWorkload
         return isStored;
     }
 
-    private int AppendRecord(RecordBatchBuilder batch)
+    private int AppendRecord(RecordBatchBuilder batch, int partition)
     {
         long now = _client.Time.GetUtcNow().ToUnixTimeMilliseconds();
         int delay = _client.Queue.Chance(0.25) ? _client.Random.Next(1, 2000) : 0;
@@ -169,7 +175,15 @@ internal sealed class QueueWorkload
         if (_client.Queue.Chance(0.1))
             headers.Add(new(QueueHeaders.TimeToLive, Encoding.ASCII.GetBytes($"{delay + _client.Random.Next(200)}")));
 
-        int id = Ledger.Add(now + delay);
+        int? group = IsOrdered && _client.Queue.Chance(delay > 0 ? 0.03 : 0.3)
+            ? (partition * GroupsPerPartition) + _client.Random.Next(GroupsPerPartition)
+            : null;
+        if (group is not null)
+            headers.Add(new(QueueHeaders.GroupId, Encoding.ASCII.GetBytes($"{group}")));
+        if (IsOrdered && _client.Queue.Chance(0.1))
+            headers.Add(new(QueueHeaders.Priority, Encoding.ASCII.GetBytes($"{_client.Random.Next(10)}")));
+
+        int id = Ledger.Add(now + delay, group);
         byte[] key = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(key, id);
         batch.Append(now, key, new byte[sizeof(long)], headers);

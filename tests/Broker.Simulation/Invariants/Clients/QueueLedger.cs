@@ -3,7 +3,8 @@ namespace Broker.Simulation.Invariants.Clients;
 /// <summary>
 /// Checks what the clients of a share group observe: every record is accepted or dead-lettered, none returns once it
 /// is finished, none is locked twice under one leader, and none arrives early. A record that is accepted in a
-/// transaction has exactly one result, and any other has none. Times are Unix milliseconds.
+/// transaction has exactly one result, and any other has none. A record of an ordered group is delivered only after
+/// the earlier ones are finished. Times are Unix milliseconds.
 /// </summary>
 internal sealed class QueueLedger(Action<string> report)
 {
@@ -11,6 +12,8 @@ internal sealed class QueueLedger(Action<string> report)
     public const int BackoffMs = 60;
 
     private readonly List<History> _records = [];
+
+    private readonly Dictionary<int, List<QueueDelivery>> _groups = [];
 
     // IsCommitted is null after a commit with an unknown outcome.
     private readonly List<(int Record, bool? IsCommitted)> _results = [];
@@ -24,9 +27,10 @@ internal sealed class QueueLedger(Action<string> report)
     public int AbortedResults => _results.Count - Results;
 
     /// <summary>Returns the id of a record that is about to be sent, exactly once.</summary>
-    public int Add(long due)
+    /// <param name="group">Its ordered group, which has records in only one partition.</param>
+    public int Add(long due, int? group = null)
     {
-        _records.Add(new History { Due = due });
+        _records.Add(new History { Due = due, Group = group });
         return _records.Count - 1;
     }
 
@@ -42,6 +46,13 @@ internal sealed class QueueLedger(Action<string> report)
             report($"{delivery} arrived early: it is due at {record.Due}");
         if (delivery.Requested > record.ReleasedAt && delivery.Received < record.BackoffEnd)
             report($"{delivery} arrived early: its backoff ends at {record.BackoffEnd}");
+        if (record.Group is not { } group)
+            return;
+
+        record.Offset = delivery.Offset;
+        _groups.TryAdd(group, []);
+        _groups[group].Add(delivery);
+        CheckOrder(record, delivery.Requested);
     }
 
     /// <summary>The consumer's session lasted until <paramref name="until"/> without an acknowledgement.</summary>
@@ -68,6 +79,7 @@ internal sealed class QueueLedger(Action<string> report)
         if (confirmed is not { } at)
             return;
 
+        CheckOrder(record, sent);
         if (outcome == QueueOutcome.Release)
             (record.ReleasedAt, record.BackoffEnd) = (at, sent + BackoffMs);
         else if (record.FinishedBy is { } earlier)
@@ -122,8 +134,22 @@ internal sealed class QueueLedger(Action<string> report)
         }
     }
 
+    /// <summary>The record was provably unfinished at that time.</summary>
+    private void CheckOrder(History record, long time)
+    {
+        if (record.Group is { } group
+            && _groups[group].Find(other => other.Offset > record.Offset && other.Received < time) is { } later)
+        {
+            report($"{later} is out of order: offset {record.Offset} of its group was unfinished at {time}");
+        }
+    }
+
     private sealed class History
     {
+        public int? Group { get; init; }
+
+        public long Offset { get; set; }
+
         public long Due { get; init; }
 
         public bool IsStored { get; set; }

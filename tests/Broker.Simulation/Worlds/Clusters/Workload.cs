@@ -214,7 +214,10 @@ internal sealed class Workload
             _world.Seat(broker).Cluster is { } view && view.Image.FindTopic(partition.Topic) is { } topic
                 && view.LeaderOf(topic, partition.Index) is var leader && leader.Leader == broker
                 ? leader.Epoch.Value
-                : null);
+                : null)
+        {
+            IsOrdered = _world.Seed % 2 == 1,
+        };
         _running.Add(Queues.Run(() => _isOver));
     }
 

@@ -92,6 +92,11 @@ internal sealed class QueueCreator(
             await ValidateAsync(call, ConfigResource.Topic, name, ofTopic);
         if (exists)
             ofGroup.Clear();
+        if (!exists && image.Level >= FeatureLevel.QueueSemantics)
+        {
+            foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
+                ofGroup.TryAdd(key, image.ConfigsOfGroup(name).GetValueOrDefault(key, value));
+        }
 
         string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
         deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)

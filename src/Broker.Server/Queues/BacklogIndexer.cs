@@ -1,0 +1,284 @@
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Queues.State;
+using Broker.Server.Timing;
+using Broker.Storage;
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Reads the log into a share-partition's <see cref="BacklogIndex"/>, and expires the records that it lists. It follows
+/// the log in the background, so that a fetch has little to catch up on. Thread-safe.
+/// </summary>
+internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, QueueResources resources) : Deadline
+{
+    private const int ReadBytes = 256 << 10;
+    private const int FollowMs = 50;
+
+    /// <summary>An index may always grow to this size, so that its oldest groups proceed.</summary>
+    private const int GuaranteedEntries = 512;
+
+    /// <summary>Expiry rereads whole blocks, so it pauses in proportion to their size.</summary>
+    private const int SweepBytesPerMs = 4 << 10;
+    private const int MinSweepPauseMs = 1_000;
+
+    /// <summary>The cleaner's next pass schedules a later expiry.</summary>
+    private const int MaxTimerMs = 30_000;
+
+    /// <summary>After waiting so long for a new leader's index, fetches use the part that exists.</summary>
+    private static readonly TimeSpan MaxCatchUp = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private long _timerDue = long.MaxValue;
+    private bool _isRunning;
+    private long _nextSweep;
+
+    // Only the holder of _turns uses the fields after it.
+    private readonly Turns _turns = new(1);
+    private readonly BatchScanner _scanner = new(resources);
+    private long? _behindSince;
+
+    private delegate bool Visitor(DeliveryMachine machine, ReadOnlySpan<ScheduledRun> records, long end);
+
+    /// <summary>Whether the memory budget keeps records out of the index.</summary>
+    public bool IsFull
+    {
+        get
+        {
+            using (share.Enter(out DeliveryMachine? machine))
+                return machine?.Index is { } index && index.End < share.Limit && !CanGrow(index);
+        }
+    }
+
+    public void Schedule(long withinMs = FollowMs)
+    {
+        lock (_gate)
+        {
+            long due = resources.Deadlines.After(TimeSpan.FromMilliseconds(withinMs));
+            if (due >= _timerDue || !share.NeedsIndex)
+                return;
+            resources.Deadlines.Remove(this);
+            resources.Deadlines.Add(this, _timerDue = due);
+        }
+    }
+
+    /// <summary>Returns whether the index has all records that were readable at the call.</summary>
+    public async ValueTask<bool> CatchUpAsync(ShareDelivery delivery)
+    {
+        long limit = share.Limit;
+        for (int steps = 0; !Reaches(limit); steps++)
+        {
+            if (steps > 0)
+                await Task.Yield();
+            using LogSlices read = delivery.NewRead();
+            if (!await ExtendAsync(read, limit, isAwaited: true))
+                return Reaches(limit);
+        }
+
+        return true;
+    }
+
+    protected internal override void Expired()
+    {
+        bool wasRunning;
+        lock (_gate)
+            (wasRunning, _isRunning, _timerDue) = (_isRunning, true, long.MaxValue);
+        if (wasRunning)
+            Schedule();
+        else
+            _ = RunAsync();
+    }
+
+    private bool CanGrow(BacklogIndex index) => index.Entries < GuaranteedEntries || !budget.IsHalfFull;
+
+    private bool Reaches(long limit)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+            return machine?.Index is not { } index || index.End >= limit;
+    }
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            await Task.Yield();
+            if (!share.ProvideState())
+                return;
+
+            long limit = share.Limit;
+            for (bool continues = true; continues && !Reaches(limit);)
+                continues = await InBackgroundAsync(read => ExtendAsync(read, limit, isAwaited: false));
+            await SweepAsync();
+        }
+        catch (OperationCanceledException)
+        {
+            // The broker is stopping.
+        }
+        catch (Exception error)
+        {
+            QueueLog.CleanupFailed(resources.Logger, error, share.Partition.Id);
+        }
+        finally
+        {
+            lock (_gate)
+                _isRunning = false;
+        }
+    }
+
+    private async Task<T> InBackgroundAsync<T>(Func<LogSlices, ValueTask<T>> step)
+    {
+        await resources.Indexing.EnterAsync(CancellationToken.None);
+        try
+        {
+            await Task.Yield();
+            using var read = new LogSlices();
+            return await step(read);
+        }
+        finally
+        {
+            resources.Indexing.Leave();
+            _ = share.Flush();
+        }
+    }
+
+    /// <summary>Indexes one read. Returns whether the caller should continue.</summary>
+    private async ValueTask<bool> ExtendAsync(LogSlices read, long limit, bool isAwaited)
+    {
+        await _turns.EnterAsync(CancellationToken.None);
+        try
+        {
+            BacklogIndex? index;
+            long from;
+            using (share.Enter(out DeliveryMachine? machine))
+            {
+                (index, from) = (machine?.Index, machine?.Index?.End ?? limit);
+                if (index is null || from >= limit || !CanGrow(index)
+                    || (from < share.Partition.Replica.LocalStart.Value && from >= index.Demand))
+                {
+                    return false;
+                }
+            }
+
+            long reached = await VisitAsync(index, from, read, (machine, records, end) =>
+            {
+                machine.AddToIndex(records, end);
+                return CanGrow(index);
+            });
+            _behindSince = Reaches(limit) ? null : _behindSince ?? (isAwaited ? resources.Deadlines.Now : null);
+            return reached > from
+                && !(isAwaited && _behindSince is { } since && resources.Deadlines.Since(since) >= MaxCatchUp);
+        }
+        finally
+        {
+            _scanner.Trim();
+            _turns.Leave();
+        }
+    }
+
+    private async Task SweepAsync()
+    {
+        BacklogIndex? index;
+        long expiry;
+        using (share.Enter(out DeliveryMachine? machine))
+            (index, expiry) = (machine?.Index, machine?.Index?.NextExpiry ?? long.MaxValue);
+
+        // A stale config may lack the dead-letter topic.
+        if (index is null || (share.MayHaveStaleConfig && share.Config.DeadLetterTopic is null))
+            return;
+
+        long wait = Math.Max(expiry - resources.Now, (long)resources.Deadlines.Until(_nextSweep).TotalMilliseconds);
+        if (wait <= 0)
+        {
+            long bytes = 0;
+            for (long from = 0; FindExpired(index, from) is { } block; from = block.End)
+                bytes += await ExpireAsync(index, block);
+            wait = Math.Clamp(bytes / SweepBytesPerMs, MinSweepPauseMs, MaxTimerMs);
+            _nextSweep = resources.Deadlines.After(TimeSpan.FromMilliseconds(wait));
+            share.RefreshSoon();
+        }
+
+        if (wait <= MaxTimerMs)
+            Schedule(wait + FollowMs);
+    }
+
+    private IndexBlock? FindExpired(BacklogIndex index, long from)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+            return machine?.Index == index ? index.FindExpired(from, resources.Now) : null;
+    }
+
+    /// <summary>Expires a block's records and finds its next expiry. Returns the bytes that it read.</summary>
+    private async Task<long> ExpireAsync(BacklogIndex index, IndexBlock block)
+    {
+        long from, end, bytes = 0;
+        using (share.Enter(out _))
+        {
+            (from, end) = (Math.Max(block.First, share.Start ?? 0), Math.Min(block.End, index.End));
+            block.Expiry = long.MaxValue;
+        }
+
+        while (from < end && await InBackgroundAsync(ReadAsync) is var reached && reached > from)
+            from = reached;
+        using (share.Enter(out _))
+            block.Expiry = from < end ? 0 : block.Expiry;
+        return bytes;
+
+        async ValueTask<long> ReadAsync(LogSlices read)
+        {
+            await _turns.EnterAsync(CancellationToken.None);
+            try
+            {
+                return await VisitAsync(index, from, read, Visit);
+            }
+            finally
+            {
+                bytes += read.Bytes;
+                _scanner.Trim();
+                _turns.Leave();
+            }
+        }
+
+        bool Visit(DeliveryMachine machine, ReadOnlySpan<ScheduledRun> records, long reached)
+        {
+            foreach (ScheduledRun run in records)
+            {
+                if (run.Window.ExpiresAt < long.MaxValue && machine.Expire(run) && run.First < end)
+                    block.Expiry = Math.Min(block.Expiry, run.Window.ExpiresAt);
+            }
+
+            return reached < end;
+        }
+    }
+
+    /// <summary>Passes the records of one read to a visitor, until it declines. Returns the offset reached.</summary>
+    private async ValueTask<long> VisitAsync(BacklogIndex index, long from, LogSlices read, Visitor visit)
+    {
+        var classifier = new RecordClassifier(share.Config);
+        FetchOutcome outcome = await share.Reader.ReadAsync(from, ReadBytes, read, share.Config.ReadCommitted);
+        if (outcome is not { Fault: PartitionFault.None, Download: null, Message: null })
+            return from;
+
+        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(read))
+        {
+            RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+            while (from < header.NextOffset.Value && StoredBatches.IsDeliverable(header, outcome.Aborted))
+            {
+                from = await _scanner.ScanAsync(batch, Math.Max(from, header.BaseOffset.Value), classifier)
+                    ?? header.NextOffset.Value;
+                if (!Visit(_scanner.Runs, from))
+                    return from;
+            }
+        }
+
+        if (read.NextOffset.Value > from)
+            Visit([], from = read.NextOffset.Value);
+        return from;
+
+        bool Visit(ReadOnlySpan<ScheduledRun> records, long end)
+        {
+            using (share.Enter(out DeliveryMachine? machine))
+                return machine?.Index == index && visit(machine, records, end);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.Runtime.InteropServices;
+using Broker.Protocol;
+using Broker.Protocol.Compression;
+using Broker.Protocol.Records;
+using Broker.Server.Queues.State;
+
+namespace Broker.Server.Queues;
+
+/// <summary>Lists the records of stored batches as runs. Not thread-safe.</summary>
+internal sealed class BatchScanner(QueueResources resources)
+{
+    private const int InlineInflatedBytes = 2 << 20;
+
+    /// <summary>Bounds the list, since a small compressed batch can hold millions of records.</summary>
+    private const int MaxRuns = 1 << 16;
+    private const int RetainedRuns = 1 << 8;
+
+    /// <summary>Due at once, but it makes a fetch read the record's own times instead of trusting the index.</summary>
+    private static readonly DeliveryWindow Unknown = new(1, long.MaxValue);
+
+    private readonly List<ScheduledRun> _runs = [];
+
+    /// <summary>The result of the last scan.</summary>
+    public ReadOnlySpan<ScheduledRun> Runs => CollectionsMarshal.AsSpan(_runs);
+
+    /// <summary>Lists the records from an offset on.</summary>
+    /// <param name="classifier">Null reads only delays and expiry times.</param>
+    /// <returns>
+    /// Where it stopped: later records are not listed. Null for an unreadable batch, whose offsets are all listed for
+    /// the consumer to handle.
+    /// </returns>
+    public async ValueTask<long?> ScanAsync(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier) =>
+        TryScan(batch, from, classifier, InlineInflatedBytes) ?? await ScanLargeAsync(batch, from, classifier);
+
+    public void Trim()
+    {
+        _runs.Clear();
+        _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
+    }
+
+    private Task<long?> ScanLargeAsync(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier) =>
+        resources.Decompression.RunAsync(() => TryScan(batch, from, classifier, int.MaxValue));
+
+    private long? TryScan(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier, int maxInflatedBytes)
+    {
+        var rules = new BatchRules(int.MaxValue, OpenCompressed: true, maxInflatedBytes)
+        {
+            MaxBufferBytes = resources.Limits.DecompressionBytes,
+        };
+        try
+        {
+            _runs.Clear();
+            return Scan(batch, from, classifier, rules);
+        }
+        catch (ProtocolException)
+        {
+            long end = RecordBatchHeader.Read(batch.Span).NextOffset.Value;
+            _runs.Clear();
+            _runs.Add(new(from, end, Unknown) { IsUnmatched = classifier is { HasFilter: true } });
+            return null;
+        }
+    }
+
+    private long Scan(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier, BatchRules rules)
+    {
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        using BoundedBuffer? buffer = classifier is null ? null : new(2 * resources.Limits.DecompressionBytes);
+        using var records = new RecordScanner(batch, rules);
+        for (int i = 0; i < header.RecordCount; i++)
+        {
+            scoped RecordView record = default;
+            bool isRead = buffer is null ? records.MoveNext() : records.MoveNextWithContent(buffer, out record);
+            if (!isRead && buffer is null)
+                throw new ProtocolException($"record {i} of the batch at {header.BaseOffset} is malformed");
+            long offset = header.BaseOffset.Value + records.OffsetDelta;
+            if (offset < from || offset > header.LastOffset.Value)
+                continue;
+
+            (from, bool isUnmatched) = (offset + 1, false);
+            long timestamp = StoredBatches.TimestampOf(header, records.TimestampDelta);
+            RecordTraits traits = classifier?.Classify(record, timestamp, out isUnmatched) ?? default;
+            DeliveryWindow window = isRead && !isUnmatched ? records.WindowAt(timestamp) : Unknown;
+            if (_runs is [.., var last] && last.End == offset && last.Window == window && last.Traits == traits
+                && last.IsUnmatched == isUnmatched)
+                _runs[^1] = last with { End = from };
+            else if (_runs.Count < MaxRuns)
+                _runs.Add(new ScheduledRun(offset, from, window) { Traits = traits, IsUnmatched = isUnmatched });
+            else
+                return offset;
+        }
+
+        return header.NextOffset.Value;
+    }
+}
