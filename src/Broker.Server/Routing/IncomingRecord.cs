@@ -53,4 +53,7 @@ internal enum Settlement
 
     /// <summary>Makes it available at once, and does not count the delivery.</summary>
     Return = 5,
+
+    /// <summary>Like <see cref="Return"/>, but marks it as a possible repeat: the consumer was cut off.</summary>
+    Interrupt = 100,
 }

@@ -32,6 +32,8 @@ internal sealed class ShareParts(ShareRound round, bool allowsRenew)
             var type = (AcknowledgeType)types[start];
             if (type == AcknowledgeType.Renew && !allowsRenew)
                 Refuse(part, "Renewing a lock needs version 2 and IsRenewAck.");
+            if (type > AcknowledgeType.Renew)
+                Refuse(part, "Acknowledgements need a known type, from 0 to 4.");
             long through = end == types.Count ? last : first + end - 1;
             part.Acknowledgements.Add(new(first + start, through, type) { IsUnread = isUnread, Error = error });
         }

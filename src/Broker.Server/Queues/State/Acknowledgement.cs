@@ -8,6 +8,9 @@ internal enum AcknowledgeType : sbyte
     Release = 2,
     Reject = 3,
     Renew = 4,
+
+    /// <summary>Only in routed calls: unlocks records as possible repeats, without counting the delivery.</summary>
+    Interrupt = 100,
 }
 
 /// <param name="Last">Inclusive.</param>
@@ -20,5 +23,6 @@ internal readonly record struct Acknowledgement(long First, long Last, Acknowled
     public string? Error { get; init; }
 
     /// <summary>False if it changes only locks, which are not replicated.</summary>
-    public bool IsDurable => Type != AcknowledgeType.Renew && !(Type == AcknowledgeType.Release && IsUnread);
+    public bool IsDurable => Type is not (AcknowledgeType.Renew or AcknowledgeType.Interrupt)
+        && !(Type == AcknowledgeType.Release && IsUnread);
 }

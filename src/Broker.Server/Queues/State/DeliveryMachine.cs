@@ -381,7 +381,7 @@ internal sealed class DeliveryMachine
     public (ErrorCode Code, string? Message) Hold(
         string member, ProducerId producer, List<Acknowledgement> acknowledgements, RangeMap<Hold> added)
     {
-        if (acknowledgements.Exists(each => each.Type is AcknowledgeType.Gap or AcknowledgeType.Renew))
+        if (acknowledgements.Exists(each => each.Type is AcknowledgeType.Gap or >= AcknowledgeType.Renew))
             return (ErrorCode.InvalidRequest, "A transaction can only accept, release or reject records.");
 
         // Another member may have finished a record that is deleted by now, and its results must not be repeated.
@@ -595,7 +595,7 @@ internal sealed class DeliveryMachine
     private (ErrorCode, string?)? Validate(string member, in Acknowledgement each, long previous, long ignoreBelow)
     {
         if (each.First <= previous || each.Last < each.First || each.Last == long.MaxValue
-            || each.Type is < AcknowledgeType.Gap or > AcknowledgeType.Renew)
+            || each.Type is (< AcknowledgeType.Gap or > AcknowledgeType.Renew) and not AcknowledgeType.Interrupt)
         {
             return (ErrorCode.InvalidRequest, "Acknowledgements need a known type and ascending, distinct offsets.");
         }
@@ -613,6 +613,12 @@ internal sealed class DeliveryMachine
 
     private void Apply(AcknowledgeType type, bool isUnread, in OffsetRun<RecordLock> run)
     {
+        if (type == AcknowledgeType.Interrupt)
+        {
+            Succession.Lapse(run);
+            return;
+        }
+
         if (type == AcknowledgeType.Release && !isUnread)
         {
             Release(run, backsOff: true);

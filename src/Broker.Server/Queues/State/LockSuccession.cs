@@ -41,7 +41,7 @@ internal sealed class LockSuccession(ShareLedger ledger, LockTable locks, ReadyS
         }
     }
 
-    /// <summary>Ends an unclaimed lock. The delivery is not counted, since it may never have arrived.</summary>
+    /// <summary>Ends a lock through no fault of its consumer, which may or may not have seen the records.</summary>
     public void Lapse(in OffsetRun<RecordLock> run)
     {
         locks.Remove(run);

@@ -59,11 +59,12 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
 
     private List<Acknowledgement> RangesOf(IEnumerable<Receipt> receipts, Settlement settlement)
     {
-        bool keepsErrors = leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
+        bool isExtended = leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
+        settlement = settlement == Settlement.Interrupt && !isExtended ? Settlement.Return : settlement;
         List<Acknowledgement> ranges = [];
         foreach (Receipt receipt in receipts.OrderBy(static each => each.Offset))
         {
-            (long offset, string? error) = (receipt.Offset, keepsErrors ? WorkerError.Truncate(receipt.Error) : null);
+            (long offset, string? error) = (receipt.Offset, isExtended ? WorkerError.Truncate(receipt.Error) : null);
             if (ranges is [.., var last] && (offset == last.Last || (offset - 1 == last.Last && error == last.Error)))
                 ranges[^1] = last with { Last = offset };
             else

@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Records;
 using Broker.Server.Routing;
 using Xunit;
@@ -83,6 +84,40 @@ public sealed class QueueLossTests
         Assert.Equal([("a", 2), ("b", 1)], Deliveries(page));
         world.Settle(next, Settlement.Release, Receipts(page));
         Assert.Equal("a b", world.Drain(seconds: 2));
+    }
+
+    [Fact]
+    public void An_interrupted_delivery_is_marked_and_a_returned_one_is_not()
+    {
+        using var world = new QueueWorld(1, "share.delivery.count.limit=1");
+        world.Send("a", "b");
+        ICallerSession session = world.Open();
+        Receipt[] jobs = Receipts(world.Receive(session));
+        world.Settle(session, Settlement.Interrupt, jobs[0]);
+        world.Settle(session, Settlement.Return, jobs[1]);
+        world.EndLeader(isPlanned: true);
+        Assert.Equal([("a", 2), ("b", 1)], Deliveries(world.Receive(session)));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("JMSCorrelationID = 'x'")]
+    public void Transaction_markers_and_aborted_records_are_not_unfinished_jobs(string? selector)
+    {
+        using var world = new QueueWorld();
+        ICallerSession session = world.Open();
+        OutgoingRecord job = Records("a")[0] with { Headers = [new(QueueHeaders.CorrelationId, "x"u8.ToArray())] };
+        Assert.All([true, false], commits => Assert.Null(world.Brokers.Run(world.Entry, async () =>
+        {
+            ICallerTransaction transaction = (await session.BeginTransactionAsync(TimeSpan.FromMinutes(1))).Value!;
+            await transaction.ProduceAsync(world.Queue, [job]);
+            return await transaction.EndAsync(commits);
+        })));
+        world.Wait(1);
+        world.Settle(session, Settlement.Accept, Receipts(world.Receive(session, 1, selector: selector)));
+
+        // This throws if the queue is not empty.
+        world.Brokers.Finish(world.Brokers.Start(world.Entry, QueueOperations.Delete, new DeleteQueueRequest("jobs")));
     }
 
     [Fact]
