@@ -12,6 +12,7 @@ public sealed class BrokerBuilder
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
     private readonly OptionSource _source;
+    private readonly HandlerClaims _claims = new();
 
     internal BrokerBuilder(IServiceCollection services, OptionSource source) =>
         (Services, _source) = (services, source);
@@ -51,14 +52,19 @@ public sealed class BrokerBuilder
         Services.TryAddScoped<THandler>();
         Services.AddSingleton(status);
         _source.HandlerGroups.Add(group);
-        Services.AddSingleton<IHostedService>(provider => new HandlerService(
-            provider.GetRequiredService<BrokerClient>(),
-            provider.GetRequiredService<ClientOptions>(),
-            _source.Producer(),
-            Apply(configure, _source.Handler(group)).Validated(group, status.Topics),
-            new HandlerBinding<TKey, TValue, THandler>(SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
-            provider.GetRequiredService<IServiceScopeFactory>(),
-            status));
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            HandlerOptions options = Apply(configure, _source.Handler(group)).Validated(group, status.Topics);
+            _claims.Add(typeof(THandler), options.Consumer.GroupId!, status.Topics);
+            return new HandlerService(
+                provider.GetRequiredService<BrokerClient>(),
+                provider.GetRequiredService<ClientOptions>(),
+                _source.Producer(),
+                options,
+                new HandlerBinding<TKey, TValue, THandler>(SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                status);
+        });
         return this;
     }
 
@@ -87,6 +93,7 @@ public sealed class BrokerBuilder
         Services.AddSingleton<IHostedService>(provider =>
         {
             QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
+            _claims.Add(typeof(THandler), options.Consumer.GroupId!, status.Topics);
             return new QueueHandlerService<TKey, TValue, THandler>(
                 provider.GetRequiredService<BrokerClient>().Queues,
                 provider.GetRequiredService<BrokerClient>()
@@ -96,6 +103,16 @@ public sealed class BrokerBuilder
                 provider.GetRequiredService<IServiceScopeFactory>(),
                 status);
         });
+        return this;
+    }
+
+    /// <summary>
+    /// Lets different handler classes read one topic in one group. Each record then goes to only one of them. Without
+    /// this call, such a host fails to start.
+    /// </summary>
+    public BrokerBuilder AllowCompetingHandlers()
+    {
+        _claims.AllowsCompetition = true;
         return this;
     }
 
@@ -114,7 +131,7 @@ public sealed class BrokerBuilder
     /// <exception cref="InvalidOperationException">The type has neither.</exception>
     public static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
         provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
-            $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.Json<{typeof(T).Name}>())");
+            $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.StrictJson<{typeof(T).Name}>())");
 
     /// <summary>Creates a producer early, so that invalid options fail the start and not the first request.</summary>
     private sealed class ProducerStart<TKey, TValue>(IServiceProvider provider) : IHostedService

@@ -11,6 +11,12 @@ public sealed partial record HandlerOptions
     /// </summary>
     public int MaxConcurrency { get; init; } = 16;
 
+    /// <summary>
+    /// The part of <see cref="MaxConcurrency"/> that is kept for partitions without a running call, one for each. Zero
+    /// or more, and below that limit; default: an eighth of it, rounded.
+    /// </summary>
+    public int? ReservedConcurrency { get; init; }
+
     /// <summary>Which records are processed in order. Default: those with the same key.</summary>
     public RecordOrdering Ordering { get; init; }
 
@@ -64,6 +70,19 @@ public sealed partial record HandlerOptions
     /// </summary>
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// The health check fails if running calls block others, and none has started or ended for this long. Positive;
+    /// default: four times <see cref="StuckAfter"/>.
+    /// </summary>
+    public TimeSpan? StalledAfter { get; init; }
+
+    /// <summary>
+    /// A call that takes longer is cancelled, and fails with a <see cref="TimeoutException"/>. One that ignores its
+    /// token is left running after another second, and can overlap with later calls. Positive and below one day;
+    /// default: no limit.
+    /// </summary>
+    public TimeSpan? CallTimeout { get; init; }
+
     /// <summary>The consumer's options. AutoCommit is always on, and AutoStoreOffsets always off.</summary>
     public ConsumerOptions Consumer { get; init; } = new();
 
@@ -81,6 +100,9 @@ public sealed partial record HandlerOptions
             DrainTimeout >= TimeSpan.Zero && DrainTimeout < Consumer.MaxProcessingTime,
             "DrainTimeout must be an hh:mm:ss below Consumer.MaxProcessingTime");
         Require(StuckAfter is { Ticks: > 0, Days: 0 }, "StuckAfter must be a positive hh:mm:ss below a day");
+        Require(CallTimeout is null or { Ticks: > 0, Days: 0 }, "CallTimeout must be a positive hh:mm:ss below a day");
+        Require(StalledAfter is null or { Ticks: > 0 }, "StalledAfter must be a positive hh:mm:ss");
+        Require((uint)(ReservedConcurrency ?? 0) < MaxConcurrency, "ReservedConcurrency must be 0 to MaxConcurrency-1");
         Require(topics.Length > 0, "name at least one topic");
         Require(!topics.Contains(DeadLetterTopic), "DeadLetterTopic must not be a topic that the handler reads");
         foreach (string topic in DeadLetterTopic is null ? topics : topics.Append(DeadLetterTopic))
@@ -92,6 +114,7 @@ public sealed partial record HandlerOptions
 
         return this with
         {
+            StalledAfter = StalledAfter ?? 4 * StuckAfter,
             Consumer = Consumer with
             {
                 GroupId = Consumer.GroupId ?? group,

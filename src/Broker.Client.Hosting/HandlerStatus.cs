@@ -25,11 +25,17 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Set by a queue handler: why a record can't be deserialized yet, or null.</summary>
     public Func<string?>? SerdeOutage { get; set; }
 
+    /// <summary>Describes the calls that stop all progress, or returns null.</summary>
+    public Func<string?>? Stall { get; set; }
+
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
 
     /// <summary>Descriptions of the records that have been in progress for too long.</summary>
     public ConcurrentDictionary<object, string> Stuck { get; } = [];
+
+    public static string StallOf(int calls, TimeSpan time) =>
+        $"no progress for {time}, with {calls} call(s) running; set CallTimeout, or raise StalledAfter for slow work";
 
     public IEnumerable<string> Problems(IReadOnlySet<string> existingTopics)
     {
@@ -43,6 +49,8 @@ internal sealed class HandlerStatus(string group, string[] topics)
             yield return "not a member of its group";
         if ((Failures.Values.FirstOrDefault() ?? SerdeOutage?.Invoke()) is { } failure)
             yield return failure;
+        if (Stall?.Invoke() is { } stall)
+            yield return stall;
     }
 
     /// <summary>The conditions that only degrade health.</summary>

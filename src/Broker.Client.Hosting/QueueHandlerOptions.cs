@@ -24,6 +24,19 @@ public sealed record QueueHandlerOptions
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
+    /// The health check fails if all concurrent calls have been running for this long, and for
+    /// <see cref="StuckAfter"/>. Positive; default: <see cref="MaxProcessingTime"/>.
+    /// </summary>
+    public TimeSpan? StalledAfter { get; init; }
+
+    /// <summary>
+    /// A call that takes longer is cancelled, and fails with a <see cref="TimeoutException"/>. One that ignores its
+    /// token is left running after another second, and can overlap with later calls. Positive and below one day;
+    /// default: no limit.
+    /// </summary>
+    public TimeSpan? CallTimeout { get; init; }
+
+    /// <summary>
     /// How long a shutdown waits for handlers before cancelling them. Zero or more, and below one day; default 15 s.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(15);
@@ -49,8 +62,11 @@ public sealed record QueueHandlerOptions
             "MaxProcessingTime must be a positive hh:mm:ss below 24 days");
         Require(StuckAfter is { Ticks: > 0, Days: < 24 }, "StuckAfter must be a positive hh:mm:ss below 24 days");
         Require(DrainTimeout is { Ticks: >= 0, Days: 0 }, "DrainTimeout must be an hh:mm:ss below a day");
+        Require(CallTimeout is null or { Ticks: > 0, Days: 0 }, "CallTimeout must be a positive hh:mm:ss below a day");
+        Require(StalledAfter is null or { Ticks: > 0 }, "StalledAfter must be a positive hh:mm:ss");
         return this with
         {
+            StalledAfter = StalledAfter ?? MaxProcessingTime,
             Consumer = Consumer with
             {
                 GroupId = Consumer.GroupId ?? group,

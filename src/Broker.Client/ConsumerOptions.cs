@@ -42,6 +42,12 @@ public sealed record ConsumerOptions
     public int MaxBatchRecords { get; init; } = 500;
 
     /// <summary>
+    /// How long a batch waits for <see cref="MaxBatchRecords"/>, from its first record on. From zero, the default, to
+    /// half of <see cref="MaxProcessingTime"/>, toward which it counts.
+    /// </summary>
+    public TimeSpan BatchWait { get; init; }
+
+    /// <summary>
     /// Which transactional records are read (<c>isolation.level</c>). Default: read committed for typed consumers, read
     /// uncommitted for <see cref="Consumer"/>.
     /// </summary>
@@ -147,6 +153,8 @@ public sealed record ConsumerOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(HeartbeatInterval, SessionTimeout);
         ArgumentOutOfRangeException.ThrowIfLessThan(MinBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBatchRecords, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(BatchWait, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(BatchWait, MaxProcessingTime.Duration() / 2);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxWait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxBytes, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxPartitionBytes, 1);

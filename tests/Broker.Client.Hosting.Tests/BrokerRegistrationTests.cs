@@ -60,6 +60,8 @@ public sealed class BrokerRegistrationTests
         await CheckAsync("Handlers:pay:RetryBackoff=200", "hh:mm:ss");
         await CheckAsync("Handlers:pay:DeadLetterTopic=in", "DeadLetterTopic must not");
         await CheckAsync("Handlers:pay:DeadLetterTopic=a/b", "not a valid topic name");
+        await CheckAsync("Handlers:pay:CallTimeout=30", "CallTimeout must");
+        await CheckAsync("Handlers:pay:ReservedConcurrency=16", "ReservedConcurrency must");
         await CheckAsync("ClientId=valid", "Unable to resolve service");
         await CheckAsync("ClientId=valid", "Uri has no serde", broker => broker.AddProducer<string, Uri>());
 

@@ -39,6 +39,24 @@ public sealed class QueueHandlerTests
     }
 
     [Fact]
+    public async Task Hung_calls_fail_health_and_a_timeout_fails_their_delivery()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 1);
+        TimeSpan brief = TimeSpan.FromMilliseconds(20);
+        QueueHandlerOptions options =
+            new() { MaxConcurrency = 1, StuckAfter = brief, StalledAfter = brief, DrainTimeout = brief };
+        using IHost hung = await StartAsync(test, options, (_, token) => Task.Delay(-1, token));
+        await UntilHealth(hung, "no progress");
+        await hung.StopAsync(Token);
+
+        options = options with { CallTimeout = brief, ShouldRetry = error => error is not TimeoutException };
+        using IHost timed = await StartAsync(test, options, (_, token) => Task.Delay(-1, token));
+        await Until(async () => (await test.DeadLettersAsync()).Count == 1);
+        Assert.Equal("rejected", DeadLetter.From((await test.DeadLettersAsync())[0].Headers)!.Reason);
+    }
+
+    [Fact]
     public async Task Running_handlers_keep_their_locks_and_finish_during_shutdown()
     {
         await using Scenario test = await CreateAsync();

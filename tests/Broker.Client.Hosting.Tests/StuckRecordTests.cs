@@ -37,6 +37,61 @@ public sealed class StuckRecordTests
         Assert.Equal(Enumerable.Range(0, 150), test.Handled.Order());
     }
 
+    [Theory]
+    [InlineData(16, 1, false)]
+    [InlineData(16, 2, false)]
+    [InlineData(4, 1, false)]
+    [InlineData(16, 1, true)]
+    public async Task Hung_calls_stop_only_their_partitions_and_fail_health(int limit, int hung, bool onRetry)
+    {
+        await using Scenario test = await CreateAsync(partitions: hung + 1);
+        for (int partition = 0; partition < hung; partition++)
+            await test.SendAsync(100 * partition, 100, partition: partition);
+        (int[] attempts, int hanging) = (new int[100 * hung], 0);
+        HandlerOptions options = new() { MaxConcurrency = limit, StuckAfter = TimeSpan.FromMilliseconds(50) };
+        IHost host = await test.StartAsync(options, (record, _) =>
+        {
+            if (record.Partition.Partition == hung || _gate.Task.IsCompleted)
+                return Task.CompletedTask;
+            if (onRetry && attempts[record.Value]++ == 0)
+                throw new IOException();
+            Interlocked.Increment(ref hanging);
+            return _gate.Task;
+        });
+        await Until(() => hanging >= limit - 1);
+        await UntilHealth(host, "no progress");
+
+        await test.SendAsync(100 * hung, 50, partition: hung);
+        await test.UntilCommitted(50);
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        await Until(async () => (await health.CheckHealthAsync(Token)).Status == HealthStatus.Unhealthy);
+        Assert.Equal(limit - 1, hanging);
+        _gate.SetResult();
+        await test.UntilCommitted(attempts.Length + 50);
+        await UntilHealth(host, null);
+    }
+
+    [Fact]
+    public async Task A_call_that_times_out_is_a_failed_attempt_however_it_treats_its_token()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 4);
+        await test.StartAsync(
+            new() { CallTimeout = TimeSpan.FromMilliseconds(20), MaxAttempts = 2, DeadLetterTopic = "dead" },
+            (record, token) => record.Value switch
+            {
+                0 => _gate.Task,
+                1 => _gate.Task.WaitAsync(token),
+                2 => Task.WhenAny(_gate.Task.WaitAsync(token)),
+                _ => Task.FromResult(token.WaitHandle.WaitOne()),
+            });
+
+        await test.UntilCommitted(4);
+        var letters = (await test.DeadLettersAsync()).ConvertAll(each => Queues.DeadLetter.From(each.Headers)!);
+        Assert.Equal(4, letters.Count(each => each.DeliveryCount == 2 && each.Error!.Contains("CallTimeout")));
+        _gate.SetResult();
+    }
+
     [Fact]
     public async Task A_hung_handler_degrades_health_and_names_its_record()
     {

@@ -6,12 +6,12 @@ internal sealed record Order(string Id, long Cents)
 {
     public const string Topic = "orders";
 
-    public static ISerde<Order> Serde { get; } = Serdes.Json<Order>();
+    public static ISerde<Order> Serde { get; } = Serdes.StrictJson<Order>();
 }
 
 internal sealed record Payment(Guid Id, string OrderId, long Cents)
 {
     public const string Topic = "payments";
 
-    public static ISerde<Payment> Serde { get; } = Serdes.Json<Payment>();
+    public static ISerde<Payment> Serde { get; } = Serdes.StrictJson<Payment>();
 }

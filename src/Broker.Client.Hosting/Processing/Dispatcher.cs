@@ -18,7 +18,16 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     private readonly Channel<PendingRecord> _ready = Channel.CreateUnboundedPrioritized<PendingRecord>(
         new() { Comparer = Comparer<PendingRecord>.Create((left, right) => left.Sequence.CompareTo(right.Sequence)) });
     private readonly HashSet<PartitionWindow> _failing = [];
+    private readonly HashSet<PartitionWindow> _parked = [];
     private long _sequence;
+
+    private CallSlots Calls => field ??= new(options, _windows.Values, clock);
+
+    public string? DescribeStall()
+    {
+        lock (_lock)
+            return Calls.DescribeStall();
+    }
 
     public Task AssignAsync(IEnumerable<TopicPartition> partitions)
     {
@@ -54,8 +63,12 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         {
             await _ready.Reader.WaitToReadAsync(token).ConfigureAwait(false);
             await _slots.WaitAsync(token).ConfigureAwait(false);
-            await processor.Rate.WaitAsync(token).ConfigureAwait(false);
-            if (StartNext() is { } record)
+
+            // A record that must wait does not use up the rate.
+            bool isReady = options.RateLimit is null || HasNext();
+            if (isReady)
+                await processor.Rate.WaitAsync(token).ConfigureAwait(false);
+            if (isReady && StartNext() is { } record)
                 _ = Task.Run(() => ProcessAsync(processor, record), CancellationToken.None);
             else
                 _slots.Release();
@@ -71,6 +84,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
                 record.Window.Failing++;
             _failing.Add(record.Window);
             record.HasFailed = record.IsSuspended = true;
+            Change(record.Window, -1);
         }
 
         _slots.Release();
@@ -78,8 +92,39 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
 
     public async Task ResumeAsync(PendingRecord record, CancellationToken token)
     {
-        await _slots.WaitAsync(token).ConfigureAwait(false);
-        record.IsSuspended = false;
+        PartitionWindow window = record.Window;
+        lock (_lock)
+            window.WaitingRetries++;
+        try
+        {
+            while (true)
+            {
+                await _slots.WaitAsync(token).ConfigureAwait(false);
+                Task changed;
+                lock (_lock)
+                {
+                    if (Calls.Admits(window))
+                    {
+                        record.IsSuspended = false;
+                        Calls.Change(window, 1);
+                        return;
+                    }
+
+                    changed = Calls.Changed;
+                }
+
+                _slots.Release();
+                await changed.WaitAsync(token).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                window.WaitingRetries--;
+                Change(window, 0);
+            }
+        }
     }
 
     /// <summary>Gives up partitions. Returns false if the timeout or the token cancelled unfinished work.</summary>
@@ -105,6 +150,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
                 consumer.StoreCompleted(window.Partition, window.Completed);
                 window.Close();
                 _windows.Remove(window.Partition);
+                _parked.Remove(window);
+                Change(window, 0);
             }
 
             DropClosed();
@@ -128,20 +175,58 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         kept.ForEach(record => _ready.Writer.TryWrite(record));
     }
 
+    /// <summary>Sets records aside until the first of the queue may start.</summary>
+    private bool HasNext()
+    {
+        lock (_lock)
+        {
+            while (_ready.Reader.TryPeek(out PendingRecord? record))
+            {
+                PartitionWindow window = record.Window;
+                if (IsThrottled(window))
+                {
+                    window.Deferred.Add(record);
+                }
+                else if (window.WaitingRetries > 0 || !Calls.Admits(window))
+                {
+                    window.Parked.Enqueue(record, record.Sequence);
+                    _parked.Add(window);
+                }
+                else
+                {
+                    return true;
+                }
+
+                _ready.Reader.TryRead(out _);
+            }
+
+            return false;
+        }
+    }
+
     private PendingRecord? StartNext()
     {
         lock (_lock)
         {
-            while (_ready.Reader.TryRead(out PendingRecord? record))
+            while (HasNext() && _ready.Reader.TryRead(out PendingRecord? record))
             {
-                if (IsThrottled(record.Window))
-                    record.Window.Deferred.Add(record);
-                else if (record.Window.TryStart(record))
-                    return record;
+                if (!record.Window.TryStart(record))
+                    continue;
+                Change(record.Window, 1);
+                return record;
             }
 
             return null;
         }
+    }
+
+    // Each parked partition gets only its first record back, and the next one when that starts.
+    private void Change(PartitionWindow window, int calls)
+    {
+        Calls.Change(window, calls);
+        foreach (PartitionWindow parked in _parked)
+            _ready.Writer.TryWrite(parked.Parked.Dequeue());
+        _parked.RemoveWhere(static each => each.Parked.Count == 0);
     }
 
     private async Task ProcessAsync(RecordProcessor processor, PendingRecord record)
@@ -156,6 +241,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
                 record.Window.Abandon(record);
             if (record.HasFailed)
                 EndFailure(record.Window);
+            Change(record.Window, record.IsSuspended ? 0 : -1);
         }
 
         if (!record.IsSuspended)

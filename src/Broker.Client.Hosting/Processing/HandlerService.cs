@@ -107,6 +107,7 @@ internal sealed class HandlerService(
         try
         {
             status.Consumer = consumer;
+            status.Stall = dispatcher.DescribeStall;
             consumer.Subscribe(status.Topics);
 
             // An error in one partition is no reason to leave the group.

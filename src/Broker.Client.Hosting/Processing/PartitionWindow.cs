@@ -26,6 +26,7 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
     private long _lastStarted = -1;
     private long _lastToStart = long.MaxValue;
     private int _running;
+    private int _unstarted;
 
     public TopicPartition Partition => partition;
 
@@ -40,6 +41,17 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
 
     /// <summary>Records that are ready, but wait until fewer are failing.</summary>
     public List<PendingRecord> Deferred { get; } = [];
+
+    /// <summary>The slots that its calls occupy.</summary>
+    public int Calls { get; set; }
+
+    /// <summary>The retries that wait for an unreserved slot. They precede new records.</summary>
+    public int WaitingRetries { get; set; }
+
+    /// <summary>Records that are ready, but wait for an unreserved slot, by sequence.</summary>
+    public PriorityQueue<PendingRecord, long> Parked { get; } = new();
+
+    public bool HasWaiting => _unstarted > 0 || IsPaused;
 
     /// <summary>The processed records after the first unfinished one.</summary>
     public IEnumerable<Offset> Completed =>
@@ -62,6 +74,7 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
 
         _end = record.Raw.Offset + 1;
         _records.Enqueue(record);
+        _unstarted++;
         Bytes += record.Size;
         if (KeyOf(record) is not { } key)
             return true;
@@ -76,6 +89,7 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
         if (record.Sequence > _lastToStart)
             return false;
         _lastStarted = Math.Max(_lastStarted, record.Sequence);
+        _unstarted--;
         _running++;
         return true;
     }

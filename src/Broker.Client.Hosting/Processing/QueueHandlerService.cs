@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Broker.Client.Producing;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
 using Broker.Protocol;
@@ -28,11 +27,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
     private readonly CancellationTokenSource _abort = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
+    private readonly TimedCalls _calls = new(options.CallTimeout, clientOptions.Clock);
     private readonly ILogger _log =
         clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
     private CancellationToken _hostStopping;
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
+    private long _lastCall;
 
     private string Group => options.Consumer.GroupId!;
 
@@ -52,6 +53,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         consumer.Subscribe(status.Topics);
         status.IsQueueMember = () => consumer.IsMember;
         status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
+        status.Stall = DescribeStall;
         await base.StartAsync(token).ConfigureAwait(false);
     }
 
@@ -177,6 +179,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
     }
 
+    private string? DescribeStall() => status.Stuck.Count >= options.MaxConcurrency
+        && _clock.GetElapsedTime(Volatile.Read(ref _lastCall)) > options.StalledAfter
+            ? HandlerStatus.StallOf(options.MaxConcurrency, options.StalledAfter.Value)
+            : null;
+
     private void ReportStuck(QueueRecord<TKey, TValue> record)
     {
         status.Stuck.TryAdd(record, $"{NameOf(record)} has been in progress for over {options.StuckAfter}");
@@ -225,9 +232,10 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         try
         {
-            await using var disposal = scope.ConfigureAwait(false);
-            THandler handler = scope.ServiceProvider.GetRequiredService<THandler>();
-            await PostedRecords.RunAsync(() => handler.HandleAsync(record, token), token).ConfigureAwait(false);
+            Volatile.Write(ref _lastCall, _clock.GetTimestamp());
+            await _calls.RunAsync(
+                scope, (services, cancel) => services.GetRequiredService<THandler>().HandleAsync(record, cancel), token)
+                .ConfigureAwait(false);
             return null;
         }
         catch (Exception e)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Broker.Client.Producing;
 using Broker.Protocol.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -19,6 +18,8 @@ internal sealed class RecordProcessor(
 {
     private const string HeaderPrefix = "dead-letter.";
     private const int MaxHeaderLength = 1000;
+
+    private readonly TimedCalls _calls = new(options.CallTimeout, clock);
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
@@ -94,17 +95,15 @@ internal sealed class RecordProcessor(
         Failure? failure = null;
         try
         {
-            await using (scope.ConfigureAwait(false))
-            {
-                CancellationToken token = record.Window.Closed;
-                handle = await binding.BindAsync(record.Raw, token).ConfigureAwait(false);
-                await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, token), token).ConfigureAwait(false);
-            }
+            handle = await binding.BindAsync(record.Raw, record.Window.Closed).ConfigureAwait(false);
+            await _calls.RunAsync(scope, handle, record.Window.Closed).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             span?.SetTag("error.type", e.GetType().FullName).SetStatus(ActivityStatusCode.Error, e.Message);
             failure = handle is null ? new(e, IsRetriable: false) : Classify(e);
+            if (handle is null)
+                await scope.DisposeAsync().ConfigureAwait(false);
         }
 
         HandlerTelemetry.Duration.Record(

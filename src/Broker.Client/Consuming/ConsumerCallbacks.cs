@@ -44,6 +44,37 @@ public static class ConsumerCallbacks
         CancellationToken token = default) =>
         RunAsync(consumer, consumer.ReadBatchesAsync, handle, batch => batch.FirstPositions(), retry, token);
 
+    /// <summary>
+    /// Waits for one batch, calls <paramref name="handle"/> once, and commits if it returns. If it throws, the next
+    /// read starts with the same records. The consumer needs a group id.
+    /// </summary>
+    /// <returns>The number of records; 0 only if the consumer was disposed meanwhile.</returns>
+    /// <exception cref="RequestException">A partition can't be read, or the commit failed.</exception>
+    public static async Task<int> ConsumeNextBatchAsync<TKey, TValue>(
+        this IBrokerConsumer<TKey, TValue> consumer,
+        Func<ConsumedBatch<TKey, TValue>, CancellationToken, Task> handle,
+        CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(handle);
+        await foreach (ConsumedBatch<TKey, TValue> batch in consumer.ReadBatchesAsync(token).ConfigureAwait(false))
+        {
+            try
+            {
+                await handle(batch, token).ConfigureAwait(false);
+            }
+            catch
+            {
+                Redeliver(consumer, batch.FirstPositions());
+                throw;
+            }
+
+            await consumer.CommitAsync(token).ConfigureAwait(false);
+            return batch.Count;
+        }
+
+        return 0;
+    }
+
     private static async Task RunAsync<T>(
         IConsumerControl consumer,
         Func<CancellationToken, IAsyncEnumerable<T>> read,

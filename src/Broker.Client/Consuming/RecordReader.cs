@@ -60,6 +60,11 @@ internal sealed class RecordReader<TKey, TValue>(
                 int limit = Math.Min(records.Length, _batchLimit);
                 if (Poll(records.AsSpan(0, limit), isBounded: false, token, out Task? changed) is > 0 and int count)
                 {
+                    if (settings.BatchWait > TimeSpan.Zero)
+                        count = await FillBatchAsync(records.AsMemory(0, limit), count, token).ConfigureAwait(false);
+                    if (count == 0)
+                        continue;
+
                     ConsumedBatch<TKey, TValue> batch = new(new(records, 0, count));
                     long started = state.Clock.GetTimestamp();
                     try
@@ -86,6 +91,34 @@ internal sealed class RecordReader<TKey, TValue>(
         finally
         {
             End();
+        }
+    }
+
+    // The wait is part of the iteration, so nothing is stored or revoked meanwhile. Returns 0 if it was interrupted.
+    private async Task<int> FillBatchAsync(
+        Memory<ConsumedRecord<TKey, TValue>> batch, int count, CancellationToken token)
+    {
+        long started = state.Clock.GetTimestamp();
+        while (true)
+        {
+            TimeSpan left = settings.BatchWait - state.Clock.GetElapsedTime(started);
+            Task changed;
+            lock (state.Lock)
+            {
+                if (token.IsCancellationRequested || state.IsClosed)
+                {
+                    _inIteration.ForEach(cursor => cursor.RewindIteration());
+                    _inIteration.Clear();
+                    return 0;
+                }
+
+                int limit = Math.Clamp(state.BatchLimit, count, batch.Length);
+                if (state.IsRebalancing || (count = Fill(batch.Span[..limit], count)) == limit || left <= TimeSpan.Zero)
+                    return count;
+                changed = state.Changed;
+            }
+
+            await changed.WaitAsync(left, state.Clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -183,15 +216,14 @@ internal sealed class RecordReader<TKey, TValue>(
         state.Polls++;
     }
 
-    private int Fill(Span<ConsumedRecord<TKey, TValue>> into)
+    private int Fill(Span<ConsumedRecord<TKey, TValue>> into, int count = 0)
     {
-        int count = 0;
         for (int visited = 0; visited < state.Cursors.Count && count < into.Length; visited++)
         {
             _turn = _turn < state.Cursors.Count ? _turn : 0;
             PartitionCursor cursor = state.Cursors.GetAt(_turn).Value;
             int taken = Take(cursor, into[count..]);
-            if (taken > 0)
+            if (taken > 0 && cursor.IterationStart is null)
             {
                 cursor.IterationStart = into[count].Offset;
                 _inIteration.Add(cursor);

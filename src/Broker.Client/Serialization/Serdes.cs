@@ -61,12 +61,29 @@ public static class Serdes
     /// <summary>The built-in serde for a string, bytes, a number or a GUID.</summary>
     /// <exception cref="ArgumentException">There is none for this type.</exception>
     public static ISerde<T> For<T>() => Find<T>() ?? throw new ArgumentException(
-        $"{typeof(T).Name} has no built-in serde; pass one, such as Serdes.Json<{typeof(T).Name}>()");
+        $"{typeof(T).Name} has no built-in serde; pass one, such as Serdes.StrictJson<{typeof(T).Name}>()");
 
     /// <summary>Like <see cref="For{T}"/>, but returns null if there is no built-in serde.</summary>
     public static ISerde<T>? Find<T>() => BuiltIn.OfType<ISerde<T>>().FirstOrDefault();
 
-    /// <summary>JSON with source-generated metadata, which works under Native AOT.</summary>
+    /// <summary>
+    /// JSON that fails with a <see cref="JsonException"/> if it is null, or if a member that is not nullable is null or
+    /// missing. A constructor parameter with a default value may be missing. Unknown members are ignored.
+    /// </summary>
+    /// <param name="type">Source-generated metadata, which works under Native AOT.</param>
+    public static ISerde<T> StrictJson<T>(JsonTypeInfo<T> type) => new StrictJsonSerde<T>(type.Options);
+
+    /// <summary>Strict JSON by reflection. The default options are <see cref="JsonSerializerOptions.Web"/>.</summary>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static ISerde<T> StrictJson<T>(JsonSerializerOptions? options = null)
+    {
+        options ??= JsonSerializerOptions.Web;
+        options.MakeReadOnly(populateMissingResolver: true);
+        return new StrictJsonSerde<T>(options);
+    }
+
+    /// <summary>Lenient JSON with source-generated metadata, which works under Native AOT.</summary>
     public static ISerde<T> Json<T>(JsonTypeInfo<T> type) => Create<T>(
         (value, output) =>
         {
@@ -76,7 +93,7 @@ public static class Serdes
         },
         data => JsonSerializer.Deserialize(data.StartsWith(Encoding.UTF8.Preamble) ? data[3..] : data, type)!);
 
-    /// <summary>JSON by reflection. The default options are <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <summary>Lenient JSON by reflection. The default options are <see cref="JsonSerializerOptions.Web"/>.</summary>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
     public static ISerde<T> Json<T>(JsonSerializerOptions? options = null)

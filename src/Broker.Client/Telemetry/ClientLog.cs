@@ -35,7 +35,8 @@ internal static partial class ClientLog
 
     [LoggerMessage(20, LogLevel.Warning, "Group '{Group}': commits of {Partition} are held at offset {Offset}, because "
         + "a loop ended there by an exception or a break. To retry such records, use ConsumeAsync or "
-        + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop, or set AcceptInterrupted")]
+        + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop, or set AcceptInterrupted. "
+        + "In place of Take, use ConsumeNextBatchAsync; in place of Chunk, ConsumeBatchesAsync with BatchWait")]
     public static partial void CommitsHeld(this ILogger log, string group, TopicPartition partition, Offset offset);
 
     [LoggerMessage(25, LogLevel.Warning, "Group '{Group}': a loop ended by an exception or a break before {Partition} "

@@ -117,7 +117,9 @@ internal sealed class JsonKeywordRules(
         foreach (string name in (reader.Required ?? []).Where(name => !writer.Requires(name)))
         {
             findings.Add(
-                path.Field(name), "the reader requires this property, and the writer may omit it. Make it optional.");
+                path.Field(name),
+                "the reader requires this property, and the writer may omit it. Make it optional: in a C# record, "
+                + "give the parameter a default such as `= null`.");
         }
 
         if (reader.PropertyNames is { } names)

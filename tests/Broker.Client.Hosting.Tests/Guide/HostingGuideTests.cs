@@ -17,7 +17,7 @@ public sealed class HostingGuideTests
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         // <snippet>
         BrokerBuilder broker = builder.Services.AddBroker(builder.Configuration.GetSection("Broker"))
-            .AddSerde(Serdes.Json<Order>())
+            .AddSerde(Serdes.StrictJson<Order>())
             .AddProducer<string, long>()
             .AddHandler<string, Order, PaymentHandler>(topic: "orders", group: "payments");
         builder.Services.AddHealthChecks().AddBroker();

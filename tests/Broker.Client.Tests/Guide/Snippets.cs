@@ -32,7 +32,8 @@ internal static partial class Snippets
     public static async Task ProduceAsync(BrokerClient client, Order[] orders, CancellationToken token)
     {
         // <snippet>
-        await using var producer = client.CreateProducer<string, Order>(values: Serdes.Json(ShopJson.Default.Order));
+        await using var producer =
+            client.CreateProducer<string, Order>(values: Serdes.StrictJson(ShopJson.Default.Order));
         foreach (Order order in orders)
             await producer.PostAsync(new("orders", order.Id, order) { Headers = [new("source", [.. "web"u8])] }, token);
         await producer.FlushAsync(token);
@@ -43,7 +44,7 @@ internal static partial class Snippets
     {
         // <snippet>
         await using var consumer = client.CreateConsumer<string, Order>(
-            new() { GroupId = "archive", AutoCommit = false }, values: Serdes.Json(ShopJson.Default.Order));
+            new() { GroupId = "archive", AutoCommit = false }, values: Serdes.StrictJson(ShopJson.Default.Order));
         consumer.Subscribe("orders");
         await consumer.ConsumeBatchesAsync(async (batch, cancel) =>
         {
