@@ -1,3 +1,4 @@
+using Broker.Client.Producing;
 using Broker.Protocol.Compression;
 using Microsoft.Extensions.Logging;
 
@@ -28,6 +29,12 @@ public sealed record ProducerOptions
     /// least 1; default 512 KiB.
     /// </summary>
     public int BatchBytes { get; init; } = 512 * 1024;
+
+    /// <summary>
+    /// The batches of one partition that may await a response. From 1 to 5, the default. Without idempotence it is
+    /// always 1, so that retries keep their order.
+    /// </summary>
+    public int MaxInFlightPerPartition { get; init; } = SendWindow.MaxSize;
 
     /// <summary>
     /// The bytes of unacknowledged records beyond which sends wait (<c>buffer.memory</c>). At least
@@ -94,6 +101,8 @@ public sealed record ProducerOptions
             OptionChecks.Duration(close, nameof(CloseTimeout));
         ArgumentOutOfRangeException.ThrowIfLessThan(Linger, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxInFlightPerPartition, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxInFlightPerPartition, SendWindow.MaxSize);
         ArgumentOutOfRangeException.ThrowIfLessThan(BufferBytes, BatchBytes);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(DeliveryTimeout, TimeSpan.Zero);
         OptionChecks.WarnIfDays(log, Linger);

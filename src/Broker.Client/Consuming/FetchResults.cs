@@ -49,11 +49,13 @@ internal sealed class FetchResults(
     }
 
     public void Apply(
-        FetchRequest request,
+        FetchSession session,
         FetchResponse response,
         ResponseBuffer buffer,
         Dictionary<TopicPartition, CursorRequest> sent)
     {
+        if (!session.Accept(response))
+            return;
         if (response.ErrorCode != ErrorCode.None)
         {
             Fail(sent.Values, new RequestException(response.ErrorCode, "fetching failed"));
@@ -62,9 +64,7 @@ internal sealed class FetchResults(
 
         foreach (FetchResponse.FetchableTopicResponse topic in response.Responses)
         {
-            string name = string.IsNullOrEmpty(topic.Topic)
-                ? request.Topics.FirstOrDefault(each => each.TopicId == topic.TopicId)?.Topic ?? ""
-                : topic.Topic;
+            string name = string.IsNullOrEmpty(topic.Topic) ? session.NameOf(topic.TopicId) : topic.Topic;
             foreach (FetchResponse.PartitionData data in topic.Partitions)
             {
                 if (!sent.TryGetValue(new(name, data.PartitionIndex), out CursorRequest part) || !part.IsCurrent)

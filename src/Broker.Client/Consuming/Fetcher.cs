@@ -24,6 +24,7 @@ internal sealed class Fetcher(
     private readonly FetchResults _results = new(options, settings, metadata, state);
     private readonly HashSet<HostAndPort> _inFlight = [];
     private readonly HashSet<HostAndPort> _interrupted = [];
+    private readonly Dictionary<HostAndPort, FetchSession> _sessions = [];
     private bool _isRefreshing;
 
     public async Task RunAsync(CancellationToken token)
@@ -132,31 +133,27 @@ internal sealed class Fetcher(
             IsolationLevel = (sbyte)settings.Isolation!,
             RackId = settings.Rack ?? "",
         };
-        Dictionary<TopicPartition, CursorRequest> sent = [];
-
-        // A broker fills the response in request order.
-        foreach (var group in cursors.OrderBy(cursor => cursor.LastServed).GroupBy(cursor => cursor.Partition.Topic))
+        Dictionary<TopicPartition, CursorRequest> sent = new(cursors.Count);
+        foreach (PartitionCursor cursor in cursors)
         {
-            FetchRequest.FetchTopic topic = request.Topics.Add();
-            (topic.Topic, topic.TopicId) = (group.Key, snapshot.Topics[group.Key].Id);
-            foreach (PartitionCursor cursor in group)
-            {
-                cursor.TriedEpoch = snapshot.LeaderOf(cursor.Partition)!.Value.Epoch;
-                FetchRequest.FetchPartition partition = topic.Partitions.Add();
-                partition.Partition = cursor.Partition.Partition;
-                partition.CurrentLeaderEpoch = cursor.TriedEpoch.Value;
-                partition.FetchOffset = cursor.FetchOffset.Value;
-                partition.LastFetchedEpoch = cursor.FetchEpoch;
-                partition.PartitionMaxBytes = settings.MaxPartitionBytes;
-                sent.Add(cursor.Partition, CursorRequest.Begin(cursor));
-            }
+            cursor.TriedEpoch = snapshot.LeaderOf(cursor.Partition)!.Value.Epoch;
+            sent.Add(cursor.Partition, CursorRequest.Begin(cursor));
         }
 
-        return () => FetchAsync(address, request, sent, token);
+        if (!_sessions.TryGetValue(address, out FetchSession? session))
+        {
+            foreach (HostAndPort gone in _sessions.Keys.Except(snapshot.Brokers.Values).ToArray())
+                _sessions.Remove(gone);
+            _sessions[address] = session = new(settings.MaxPartitionBytes);
+        }
+
+        session.Prepare(request, snapshot, sent);
+        return () => FetchAsync(address, session, request, sent, token);
     }
 
     private async Task FetchAsync(
         HostAndPort address,
+        FetchSession session,
         FetchRequest request,
         Dictionary<TopicPartition, CursorRequest> sent,
         CancellationToken token)
@@ -165,12 +162,16 @@ internal sealed class Fetcher(
         {
             (FetchResponse response, ResponseBuffer buffer) =
                 await _leaders.WaitAsync(address, sent.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
-            Finish(() => _results.Apply(request, response, buffer, sent));
+            Finish(() => _results.Apply(session, response, buffer, sent));
             buffer.Release();
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {
-            Finish(() => _results.Fail(sent.Values, e));
+            Finish(() =>
+            {
+                session.Reset();
+                _results.Fail(sent.Values, e);
+            });
         }
 
         async Task<(FetchResponse, ResponseBuffer)> SendAsync(CancellationToken abandon)

@@ -15,6 +15,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private readonly ILogger _log = options.CreateLogger();
     private readonly SemaphoreSlim _changed = new(0);
     private readonly long _linger = Deadlines.Ticks(options, settings.Linger);
+    private readonly long _minPipelineLinger = Deadlines.Ticks(options, TimeSpan.FromMilliseconds(5));
     private readonly CancellationTokenSource _aborted = new();
     private int _flushing;
     private Exception? _postError;
@@ -41,9 +42,8 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 _queues.Add(partition, queue = new PartitionQueue(partition, settings));
             }
 
-            bool wasEmpty = queue.IsEmpty;
             (batch, bool filled) = queue.Append(record, size, options.Clock.GetTimestamp());
-            wake = wasEmpty || filled;
+            wake = batch.RecordCount == 1 || filled;
         }
 
         if (wake)
@@ -91,7 +91,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         lock (_lock)
         {
             // A request that is stuck in a socket write fails too late for disposal to report it.
-            if (_queues.Values.FirstOrDefault(queue => queue.InFlight is { HasPostedRecords: true }) is { } sending)
+            if (_queues.Values.FirstOrDefault(queue => queue.Sent.Any(each => each.HasPostedRecords)) is { } sending)
                 RecordFailure(cause.ForWrite(sending.Partition, mayBeWritten: true), isPosted: true);
         }
 
@@ -184,7 +184,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     public SendPlan Collect(
         ClusterSnapshot snapshot,
         Func<ProducerIdentity> currentIdentity,
-        Dictionary<BrokerId, List<PartitionQueue>> ready
+        Dictionary<BrokerId, List<SentBatch>> ready
     )
     {
         long now = options.Clock.GetTimestamp();
@@ -222,8 +222,14 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 }
                 else
                 {
-                    queue.Take(identity, leader.Value.Epoch).Topic ??= snapshot.IdOf(queue.Partition.Topic);
-                    ListFor(ready, leader.Value.Broker).Add(queue);
+                    ProducerBatch batch = queue.Take(identity, leader.Value.Epoch);
+                    batch.Topic ??= snapshot.IdOf(queue.Partition.Topic);
+                    batch.SentAt = now;
+                    ListFor(ready, leader.Value.Broker).Add(new(queue, batch));
+
+                    // A request holds one batch of a partition, so the next one needs another pass.
+                    if (queue.ReadyAt(_linger, flushing, leader.Value.Epoch) is { } next)
+                        plan = plan with { NextLook = Math.Min(plan.NextLook ?? long.MaxValue, next) };
                 }
             }
         }
@@ -231,19 +237,39 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         return plan;
     }
 
-    public void Complete(PartitionQueue queue, Offset baseOffset)
+    public void Complete(SentBatch sent, Offset baseOffset)
     {
         // Before the batch leaves its queue, so that a flush never returns ahead of the records' tasks.
-        ProducerBatch batch = queue.InFlight!;
+        (PartitionQueue queue, ProducerBatch batch) = sent;
         ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), null);
         budget.Release(batch.ReservedBytes);
         batch.Complete(queue.Partition, baseOffset);
         lock (_lock)
         {
-            queue.Done();
+            // Small batches are spread over the round trip. On a fast link they wait for the response, and grow.
+            long roundTrip = options.Clock.GetTimestamp() - batch.SentAt;
+            queue.PipelineLinger = Math.Max(_minPipelineLinger, roundTrip / settings.MaxInFlightPerPartition);
+            queue.Acknowledge(batch);
+            FailIfRejected(queue);
         }
 
         Wake();
+    }
+
+    /// <inheritdoc cref="PartitionQueue.TryRetryPipelined"/>
+    public bool TryRetryPipelined(SentBatch sent, Exception cause)
+    {
+        lock (_lock)
+        {
+            if (!sent.Queue.TryRetryPipelined(sent.Batch))
+                return false;
+            sent.Queue.LastError ??= cause;
+            FailIfRejected(sent.Queue);
+        }
+
+        ClientMetrics.Retried(sent.Queue.Partition, cause);
+        Wake();
+        return true;
     }
 
     public void Fail(PartitionQueue queue, Exception cause)
@@ -297,7 +323,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         lock (_lock)
         {
             queue.InFlight!.Unseal();
-            queue.AbandonIdentity();
+            queue.AbandonIdentity(queue.InFlight);
         }
 
         Requeue(queue);
@@ -341,10 +367,13 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             Fail(queue, batch, new RequestException(ErrorCode.RequestTimedOut, what, cause, queue.LastError));
         }
 
+        FailIfRejected(queue);
+    }
+
+    private void FailIfRejected(PartitionQueue queue)
+    {
         if (Rejection is { } rejection)
-        {
             FailWaiting(queue, rejection);
-        }
     }
 
     private void FailWaiting(PartitionQueue queue, Exception cause)
@@ -359,7 +388,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     {
         if (batch.IsSealed)
         {
-            queue.AbandonIdentity();
+            queue.AbandonIdentity(batch);
         }
 
         Finish(queue, batch, (cause as RequestException)?.ForWrite(queue.Partition, batch.MayBeWritten) ?? cause, null);
@@ -374,9 +403,9 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         batch.Fail(error, invalid);
     }
 
-    private static List<PartitionQueue> ListFor(Dictionary<BrokerId, List<PartitionQueue>> ready, BrokerId broker)
+    private static List<SentBatch> ListFor(Dictionary<BrokerId, List<SentBatch>> ready, BrokerId broker)
     {
-        if (!ready.TryGetValue(broker, out List<PartitionQueue>? list))
+        if (!ready.TryGetValue(broker, out List<SentBatch>? list))
         {
             ready.Add(broker, list = []);
         }

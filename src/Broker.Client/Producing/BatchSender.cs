@@ -23,6 +23,7 @@ internal sealed class BatchSender(
     BatchQueues queues,
     TransactionProtocol? transactions)
 {
+    private const string Rejected = "the broker rejected the batch";
     private const int MaxRequestBytes = 4 << 20;
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
@@ -35,7 +36,7 @@ internal sealed class BatchSender(
 
     public async Task RunAsync(CancellationToken token)
     {
-        Dictionary<BrokerId, List<PartitionQueue>> ready = [];
+        Dictionary<BrokerId, List<SentBatch>> ready = [];
         Func<ProducerIdentity> identity = () => transactions?.Identity ?? _identity;
         try
         {
@@ -45,7 +46,7 @@ internal sealed class BatchSender(
                 bool wasPreparing = _isPreparing;
                 ClusterSnapshot snapshot = metadata.Current;
                 SendPlan plan = queues.Collect(snapshot, identity, ready);
-                foreach ((BrokerId broker, List<PartitionQueue> batches) in ready)
+                foreach ((BrokerId broker, List<SentBatch> batches) in ready)
                 {
                     Send(snapshot.Brokers[broker], batches);
                 }
@@ -116,14 +117,14 @@ internal sealed class BatchSender(
         }
     }
 
-    private void Send(HostAndPort address, List<PartitionQueue> batches)
+    private void Send(HostAndPort address, List<SentBatch> batches)
     {
         int first = 0;
         long bytes = 0;
         for (int i = 0; i < batches.Count; i++)
         {
-            bytes += batches[i].InFlight!.Bytes.Length;
-            if (i + 1 == batches.Count || bytes + batches[i + 1].InFlight!.Bytes.Length > MaxRequestBytes)
+            bytes += batches[i].Batch.Bytes.Length;
+            if (i + 1 == batches.Count || bytes + batches[i + 1].Batch.Bytes.Length > MaxRequestBytes)
             {
                 _ = SendAsync(address, batches[first..(i + 1)]);
                 (first, bytes) = (i + 1, 0);
@@ -131,22 +132,23 @@ internal sealed class BatchSender(
         }
     }
 
-    private async Task SendAsync(HostAndPort address, List<PartitionQueue> batches)
+    private async Task SendAsync(HostAndPort address, List<SentBatch> batches)
     {
         ProduceRequest request = RequestFor(batches);
+        IEnumerable<TopicPartition> partitions = batches.Select(each => each.Queue.Partition);
         ProduceResponse? response;
         bool sent = false;
         try
         {
             if (transactions is not null)
             {
-                await transactions.AddPartitionsAsync(batches.Select(queue => queue.Partition)).ConfigureAwait(false);
+                await transactions.AddPartitionsAsync(partitions).ConfigureAwait(false);
             }
 
             response = await _leaders
                 .WaitAsync(
                     address,
-                    batches.Select(queue => queue.Partition),
+                    partitions,
                     TimeSpan.Zero,
                     async token =>
                     {
@@ -170,7 +172,7 @@ internal sealed class BatchSender(
 
         if (response is null)
         {
-            batches.ForEach(queue => queues.Complete(queue, new Offset(-1)));
+            batches.ForEach(each => queues.Complete(each, new Offset(-1)));
         }
         else if (Handle(batches, response))
         {
@@ -195,24 +197,22 @@ internal sealed class BatchSender(
         return null;
     }
 
-    private void HandleLost(List<PartitionQueue> batches, Exception cause, bool sent)
+    private void HandleLost(List<SentBatch> batches, Exception cause, bool sent)
     {
-        foreach (PartitionQueue queue in batches)
+        foreach (SentBatch each in batches)
         {
-            queue.InFlight!.MayBeWritten |= sent;
+            each.Batch.MayBeWritten |= sent;
+            if (queues.TryRetryPipelined(each, cause))
+                continue;
             if (cause is UnreachableException)
-            {
-                Retry(queue, cause, atOnce: false);
-            }
+                Retry(each.Queue, cause, atOnce: false);
             else
-            {
-                queues.Fail(queue, cause);
-            }
+                queues.Fail(each.Queue, cause);
         }
     }
 
     /// <summary>True if somebody else leads, and the answers did not say who that is now.</summary>
-    private bool Handle(List<PartitionQueue> batches, ProduceResponse response)
+    private bool Handle(List<SentBatch> batches, ProduceResponse response)
     {
         Dictionary<TopicPartition, ProduceResponse.PartitionProduceResponse> answers = [];
         foreach (ProduceResponse.TopicProduceResponse topic in response.Responses)
@@ -224,26 +224,31 @@ internal sealed class BatchSender(
         }
 
         bool refresh = false;
-        foreach (PartitionQueue queue in batches)
+        foreach (SentBatch sent in batches)
         {
-            refresh |= answers.TryGetValue(queue.Partition, out ProduceResponse.PartitionProduceResponse? answer)
-                ? Handle(queue, answer, response)
-                : HandleMissing(queue);
+            refresh |= answers.TryGetValue(sent.Queue.Partition, out ProduceResponse.PartitionProduceResponse? answer)
+                ? Handle(sent, answer, response)
+                : HandleMissing(sent);
         }
 
         return refresh;
     }
 
-    private bool Handle(PartitionQueue queue, ProduceResponse.PartitionProduceResponse answer, ProduceResponse response)
+    private bool Handle(SentBatch sent, ProduceResponse.PartitionProduceResponse answer, ProduceResponse response)
     {
         // A broker that led before this batch came has passed it on, and says to whom.
-        ErrorCode code = answer.ErrorCode;
+        (PartitionQueue queue, ErrorCode code) = (sent.Queue, answer.ErrorCode);
         bool isNewer = TakeHint(queue.Partition, answer, response);
         if (code is ErrorCode.None or ErrorCode.DuplicateSequenceNumber)
         {
-            queues.Complete(queue, new Offset(code == ErrorCode.None ? answer.BaseOffset : -1));
+            queues.Complete(sent, new Offset(code == ErrorCode.None ? answer.BaseOffset : -1));
             return false;
         }
+
+        sent.Batch.MayBeWritten |= code is ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
+            or ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownServerError or ErrorCode.KafkaStorageError;
+        if (queues.TryRetryPipelined(sent, new RequestException(code, Rejected, answer.ErrorMessage)))
+            return !isNewer && Retriable.AsksForMetadata(code);
 
         if (code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
             && queue.InFlight is { RecordCount: > 1, MayBeWritten: false })
@@ -265,10 +270,8 @@ internal sealed class BatchSender(
             return false;
         }
 
-        queue.InFlight!.MayBeWritten |= code is ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
-            or ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownServerError or ErrorCode.KafkaStorageError;
         string? permanent = code == ErrorCode.NotEnoughReplicas ? _minInSync.ProblemOf(queue.Partition) : null;
-        RequestException error = new(code, "the broker rejected the batch", permanent ?? answer.ErrorMessage);
+        RequestException error = new(code, Rejected, permanent ?? answer.ErrorMessage);
         if (permanent is not null || !Retriable.Is(code)
             || code is ErrorCode.CorruptMessage or ErrorCode.UnknownTopicId)
         {
@@ -301,7 +304,7 @@ internal sealed class BatchSender(
         // A broker validates before it detects a duplicate. If the rules changed after an attempt whose response was
         // lost, the log has the whole batch, and a smaller one under its sequence could hide the records after it.
         string what = invalid.Length == 0
-            ? "the broker rejected the batch"
+            ? Rejected
             : $"the broker rejected a retried batch of {batch.RecordCount} records for record {invalid[0].Index}";
         queues.Fail(queue, new RequestException(code, what, invalid.Length == 0 ? general : invalid[0].Message));
     }
@@ -326,10 +329,11 @@ internal sealed class BatchSender(
         !queue.InFlight!.MayBeWritten
         || (metadata.Current.IdOf(queue.Partition.Topic) is { } now && now != queue.InFlight.Topic);
 
-    private bool HandleMissing(PartitionQueue queue)
+    private bool HandleMissing(SentBatch sent)
     {
-        queue.InFlight!.MayBeWritten = true;
-        queues.Requeue(queue);
+        sent.Batch.MayBeWritten = true;
+        if (!queues.TryRetryPipelined(sent, new ProtocolException("the response omits the partition")))
+            queues.Requeue(sent.Queue);
         return true;
     }
 
@@ -370,7 +374,7 @@ internal sealed class BatchSender(
         }
     }
 
-    private ProduceRequest RequestFor(List<PartitionQueue> batches)
+    private ProduceRequest RequestFor(List<SentBatch> batches)
     {
         ProduceRequest request = new()
         {
@@ -378,15 +382,15 @@ internal sealed class BatchSender(
             Acks = (short)settings.Acks,
             TimeoutMs = (int)options.RequestTimeout.TotalMilliseconds,
         };
-        foreach (IGrouping<string, PartitionQueue> topic in batches.GroupBy(queue => queue.Partition.Topic))
+        foreach (IGrouping<string, SentBatch> topic in batches.GroupBy(each => each.Queue.Partition.Topic))
         {
             ProduceRequest.TopicProduceData data = request.TopicData.Add();
             data.Name = topic.Key;
-            foreach (PartitionQueue queue in topic)
+            foreach ((PartitionQueue queue, ProducerBatch batch) in topic)
             {
                 ProduceRequest.PartitionProduceData partition = data.PartitionData.Add();
                 partition.Index = queue.Partition.Partition;
-                partition.Records = queue.InFlight!.Bytes;
+                partition.Records = batch.Bytes;
             }
         }
 

@@ -3,24 +3,33 @@ using Broker.Protocol.Records;
 
 namespace Broker.Client.Producing;
 
-/// <summary>
-/// The batches of one partition, in order. At most one is on its way, so order holds over retries; what arrives
-/// meanwhile makes the next batch larger. Guarded by the producer's lock.
-/// </summary>
+// Batches are pipelined only while the leader acknowledges this identity's batches, because it then rejects any that
+// arrives out of sequence. After a failure, the unacknowledged ones are retried one at a time, in order. Only the error
+// of a batch that was sent alone is final, since any other may be the result of an earlier batch's failure.
+
+/// <summary>The batches of one partition, in order. Guarded by the producer's lock.</summary>
 internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions options)
 {
     private readonly LinkedList<ProducerBatch> _closed = new();
+    private readonly SendWindow _window = new();
     private ProducerBatch? _open;
     private ProducerIdentity _identity = ProducerIdentity.None;
     private int _nextSequence;
     private bool _needsNewIdentity;
+    private bool _mayPipeline;
     private Term _tried = Term.Zero;
 
     private bool IsTransactional => options.TransactionalId is not null;
 
     public TopicPartition Partition => partition;
 
-    public ProducerBatch? InFlight { get; private set; }
+    /// <summary>The oldest sent batch. It is the only one once <see cref="TryRetryPipelined"/> returns false.</summary>
+    public ProducerBatch? InFlight => _window.Oldest;
+
+    public IEnumerable<ProducerBatch> Sent => _window.Unacknowledged;
+
+    /// <summary>The age, in clock ticks, from which a batch that is not full follows one in flight.</summary>
+    public long PipelineLinger { get; set; }
 
     /// <summary>
     /// Not before this time, on the clock's own scale: a retry waits, unless somebody else leads than at the last try.
@@ -32,16 +41,20 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// <summary>Why the last attempt failed; null after a success.</summary>
     public Exception? LastError { get; set; }
 
-    public IEnumerable<ProducerBatch> Batches => _closed.Prepend(InFlight).Append(_open).OfType<ProducerBatch>();
+    public IEnumerable<ProducerBatch> Batches => Sent.Concat(_closed).Append(_open).OfType<ProducerBatch>();
 
     public bool IsEmpty => InFlight is null && _closed.Count == 0 && _open is null;
 
-    /// <summary>When the next batch may go; null if there is nothing to send or one is on its way.</summary>
+    /// <summary>When the next batch may go; null if there is nothing to send or it needs a response.</summary>
     public long? ReadyAt(long linger, bool flushing, Term epoch)
     {
-        if (InFlight is not null || (_closed.Count == 0 && _open is null))
-        {
+        if (_closed.Count == 0 && _open is null)
             return null;
+        if (InFlight is not null)
+        {
+            return !CanPipeline(epoch) ? null
+                : _closed.Count > 0 ? 0
+                : _open!.CreatedAt + Math.Max(flushing ? 0 : linger, PipelineLinger);
         }
 
         long due = _closed.Count > 0 || flushing ? 0 : _open!.CreatedAt + linger;
@@ -73,6 +86,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// <summary>The next batch, sealed, now on its way to the leader of that epoch.</summary>
     public ProducerBatch Take(ProducerIdentity current, Term epoch)
     {
+        _mayPipeline &= epoch == _tried && _closed.First?.Value.IsSealed != true;
         _tried = epoch;
         if (_closed.Count == 0)
         {
@@ -86,7 +100,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             Number(batch, current);
         }
 
-        InFlight = batch;
+        _window.Add(batch);
         return batch;
     }
 
@@ -101,6 +115,10 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     public ProducerBatch Extract(Func<int, bool> isTaken)
     {
         _nextSequence = RecordBatchHeader.Read(InFlight!.Bytes.Span).BaseSequence;
+
+        // Later batches may still arrive with their old sequences, which the rest must not make valid.
+        if (_closed.First?.Value.IsSealed == true)
+            AbandonIdentity(InFlight);
         (ProducerBatch taken, ProducerBatch rest) = InFlight.Split(isTaken);
         if (!rest.Done.IsCompleted)
             _closed.AddFirst(rest);
@@ -108,19 +126,28 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         return taken;
     }
 
-    public void Done()
+    public void Acknowledge(ProducerBatch batch)
     {
-        LastError = null;
-        InFlight = null;
-        NotBefore = 0;
-        Backoff = null;
+        _mayPipeline = options is { Idempotent: true, Acks: Acks.All };
+        End(batch);
     }
 
-    /// <summary>Puts the batch that was on its way back to the front.</summary>
+    /// <summary>Removes the only batch in flight, which has failed.</summary>
+    public void Done() => End(InFlight!);
+
+    /// <summary>Call first after any failure. If it returns false, the batch was alone and stays in flight.</summary>
+    public bool TryRetryPipelined(ProducerBatch batch)
+    {
+        _mayPipeline = false;
+        if (_window.IsShared)
+            _window.End(batch, retries: true, _closed);
+        return _window.IsShared;
+    }
+
+    /// <summary>Puts the only batch in flight back at the front.</summary>
     public void Requeue(long notBefore)
     {
-        _closed.AddFirst(InFlight!);
-        InFlight = null;
+        _window.End(InFlight!, retries: true, _closed);
         NotBefore = notBefore;
     }
 
@@ -130,7 +157,19 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// </summary>
     public bool NeedsIdentityOtherThan(ProducerIdentity spent) => _needsNewIdentity && spent == _identity;
 
-    public void AbandonIdentity() => _needsNewIdentity = options.Idempotent && !IsTransactional;
+    /// <summary>
+    /// No log has a batch that follows an unwritten one, so those get new sequences. Earlier ones keep theirs, and are
+    /// all finished before the identity changes.
+    /// </summary>
+    public void AbandonIdentity(ProducerBatch failed)
+    {
+        _needsNewIdentity = options.Idempotent && !IsTransactional;
+        foreach (ProducerBatch later in _closed.TakeWhile(each => each.IsSealed)
+            .SkipWhile(each => failed.MayBeWritten && each.MayBeWritten))
+        {
+            later.Unseal();
+        }
+    }
 
     public ProducerBatch? TakeExpired(long deadline)
     {
@@ -150,13 +189,22 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         return null;
     }
 
+    private bool CanPipeline(Term epoch) => _mayPipeline && !_needsNewIdentity && epoch == _tried
+        && _window.Count < options.MaxInFlightPerPartition && !_window.HasRetries;
+
+    private void End(ProducerBatch batch)
+    {
+        _window.End(batch, retries: false, _closed);
+        (LastError, NotBefore, Backoff) = (null, 0, null);
+    }
+
     private void Number(ProducerBatch batch, ProducerIdentity current)
     {
         if (current != _identity && (_needsNewIdentity || IsTransactional || _identity == ProducerIdentity.None))
         {
             _identity = current;
             _nextSequence = 0;
-            _needsNewIdentity = false;
+            _needsNewIdentity = _mayPipeline = false;
         }
 
         batch.Seal(_identity, _nextSequence, IsTransactional);

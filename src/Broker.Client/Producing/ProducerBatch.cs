@@ -29,6 +29,9 @@ internal sealed class ProducerBatch(CompressionType compression, long createdAt)
     /// <summary>On the clock's own scale.</summary>
     public long CreatedAt => createdAt;
 
+    /// <summary>When the last attempt began, on the same scale.</summary>
+    public long SentAt { get; set; }
+
     public int RecordCount => _builder.RecordCount;
 
     public int SizeInBytes => _builder.SizeInBytes;

@@ -31,10 +31,10 @@ public sealed class BatchQueuesTests
             queues.Append(new TopicPartition("t", 0), new OutgoingRecord { Topic = "t", Value = new byte[10] }, 20);
         };
 
-        Dictionary<BrokerId, List<PartitionQueue>> ready = [];
+        Dictionary<BrokerId, List<SentBatch>> ready = [];
         queues.Collect(cluster, () => identity, ready);
 
-        Assert.Equal(5, RecordBatchHeader.Read(Assert.Single(ready[leader]).InFlight!.Bytes.Span).ProducerEpoch);
+        Assert.Equal(5, RecordBatchHeader.Read(Assert.Single(ready[leader]).Batch.Bytes.Span).ProducerEpoch);
     }
 
     /// <summary>Stands still, and runs another thread's work when it is next read.</summary>

@@ -67,9 +67,8 @@ public sealed class PartitionQueueTests
     public void After_a_hole_numbers_begin_again_under_another_identity()
     {
         Append(20);
-        _queue.Take(First, Epoch);
+        _queue.AbandonIdentity(_queue.Take(First, Epoch));
         _queue.Done();
-        _queue.AbandonIdentity();
         Assert.True(_queue.NeedsIdentityOtherThan(First));
         Assert.False(_queue.NeedsIdentityOtherThan(Second));
 
