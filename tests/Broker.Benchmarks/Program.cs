@@ -40,6 +40,10 @@ if (args is ["sdk", ..])
     StreamProcessing.Librdkafka.UseBundled();
 if (args is ["sdk", "start"])
     return await ClusterStart.RunAsync();
+if (args is ["sdk", "pipeline"])
+    return await PipelineComparison.RunAsync();
+if (args is ["sdk", "idle", string idle])
+    return await IdleComparison.RunAsync(idle);
 if (args is ["sdk", "throughput", string servers, string count])
     return await ThroughputComparison.RunAsync(servers, int.Parse(count));
 if (args is ["sdk", "failover", string brokers, .. string[] processIds])

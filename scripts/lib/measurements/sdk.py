@@ -24,9 +24,11 @@ def main() -> None:
         parser.error("--records must be positive, and --kills must not be negative")
     subprocess.run(["bash", "-ec", BUILD], cwd=ROOT, check=True)
     measure("start")
+    measure("pipeline")
     settings = {"group.initial.rebalance.delay.ms": 0, "start.rehearsal.enable": False}
     with fresh_cluster(overrides=settings) as cluster:
         measure("throughput", cluster.bootstrap, options.records)
+        measure("idle", cluster.bootstrap)
         brokers = [cluster[number] for number in sorted(cluster.brokers)]
         for _ in range(options.kills):
             for broker in brokers:

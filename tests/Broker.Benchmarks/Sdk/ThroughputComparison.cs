@@ -80,6 +80,7 @@ internal sealed class ThroughputComparison(BrokerClient client, string servers, 
             BootstrapServers = servers,
             EnableIdempotence = true,
             LingerMs = LingerMs,
+            BatchSize = new ProducerOptions().BatchBytes,
             QueueBufferingMaxMessages = records + 1,
             DeliveryReportFields = "none",
         }).Build();
