@@ -22,6 +22,7 @@ public static class DatabaseRegistration
         this BrokerBuilder broker, Func<OutboxOptions, OutboxOptions>? configure = null)
         where TContext : DbContext
     {
+        RequireDefaultCluster(broker);
         Type context = typeof(TContext);
         IServiceCollection services = broker.Services;
         if (services.Any(service => service.ServiceType == typeof(OutboxState) && context.Equals(service.ServiceKey)))
@@ -57,6 +58,7 @@ public static class DatabaseRegistration
         this BrokerBuilder broker, Func<InboxOptions, InboxOptions>? configure = null)
         where TContext : DbContext
     {
+        RequireDefaultCluster(broker);
         broker.Services.TryAddSingleton<IInbox, Inbox>();
         broker.Services.AddSingleton<IHostedService>(provider => new InboxCleaner(
             DatabaseOf<TContext>(provider),
@@ -64,6 +66,13 @@ public static class DatabaseRegistration
             ClockOf(provider),
             LoggerOf(provider)));
         return broker;
+    }
+
+    // The tables do not store which cluster a record belongs to.
+    private static void RequireDefaultCluster(BrokerBuilder broker)
+    {
+        if (broker.Name is { } name)
+            throw new InvalidOperationException($"this needs the default cluster; add '{name}' with AddBroker");
     }
 
     private static Database DatabaseOf<TContext>(IServiceProvider provider) =>

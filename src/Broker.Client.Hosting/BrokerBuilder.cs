@@ -9,13 +9,18 @@ namespace Broker.Client.Hosting;
 /// <summary>Adds serdes, producers and handlers to a registered client, in any order.</summary>
 public sealed class BrokerBuilder
 {
-    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+    internal const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
     private readonly OptionSource _source;
     private readonly HandlerClaims _claims = new();
+    private readonly List<Type> _handlerMiddleware = [];
+    private readonly List<Type> _sendMiddleware = [];
 
-    internal BrokerBuilder(IServiceCollection services, OptionSource source) =>
-        (Services, _source) = (services, source);
+    internal BrokerBuilder(IServiceCollection services, OptionSource source, string? name = null) =>
+        (Services, _source, Name) = (services, source, name);
+
+    /// <summary>The key of this cluster's services; null for the default cluster.</summary>
+    public string? Name { get; }
 
     /// <summary>The collection that the client is registered in.</summary>
     public IServiceCollection Services { get; }
@@ -23,16 +28,39 @@ public sealed class BrokerBuilder
     /// <summary>Sets the serde for keys and values of a type. Strings, bytes, numbers and GUIDs need none.</summary>
     public BrokerBuilder AddSerde<T>(ISerde<T> serde)
     {
-        Services.AddSingleton(serde);
+        _ = Name is null ? Services.AddSingleton(serde) : Services.AddKeyedSingleton(Name, serde);
         return this;
     }
 
     /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Stopping the host flushes it.</summary>
     public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null)
     {
-        Services.AddSingleton(provider => provider.GetRequiredService<IBrokerClient>().CreateProducer(
-            Apply(configure, _source.Producer()), SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)));
-        Services.AddHostedService(provider => new ProducerStart<TKey, TValue>(provider));
+        Services.Add(Name, provider =>
+        {
+            ISendMiddleware[] all = [.. _sendMiddleware.Select(provider.GetRequiredService).Cast<ISendMiddleware>()];
+            IBrokerProducer<TKey, TValue> producer = provider.Get<IBrokerClient>(Name).CreateProducer(
+                Apply(configure, _source.Producer()), Serde<TKey>(provider), Serde<TValue>(provider));
+            return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all);
+        });
+        Services.AddSingleton<IHostedService>(provider => new ProducerStart<TKey, TValue>(provider, Name));
+        return this;
+    }
+
+    /// <summary>Wraps the sends of this cluster's <c>AddProducer</c> producers. The first added runs first.</summary>
+    public BrokerBuilder AddSendMiddleware<[DynamicallyAccessedMembers(Constructors)] TMiddleware>()
+        where TMiddleware : class, ISendMiddleware
+    {
+        Services.TryAddSingleton<TMiddleware>();
+        _sendMiddleware.Add(typeof(TMiddleware));
+        return this;
+    }
+
+    /// <summary>Wraps the calls of all of this cluster's handlers. The first added runs first.</summary>
+    public BrokerBuilder AddHandlerMiddleware<[DynamicallyAccessedMembers(Constructors)] TMiddleware>()
+        where TMiddleware : class, IHandlerMiddleware
+    {
+        Services.TryAddScoped<TMiddleware>();
+        _handlerMiddleware.Add(typeof(TMiddleware));
         return this;
     }
 
@@ -47,25 +75,43 @@ public sealed class BrokerBuilder
         IEnumerable<string> topics, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
         where THandler : class, IRecordHandler<TKey, TValue>
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(group);
-        HandlerStatus status = new(group, [.. topics]);
         Services.TryAddScoped<THandler>();
-        Services.AddSingleton(status);
-        _source.HandlerGroups.Add(group);
-        Services.AddSingleton<IHostedService>(provider =>
-        {
-            HandlerOptions options = Apply(configure, _source.Handler(group)).Validated(group, status.Topics);
-            _claims.Add(typeof(THandler), options.Consumer.GroupId!, status.Topics);
-            return new HandlerService(
-                provider.GetRequiredService<BrokerClient>(),
-                provider.GetRequiredService<ClientOptions>(),
-                _source.Producer(),
-                options,
-                new HandlerBinding<TKey, TValue, THandler>(SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                status);
-        });
-        return this;
+        return AddService(topics, group, configure, $"{typeof(THandler)}", provider =>
+            BindRecords<TKey, TValue, THandler>(provider, group));
+    }
+
+    /// <summary>
+    /// Adds a handler for batches of up to <see cref="ConsumerOptions.MaxBatchRecords"/>. Each partition has one batch
+    /// in progress, whatever <see cref="HandlerOptions.Ordering"/> is.
+    /// </summary>
+    public BrokerBuilder AddBatchHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string topic, string group, Func<HandlerOptions, HandlerOptions>? configure = null)
+        where THandler : class, IBatchHandler<TKey, TValue>
+    {
+        Services.TryAddScoped<THandler>();
+        return AddService([topic], group, InOrder, $"{typeof(THandler)}", provider =>
+            new HandlerBinding<TKey, TValue, THandler>(
+                new(Serde<TKey>(provider), Serde<TValue>(provider)),
+                new(group, [.. _handlerMiddleware]),
+                static (handler, records, token) => handler.HandleAsync(records, token))
+            {
+                TakesBatches = true,
+            });
+
+        HandlerOptions InOrder(HandlerOptions bound) =>
+            Apply(configure, bound) with { Ordering = RecordOrdering.Partition };
+    }
+
+    /// <summary>Adds a hosted service that passes each record of a topic to the handler of its message type.</summary>
+    public BrokerBuilder AddHandlers<TKey>(
+        string topic,
+        string group,
+        Action<HandlerRoutes<TKey>> routes,
+        Func<HandlerOptions, HandlerOptions>? configure = null)
+    {
+        HandlerRoutes<TKey> table = new(this, group);
+        routes(table);
+        return AddService([topic], group, configure, table.Handlers, table.Bind);
     }
 
     /// <summary>Adds a hosted service that passes the jobs of a queue to a handler.</summary>
@@ -86,20 +132,21 @@ public sealed class BrokerBuilder
         where THandler : class, IQueueHandler<TKey, TValue>
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(group);
-        HandlerStatus status = new(group, [.. topics]);
+        HandlerStatus status = new(group, [.. topics]) { Cluster = Name };
         Services.TryAddScoped<THandler>();
         Services.AddSingleton(status);
         _source.QueueGroups.Add(group);
         Services.AddSingleton<IHostedService>(provider =>
         {
             QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
-            _claims.Add(typeof(THandler), options.Consumer.GroupId!, status.Topics);
+            _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics);
             return new QueueHandlerService<TKey, TValue, THandler>(
-                provider.GetRequiredService<BrokerClient>().Queues,
-                provider.GetRequiredService<BrokerClient>()
-                    .CreateQueueConsumer(options.Consumer, SerdeOf<TKey>(provider), SerdeOf<TValue>(provider)),
-                provider.GetRequiredService<ClientOptions>(),
+                provider.Get<BrokerClient>(Name).Queues,
+                provider.Get<BrokerClient>(Name)
+                    .CreateQueueConsumer(options.Consumer, Serde<TKey>(provider), Serde<TValue>(provider)),
+                provider.Get<ClientOptions>(Name),
                 options,
+                new(group, [.. _handlerMiddleware]),
                 provider.GetRequiredService<IServiceScopeFactory>(),
                 status);
         });
@@ -122,23 +169,64 @@ public sealed class BrokerBuilder
     public ProducerOptions ProducerOptions() => _source.Producer();
 
     /// <summary>The options of another package, from their subsection and the callback.</summary>
-    public T Options<T>(string subsection, Func<T, T>? configure)
+    public T Options<[DynamicallyAccessedMembers(OptionSource.Bound)] T>(string subsection, Func<T, T>? configure)
         where T : class, new() => Apply(configure, (T)_source.Extension(subsection, new T()));
+
+    internal IHandlerBinding BindRecords<TKey, TValue, THandler>(IServiceProvider provider, string group)
+        where THandler : IRecordHandler<TKey, TValue> => new HandlerBinding<TKey, TValue, THandler>(
+            new(Serde<TKey>(provider), Serde<TValue>(provider)),
+            new(group, [.. _handlerMiddleware]),
+            static (handler, records, token) => handler.HandleAsync(records[0], token));
+
+    private BrokerBuilder AddService(
+        IEnumerable<string> topics,
+        string group,
+        Func<HandlerOptions, HandlerOptions>? configure,
+        string handler,
+        Func<IServiceProvider, IHandlerBinding> bind)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        HandlerStatus status = new(group, [.. topics]) { Cluster = Name };
+        Services.AddSingleton(status);
+        _source.HandlerGroups.Add(group);
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            HandlerOptions options = Apply(configure, _source.Handler(group)).Validated(group, status.Topics);
+            _claims.Add(handler, options.Consumer.GroupId!, status.Topics);
+            return new HandlerService(
+                provider.Get<BrokerClient>(Name),
+                provider.Get<ClientOptions>(Name),
+                _source.Producer(),
+                options,
+                bind(provider),
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                status);
+        });
+        return this;
+    }
+
+    // A named cluster does not use the default one's serdes, which may belong to another schema registry.
+    private ISerde<T> Serde<T>(IServiceProvider provider) =>
+        Name is null ? SerdeOf<T>(provider) : OrBuiltIn(provider.GetKeyedService<ISerde<T>>(Name));
 
     private static T Apply<T>(Func<T, T>? configure, T options) => configure is null ? options : configure(options);
 
     /// <summary>The serde that is registered for a type, or else its built-in one.</summary>
     /// <exception cref="InvalidOperationException">The type has neither.</exception>
-    public static ISerde<T> SerdeOf<T>(IServiceProvider provider) =>
-        provider.GetService<ISerde<T>>() ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
+    public static ISerde<T> SerdeOf<T>(IServiceProvider provider) => OrBuiltIn(provider.GetService<ISerde<T>>());
+
+    private static ISerde<T> OrBuiltIn<T>(ISerde<T>? registered) =>
+        registered ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.StrictJson<{typeof(T).Name}>())");
 
     /// <summary>Creates a producer early, so that invalid options fail the start and not the first request.</summary>
-    private sealed class ProducerStart<TKey, TValue>(IServiceProvider provider) : IHostedService
+    private sealed class ProducerStart<TKey, TValue>(IServiceProvider provider, string? name) : IHostedService
     {
         public Task StartAsync(CancellationToken token)
         {
-            provider.GetService<IBrokerProducer<TKey, TValue>>();
+            _ = name is null
+                ? provider.GetService<IBrokerProducer<TKey, TValue>>()
+                : provider.GetKeyedService<IBrokerProducer<TKey, TValue>>(name);
             return Task.CompletedTask;
         }
 

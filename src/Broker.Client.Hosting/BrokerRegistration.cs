@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Broker.Client.Hosting.Processing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -21,21 +20,37 @@ public static class BrokerRegistration
     /// <summary>Adds a client. Unless the options have a logger factory, it uses the host's.</summary>
     /// <exception cref="InvalidOperationException">A client is already registered.</exception>
     public static BrokerBuilder AddBroker(this IServiceCollection services, ClientOptions options) =>
-        Add(services, new(() => options, () => new(), _ => new()));
+        Add(services, null, OptionSource.From(options));
 
     /// <summary>
     /// Binds <see cref="ClientOptions"/> from a section, and other options from its subsections <c>Producer</c>,
     /// <c>Consumer</c>, <c>Handlers:GROUP</c> and <c>Queues:GROUP</c>. An unknown key is an error.
     /// Callbacks run after binding.
     /// </summary>
-    [RequiresUnreferencedCode(OptionSource.UsesReflection)]
-    [RequiresDynamicCode(OptionSource.UsesReflection)]
     public static BrokerBuilder AddBroker(
         this IServiceCollection services, IConfiguration section, Func<ClientOptions, ClientOptions>? configure = null)
-    {
-        OptionSource bound = OptionSource.From(section);
-        return Add(services, configure is null ? bound : bound with { Client = () => configure(bound.Client()) });
-    }
+        => Add(services, null, OptionSource.From(section), configure);
+
+    /// <summary>
+    /// Adds one of several clusters. Its client, interfaces and producers are keyed services, so inject them with
+    /// <c>[FromKeyedServices(name)]</c>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">A client of this name is already registered.</exception>
+    public static BrokerBuilder AddKeyedBroker(this IServiceCollection services, string name, ClientOptions options) =>
+        Add(services, Checked(name), OptionSource.From(options));
+
+    /// <summary>Adds a named cluster for a comma-separated list of <c>host:port</c>.</summary>
+    public static BrokerBuilder AddKeyedBroker(
+        this IServiceCollection services, string name, string bootstrapServers) =>
+        services.AddKeyedBroker(name, ClientOptions.For(bootstrapServers));
+
+    /// <summary>Adds a named cluster whose options are bound from a section, as for <c>AddBroker</c>.</summary>
+    public static BrokerBuilder AddKeyedBroker(
+        this IServiceCollection services,
+        string name,
+        IConfiguration section,
+        Func<ClientOptions, ClientOptions>? configure = null) =>
+        Add(services, Checked(name), OptionSource.From(section), configure);
 
     /// <summary>Checks that the cluster responds within the timeout (default 5 s) and that all handlers work.</summary>
     public static IHealthChecksBuilder AddBroker(
@@ -43,33 +58,53 @@ public static class BrokerRegistration
         string name = "broker",
         HealthStatus? failureStatus = null,
         IEnumerable<string>? tags = null,
-        TimeSpan? timeout = null)
-    {
-        return checks.Add(new HealthCheckRegistration(name, Create, failureStatus, tags));
+        TimeSpan? timeout = null) =>
+        checks.Add(new(name, services => CheckOf(services, null, timeout), failureStatus, tags));
 
-        IHealthCheck Create(IServiceProvider services) => new BrokerHealthCheck(
-            services.GetRequiredService<BrokerClient>(),
-            services.GetServices<HandlerStatus>(),
-            services.GetServices<IProblemSource>(),
-            timeout ?? TimeSpan.FromSeconds(5));
+    /// <summary>Checks a named cluster and its handlers. The check is called <c>broker-NAME</c>.</summary>
+    public static IHealthChecksBuilder AddKeyedBroker(
+        this IHealthChecksBuilder checks,
+        string name,
+        HealthStatus? failureStatus = null,
+        IEnumerable<string>? tags = null,
+        TimeSpan? timeout = null) =>
+        checks.Add(new($"broker-{Checked(name)}", services => CheckOf(services, name, timeout), failureStatus, tags));
+
+    private static string Checked(string name)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        return name;
     }
 
-    private static BrokerBuilder Add(IServiceCollection services, OptionSource source)
-    {
-        if (services.Any(service => service.ServiceType == typeof(BrokerClient) && !service.IsKeyedService))
-            throw new InvalidOperationException("a BrokerClient is already registered; call AddBroker only once");
+    private static BrokerHealthCheck CheckOf(IServiceProvider services, string? cluster, TimeSpan? timeout) => new(
+        services.Get<BrokerClient>(cluster),
+        services.GetServices<HandlerStatus>().Where(handler => handler.Cluster == cluster),
+        cluster is null ? services.GetServices<IProblemSource>() : services.GetKeyedServices<IProblemSource>(cluster),
+        timeout ?? TimeSpan.FromSeconds(5));
 
-        services.AddSingleton(provider =>
+    private static BrokerBuilder Add(
+        IServiceCollection services, string? name, OptionSource source,
+        Func<ClientOptions, ClientOptions>? change = null)
+    {
+        if (services.Has<BrokerClient>(name))
         {
-            ClientOptions options = source.Client();
+            throw new InvalidOperationException(name is null
+                ? "a BrokerClient is already registered; call AddBroker only once, and AddKeyedBroker for others"
+                : $"a BrokerClient named '{name}' is already registered; give each cluster its own name");
+        }
+
+        services.Add(name, provider =>
+        {
+            ClientOptions options = change is null ? source.Client() : change(source.Client());
             return options with { LoggerFactory = options.LoggerFactory ?? provider.GetService<ILoggerFactory>() };
         });
-        services.AddSingleton(_ => new ProducerShutdown());
+        services.TryAddSingleton(_ => new ProducerShutdown());
         services.AddHostedService(provider => provider.GetRequiredService<ProducerShutdown>());
-        services.AddSingleton(provider => new ClientOwner(
-            provider.GetRequiredService<ClientOptions>(), provider.GetRequiredService<ProducerShutdown>()));
-        services.AddSingleton(provider => provider.GetRequiredService<ClientOwner>().Client);
-        services.TryAddSingleton<IBrokerClient>(provider => provider.GetRequiredService<BrokerClient>());
+        services.Add(name, provider =>
+            new ClientOwner(provider.Get<ClientOptions>(name), provider.GetRequiredService<ProducerShutdown>()));
+        services.Add(name, provider => provider.Get<ClientOwner>(name).Client);
+        if (!services.Has<IBrokerClient>(name))
+            services.Add<IBrokerClient>(name, provider => provider.Get<BrokerClient>(name));
         AddPart(client => client.Admin);
         AddPart(client => client.Quorum);
         AddPart(client => client.Features);
@@ -86,11 +121,16 @@ public static class BrokerRegistration
         AddPart(client => client.Partitions);
         AddPart(client => client.Transactions);
         AddPart(client => client.Configs);
-        services.AddHostedService(provider => new StartupCheck(source, provider.GetService<ILoggerFactory>()));
-        return new BrokerBuilder(services, source);
+        services.AddSingleton<IHostedService>(
+            provider => new StartupCheck(source, provider.GetService<ILoggerFactory>()));
+        return new BrokerBuilder(services, source, name);
 
         void AddPart<T>(Func<IBrokerClient, T> part)
-            where T : class => services.TryAddSingleton(provider => part(provider.GetRequiredService<IBrokerClient>()));
+            where T : class
+        {
+            if (!services.Has<T>(name))
+                services.Add(name, provider => part(provider.Get<IBrokerClient>(name)));
+        }
     }
 
     private sealed class StartupCheck(OptionSource source, ILoggerFactory? loggers) : IHostedService

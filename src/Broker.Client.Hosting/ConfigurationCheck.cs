@@ -11,7 +11,7 @@ namespace Broker.Client.Hosting;
 internal static class ConfigurationCheck
 {
     /// <summary>The durations of an options type that the binder reads in an unexpected unit.</summary>
-    [RequiresUnreferencedCode(OptionSource.UsesReflection)]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = OptionSource.TypesAreKept)]
     public static IEnumerable<(string Key, string Problem)> AmbiguousDurations(IConfiguration section, Type options)
     {
         foreach (PropertyInfo property in options.GetProperties(BindingFlags.Public | BindingFlags.Instance))

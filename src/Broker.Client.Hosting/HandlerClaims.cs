@@ -3,13 +3,13 @@ namespace Broker.Client.Hosting;
 /// <summary>Finds handler classes that would split the records of a topic between them. Used during startup.</summary>
 internal sealed class HandlerClaims
 {
-    private readonly Dictionary<(string Group, string Topic, string? Selector), Type> _owners = [];
+    private readonly Dictionary<(string Group, string Topic, string? Selector), string> _owners = [];
 
     public bool AllowsCompetition { get; set; }
 
     /// <param name="group">The effective group id.</param>
     /// <param name="selector">Queue handlers with different selectors split the records on purpose.</param>
-    public void Add(Type handler, string group, IEnumerable<string> topics, string? selector = null)
+    public void Add(string handler, string group, IEnumerable<string> topics, string? selector = null)
     {
         foreach (string topic in topics)
         {

@@ -12,6 +12,9 @@ internal sealed class HandlerStatus(string group, string[] topics)
 
     public string Group => group;
 
+    /// <summary>Null for the default cluster.</summary>
+    public string? Cluster { get; init; }
+
     public string[] Topics => topics;
 
     public string? DeadLetterTopic { get; set; }

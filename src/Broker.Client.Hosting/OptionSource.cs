@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Broker.Client.Hosting.Processing;
+using Broker.Client.Security;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +10,13 @@ namespace Broker.Client.Hosting;
 internal sealed record OptionSource(
     Func<ClientOptions> Client, Func<ProducerOptions> Producer, Func<string, HandlerOptions> Handler)
 {
-    public const string UsesReflection = "Binding uses reflection. Pass ClientOptions for trimming or Native AOT.";
+    /// <summary>The members that the binder needs. Its source generator cannot set init-only properties.</summary>
+    public const DynamicallyAccessedMemberTypes Bound =
+        DynamicallyAccessedMemberTypes.AllProperties | DynamicallyAccessedMemberTypes.PublicConstructors;
+
+    public const string TypesAreKept = "From and BrokerBuilder.Options keep the bound types, which have no lists.";
+
+    private const string Servers = nameof(ClientOptions.BootstrapServers);
 
     private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues", "Outbox", "Inbox"];
 
@@ -26,8 +33,16 @@ internal sealed record OptionSource(
     /// <summary>Logs suspect configuration, once all handlers are registered.</summary>
     public Action<ILogger> Check { get; private init; } = _ => { };
 
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
+    public static OptionSource From(ClientOptions options) => new(() => options, () => new(), _ => new());
+
+    [DynamicDependency(Bound, typeof(ClientOptions))]
+    [DynamicDependency(Bound, typeof(TlsOptions))]
+    [DynamicDependency(Bound, typeof(SaslOptions))]
+    [DynamicDependency(Bound, typeof(ProducerOptions))]
+    [DynamicDependency(Bound, typeof(ConsumerOptions))]
+    [DynamicDependency(Bound, typeof(HandlerOptions))]
+    [DynamicDependency(Bound, typeof(QueueHandlerOptions))]
+    [DynamicDependency(Bound, typeof(QueueConsumerOptions))]
     public static OptionSource From(IConfiguration section)
     {
         List<string> handlers = [], queues = [];
@@ -83,13 +98,17 @@ internal sealed record OptionSource(
                     .Where(each => each.Value is not null)
                     .Where(each => !Subsections.Contains(each.Key.Split(':')[0], StringComparer.OrdinalIgnoreCase)))
                 .Build();
+
+            // The binder would need dynamic code for a list, but prefers the key's own value.
+            if (string.IsNullOrEmpty(own[Servers]) && own.GetSection(Servers).GetChildren().ToArray() is [_, ..] list)
+                own[Servers] = string.Join(',', list.Select(AddressOf));
             ClientOptions options = Bind<ClientOptions>(own, new() { BootstrapServers = [] }, PathOf(section));
 
             // The binder ignores an empty object, but "Tls": {} must not connect in plaintext.
             if (section.GetChildren().Any(child => child.Key.Equals("Tls", StringComparison.OrdinalIgnoreCase)))
                 options = options with { Tls = options.Tls ?? new() };
             return options.BootstrapServers is { Count: > 0 } ? options : throw new InvalidOperationException(
-                $"{section.GetSection("BootstrapServers").Path} is not configured; set it to a list of host:port");
+                $"{section.GetSection(Servers).Path} is not configured; set it to a list of host:port");
         }
 
         HandlerOptions BindHandler(string group)
@@ -100,10 +119,13 @@ internal sealed record OptionSource(
         }
     }
 
+    private static string AddressOf(IConfigurationSection entry) => entry.Value
+        ?? (entry["Host"] is { } host && host.Contains(':') ? $"[{host}]" : entry["Host"]) + $":{entry["Port"]}";
+
     private static string? PathOf(IConfiguration section) => (section as IConfigurationSection)?.Path;
 
-    [RequiresUnreferencedCode(UsesReflection)]
-    [RequiresDynamicCode(UsesReflection)]
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = TypesAreKept)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = TypesAreKept)]
     private static T Bind<T>(IConfiguration section, T options, string? path = null)
     {
         try

@@ -56,6 +56,16 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         }
     }
 
+    /// <summary>None of them starts before all are added.</summary>
+    public void AddRange(ConsumedBatch<byte[], byte[]> batch)
+    {
+        lock (_lock)
+        {
+            foreach (ConsumedRecord<byte[], byte[]> raw in batch)
+                Add(raw);
+        }
+    }
+
     /// <summary>Starts records until it is cancelled.</summary>
     public async Task RunAsync(RecordProcessor processor, CancellationToken token)
     {
@@ -231,12 +241,13 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
 
     private async Task ProcessAsync(RecordProcessor processor, PendingRecord record)
     {
-        Task processing = processor.ProcessAsync(record, this);
-        await processing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task<int> processing = processor.ProcessAsync(BatchFrom(record, processor.MaxBatchRecords), this);
+        await ((Task)processing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        int processed = processing.IsCompletedSuccessfully ? await processing.ConfigureAwait(false) : 0;
         lock (_lock)
         {
-            if (processing.IsCompletedSuccessfully && !record.Window.Closed.IsCancellationRequested)
-                Complete(record, record.Window);
+            if (processed > 0 && !record.Window.Closed.IsCancellationRequested)
+                Complete(record, processed);
             else
                 record.Window.Abandon(record);
             if (record.HasFailed)
@@ -265,13 +276,29 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         }
     }
 
-    private void Complete(PendingRecord record, PartitionWindow window)
+    private PendingRecord[] BatchFrom(PendingRecord first, int maxRecords)
     {
-        if (window.Complete(record) is { } next)
-            consumer.StoreOffset(window.Partition, next);
-        if (record.NextOfKey is { } successor)
+        if (maxRecords == 1)
+            return [first];
+        lock (_lock)
+            return first.Window.BatchFrom(first, maxRecords);
+    }
+
+    private void Complete(PendingRecord first, int count)
+    {
+        (PartitionWindow window, PendingRecord? successor, Offset? next) = (first.Window, first, null);
+        for (int i = 0; i < count && successor is { } record; i++)
+        {
+            if (i > 0)
+                window.Include();
+            next = window.Complete(record) ?? next;
+            (successor, record.NextOfKey) = (record.NextOfKey, null);
+        }
+
+        if (next is { } offset)
+            consumer.StoreOffset(window.Partition, offset);
+        if (successor is not null)
             _ready.Writer.TryWrite(successor);
-        record.NextOfKey = null;
         if (window.IsPaused && Fullness(window) <= 0.5)
         {
             window.IsPaused = false;

@@ -112,8 +112,9 @@ internal sealed class HandlerService(
 
             // An error in one partition is no reason to leave the group.
             await RetryAsync(
-                ReadAsync, error => error is ProtocolException or RequestException { Partition: not null }, stop)
-                .ConfigureAwait(false);
+                binding.TakesBatches ? ReadBatchesAsync : ReadAsync,
+                error => error is ProtocolException or RequestException { Partition: not null },
+                stop).ConfigureAwait(false);
         }
         finally
         {
@@ -128,6 +129,12 @@ internal sealed class HandlerService(
         {
             await foreach (var record in consumer.ReadAsync(stop).ConfigureAwait(false))
                 dispatcher.Add(record);
+        }
+
+        async Task ReadBatchesAsync()
+        {
+            await foreach (var batch in consumer.ReadBatchesAsync(stop).ConfigureAwait(false))
+                dispatcher.AddRange(batch);
         }
 
         async Task DrainAsync(IReadOnlyList<TopicPartition> partitions, TimeSpan timeout)

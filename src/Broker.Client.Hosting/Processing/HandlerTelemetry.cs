@@ -40,6 +40,9 @@ internal static partial class HandlerTelemetry
     [LoggerMessage(1, LogLevel.Warning, "Group {Group}: attempt {Attempt} for {Record} failed; retrying")]
     public static partial void Retrying(this ILogger log, Exception error, string group, int attempt, string record);
 
+    [LoggerMessage(23, LogLevel.Warning, "Group {Group}: {Count} records from {Record} failed; retrying each alone")]
+    public static partial void BatchFailed(this ILogger log, Exception error, string group, int count, string record);
+
     [LoggerMessage(2, LogLevel.Error, "Group {Group}: {Record} failed and was written to {Topic}")]
     public static partial void DeadLettered(
         this ILogger log, Exception error, string group, string record, string topic);

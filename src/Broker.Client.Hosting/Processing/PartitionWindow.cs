@@ -24,6 +24,7 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
     private readonly CancellationTokenSource _closed = new();
     private Offset _end;
     private long _lastStarted = -1;
+    private long _lastBatched = -1;
     private long _lastToStart = long.MaxValue;
     private int _running;
     private int _unstarted;
@@ -93,6 +94,21 @@ internal sealed class PartitionWindow(TopicPartition partition, RecordOrdering o
         _running++;
         return true;
     }
+
+    /// <summary>A started record and those that wait for it. They stay unstarted until <see cref="Include"/>.</summary>
+    public PendingRecord[] BatchFrom(PendingRecord first, int maxRecords)
+    {
+        List<PendingRecord> batch = [first];
+        while (first.Sequence > _lastBatched && batch.Count < maxRecords && batch[^1].NextOfKey is { } next)
+            batch.Add(next);
+
+        // If one of them starts later, this batch has failed, and it goes alone.
+        _lastBatched = Math.Max(_lastBatched, batch[^1].Sequence);
+        return [.. batch];
+    }
+
+    /// <summary>Counts a record as started because its batch has succeeded, even during a drain.</summary>
+    public void Include() => (_unstarted, _running) = (_unstarted - 1, _running + 1);
 
     /// <summary>Marks a record as processed, and returns the offset to commit if that has advanced.</summary>
     public Offset? Complete(PendingRecord record)

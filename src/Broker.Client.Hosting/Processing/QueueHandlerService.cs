@@ -15,6 +15,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     IQueueConsumer<TKey, TValue> consumer,
     ClientOptions clientOptions,
     QueueHandlerOptions options,
+    HandlerPipeline<THandler> pipeline,
     IServiceScopeFactory scopes,
     HandlerStatus status) : BackgroundService, IAsyncDisposable
     where THandler : IQueueHandler<TKey, TValue>
@@ -45,7 +46,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            scope.ServiceProvider.GetRequiredService<THandler>();
+            pipeline.Resolve(scope.ServiceProvider);
             var lifetime = scope.ServiceProvider.GetService<IHostApplicationLifetime>();
             _hostStopping = lifetime?.ApplicationStopping ?? default;
         }
@@ -233,15 +234,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         try
         {
             Volatile.Write(ref _lastCall, _clock.GetTimestamp());
-            await _calls.RunAsync(
-                scope, (services, cancel) => services.GetRequiredService<THandler>().HandleAsync(record, cancel), token)
-                .ConfigureAwait(false);
+            await _calls.RunAsync(scope, HandleAsync, token).ConfigureAwait(false);
             return null;
         }
         catch (Exception e)
         {
             return e;
         }
+
+        Task HandleAsync(IServiceProvider services, CancellationToken cancel) =>
+            pipeline.RunAsync(services, [record.Record], handler => handler.HandleAsync(record, cancel), cancel);
     }
 
     private bool ShouldRetry(ref Exception error)

@@ -23,20 +23,34 @@ internal sealed class RecordProcessor(
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
+    public int MaxBatchRecords => binding.TakesBatches ? options.Consumer.MaxBatchRecords : 1;
+
     private string Group => options.Consumer.GroupId!;
 
-    /// <summary>Returns when the record may be committed. Throws when its partition or the host goes away.</summary>
-    public async Task ProcessAsync(PendingRecord record, Dispatcher dispatcher)
+    /// <summary>
+    /// Returns how many records may be committed: all, or only the first if they failed together. Throws when their
+    /// partition or the host goes away.
+    /// </summary>
+    public async Task<int> ProcessAsync(PendingRecord[] batch, Dispatcher dispatcher)
     {
+        PendingRecord record = batch[0];
         ITimer watchdog =
             clock.CreateTimer(_ => ReportStuck(record), null, options.StuckAfter, Timeout.InfiniteTimeSpan);
         try
         {
             int attempt = 0, outages = 0;
-            while (await AttemptAsync(record).ConfigureAwait(false) is { } failure)
+            while (await AttemptAsync(batch).ConfigureAwait(false) is { } failure)
             {
                 CancellationToken token = record.Window.Closed;
                 token.ThrowIfCancellationRequested();
+                if (batch.Length > 1)
+                {
+                    log.BatchFailed(failure.Error, Group, batch.Length, record.ToString());
+                    batch = [record];
+                    await Rate.WaitAsync(token).ConfigureAwait(false);
+                    continue;
+                }
+
                 dispatcher.Suspend(record);
                 bool isOutage = SerdeUnavailableException.IsCauseOf(failure.Error);
                 int failures = isOutage ? ++outages : ++attempt;
@@ -53,7 +67,7 @@ internal sealed class RecordProcessor(
                 else if (options.DeadLetterTopic is { } topic)
                 {
                     await DeadLetterAsync(topic, record, failure.Error, attempt).ConfigureAwait(false);
-                    return;
+                    break;
                 }
                 else
                 {
@@ -67,6 +81,8 @@ internal sealed class RecordProcessor(
                 await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
                 await Rate.WaitAsync(token).ConfigureAwait(false);
             }
+
+            return batch.Length;
         }
         finally
         {
@@ -85,8 +101,10 @@ internal sealed class RecordProcessor(
             ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
             : header;
 
-    private async Task<Failure?> AttemptAsync(PendingRecord record)
+    private async Task<Failure?> AttemptAsync(PendingRecord[] batch)
     {
+        PendingRecord record = batch[0];
+
         // Outside the try block: a disposed container is not the record's fault.
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         using Activity? span = ClientTelemetry.StartProcess(record.Raw, Group);
@@ -95,7 +113,7 @@ internal sealed class RecordProcessor(
         Failure? failure = null;
         try
         {
-            handle = await binding.BindAsync(record.Raw, record.Window.Closed).ConfigureAwait(false);
+            handle = await binding.BindAsync(batch, record.Window.Closed).ConfigureAwait(false);
             await _calls.RunAsync(scope, handle, record.Window.Closed).ConfigureAwait(false);
         }
         catch (Exception e)

@@ -26,7 +26,7 @@ public sealed class HostingGuideTests
         string json = GuideTests.Blocks("sdk-hosting.md", "json").Single()
             .Replace("localhost:9092", test.Cluster.BootstrapServers, StringComparison.Ordinal);
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
-        foreach (string topic in (string[])["orders", "renewals", "ledger", "renewals-dead"])
+        foreach (string topic in (string[])["orders", "renewals", "ledger", "renewals-dead", "events"])
             await test.Cluster.CreateTopicAsync(topic, 1, Token);
         using IHost host = builder.Build();
         await host.StartAsync(Token);
@@ -65,5 +65,27 @@ public sealed class HostingGuideTests
             DeadLetterTopic = "renewals-dead",
         });
         // </snippet>
+        // <snippet>
+        broker.AddBatchHandler<string, long, LedgerWriter>(topic: "ledger", group: "archive")
+            .AddHandlers<string>(topic: "events", group: "shipping", routes => routes
+                .On<Order, PaymentHandler>()
+                .IgnoreOthers())
+            .AddSendMiddleware<TypeHeader>();
+        // </snippet>
+    }
+
+    private sealed class LedgerWriter : IBatchHandler<string, long>
+    {
+        public Task HandleAsync(IReadOnlyList<ConsumedRecord<string, long>> records, CancellationToken token) =>
+            Task.CompletedTask;
     }
 }
+
+// <snippet>
+internal sealed class TypeHeader : ISendMiddleware
+{
+    public Task InvokeAsync<TKey, TValue>(
+        ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> next, CancellationToken token) =>
+        next(record.WithMessageType());
+}
+// </snippet>

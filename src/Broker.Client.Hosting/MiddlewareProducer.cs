@@ -1,0 +1,70 @@
+namespace Broker.Client.Hosting;
+
+/// <summary>Passes each record through the send middleware, of which the first is the outermost.</summary>
+internal sealed class MiddlewareProducer<TKey, TValue>(
+    IBrokerProducer<TKey, TValue> inner, ISendMiddleware[] middleware) : IBrokerProducer<TKey, TValue>
+{
+    public async Task<RecordPosition> SendAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default)
+    {
+        Task<RecordPosition>? sent = null;
+        await RunAsync(record, each => sent = inner.SendAsync(each, token), token).ConfigureAwait(false);
+        return await sent!.ConfigureAwait(false);
+    }
+
+    public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
+        SendAsync(new(topic, key, value), token);
+
+    public ValueTask PostAsync(ProducerRecord<TKey, TValue> record, CancellationToken token = default) =>
+        new(RunAsync(record, each => inner.PostAsync(each, token).AsTask(), token));
+
+    public ValueTask PostAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
+        PostAsync(new(topic, key, value), token);
+
+    public Task SendBatchAsync(ReadOnlySpan<ProducerRecord<TKey, TValue>> records, CancellationToken token = default) =>
+        SendAllAsync(records.ToArray(), token);
+
+    public Task FlushAsync(CancellationToken token = default) => inner.FlushAsync(token);
+
+    public IBrokerProducer<TOtherKey, TOtherValue> As<TOtherKey, TOtherValue>(
+        ISerde<TOtherKey>? keys = null, ISerde<TOtherValue>? values = null) =>
+        new MiddlewareProducer<TOtherKey, TOtherValue>(inner.As(keys, values), middleware);
+
+    public Task InitTransactionsAsync(CancellationToken token = default) => inner.InitTransactionsAsync(token);
+
+    public Task<IBrokerTransaction> BeginTransactionAsync(CancellationToken token = default) =>
+        inner.BeginTransactionAsync(token);
+
+    public Task<IBrokerTransaction> BeginTransactionAsync(
+        IConsumerControl consumer, CancellationToken token = default) => inner.BeginTransactionAsync(consumer, token);
+
+    public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+    private async Task SendAllAsync(ProducerRecord<TKey, TValue>[] records, CancellationToken token)
+    {
+        List<ProducerRecord<TKey, TValue>> batch = new(records.Length);
+        foreach (ProducerRecord<TKey, TValue> record in records)
+            await RunAsync(record, AddAsync, token).ConfigureAwait(false);
+        await inner.SendBatchAsync(batch.ToArray(), token).ConfigureAwait(false);
+
+        Task AddAsync(ProducerRecord<TKey, TValue> record)
+        {
+            batch.Add(record);
+            return Task.CompletedTask;
+        }
+    }
+
+    // The caller gets the result of the last attempt, so middleware cannot make a failed send look successful.
+    private async Task RunAsync(
+        ProducerRecord<TKey, TValue> record, Func<ProducerRecord<TKey, TValue>, Task> send, CancellationToken token)
+    {
+        Task? sent = null;
+        await NextAsync(0, record).ConfigureAwait(false);
+        await (sent ?? throw new InvalidOperationException(
+            $"a record for '{record.Topic}' was not sent; send middleware must call next, or throw"))
+            .ConfigureAwait(false);
+
+        Task NextAsync(int index, ProducerRecord<TKey, TValue> current) => index == middleware.Length
+            ? sent = send(current)
+            : middleware[index].InvokeAsync(current, changed => NextAsync(index + 1, changed), token);
+    }
+}
