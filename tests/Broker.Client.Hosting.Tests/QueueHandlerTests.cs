@@ -22,8 +22,8 @@ public sealed class QueueHandlerTests
             new() { ShouldRetry = error => error is not FormatException },
             (record, token) => (record.Value, record.DeliveryCount) switch
             {
-                (0, 1) or (1, _) => throw new IOException(),
-                (2, _) => throw new FormatException(),
+                (0, 1) or (1, _) => throw new IOException("Offline."),
+                (2, _) => throw new FormatException("No price."),
                 (3, _) => record.RejectAsync(token),
                 _ => Task.CompletedTask,
             });
@@ -34,6 +34,9 @@ public sealed class QueueHandlerTests
         Assert.Equal(
             ["1 delivery-limit 5", "2 rejected 1", "3 rejected 1", "4 rejected 1"],
             dead.Select(each => $"{each.Offset} {each.Reason} {each.DeliveryCount}").Order());
+        Assert.Equal(
+            ["System.IO.IOException: Offline.", "System.FormatException: No price.", null],
+            dead.OrderBy(each => each.Offset.Value).Take(3).Select(each => each.Error));
         await host.StopAsync(Token);
         await UntilHealth(host, "not a member");
     }

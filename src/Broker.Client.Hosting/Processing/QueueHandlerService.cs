@@ -142,7 +142,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             {
                 // One loop reports for all, and the others keep reading the partitions that work.
                 if (!status.Failures.TryAdd(this, e.Message))
+                {
+                    // A broker without selectors fails every read at once.
+                    if (e is RequestException { Code: ErrorCode.UnsupportedVersion })
+                        await Task.Delay(ReadRetryPause, _clock, stopping).ConfigureAwait(Quietly);
                     continue;
+                }
+
                 _log.ReadFailed(e, Group);
                 await Task.Delay(ReadRetryPause, _clock, stopping).ConfigureAwait(Quietly);
                 status.Failures.TryRemove(this, out _);
@@ -220,6 +226,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 _log.Rejected(error, Group, record.Partition, record.Offset);
             if (keeps)
                 return error;
+            record.Lock.SetError($"{error.GetType().FullName}: {error.Message}");
         }
 
         if (!record.Lock.IsAcknowledged)

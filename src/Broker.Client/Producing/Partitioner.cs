@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Broker.Protocol.Records;
 
 namespace Broker.Client.Producing;
 
@@ -23,6 +24,13 @@ internal sealed class Partitioner(ProducerOptions settings)
         if (record.Key is { } key && !(isCrc && key.IsEmpty))
         {
             return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
+        }
+
+        // Always murmur2, so that a group has the same partition through every protocol.
+        for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
+        {
+            if (record.Headers![i] is (QueueHeaders.GroupId, { Length: > 0 } group))
+                return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
         }
 
         Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();

@@ -11,7 +11,7 @@ public sealed record DeadLetter(
 {
     internal const string HandlerPrefix = DeadLetterOrigin.HandlerPrefix;
 
-    /// <summary>The type and message of a hosted topic handler's exception; null for a share group.</summary>
+    /// <summary>The worker's reason, such as the type and message of a handler's exception; or null.</summary>
     public string? Error { get; init; }
 
     /// <summary>Parses a record's dead-letter headers. Returns null if they are missing or malformed.</summary>

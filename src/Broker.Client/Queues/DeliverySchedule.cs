@@ -5,8 +5,8 @@ using Broker.Protocol.Records;
 namespace Broker.Client;
 
 /// <summary>
-/// Returns copies of records with the headers that delay or expire them in share groups. Consumer groups ignore those.
-/// Durations count from the record's timestamp, and must not be negative.
+/// Returns copies of records with the headers that delay, expire, order or select them in share groups. Consumer groups
+/// ignore those. Durations count from the record's timestamp, and must not be negative.
 /// </summary>
 public static class DeliverySchedule
 {
@@ -46,6 +46,37 @@ public static class DeliverySchedule
         this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
         record with { Headers = Set(record.Headers, QueueHeaders.ExpiresAt, SinceEpoch(time)) };
 
+    /// <summary>Puts the record into an ordered group. Without a key, the group selects the partition.</summary>
+    public static ProducerRecord WithGroupId(this ProducerRecord record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id) };
+
+    /// <summary>Puts the record into an ordered group. Without a key, the group selects the partition.</summary>
+    public static ProducerRecord<TKey, TValue> WithGroupId<TKey, TValue>(
+        this ProducerRecord<TKey, TValue> record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id) };
+
+    /// <summary>Sets the priority, from 0 to 9. Higher ones are delivered first, and the default is 4.</summary>
+    public static ProducerRecord WithPriority(this ProducerRecord record, int priority) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.Priority, TextOf(priority)) };
+
+    /// <summary>Sets the priority, from 0 to 9. Higher ones are delivered first, and the default is 4.</summary>
+    public static ProducerRecord<TKey, TValue> WithPriority<TKey, TValue>(
+        this ProducerRecord<TKey, TValue> record, int priority) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.Priority, TextOf(priority)) };
+
+    /// <summary>Sets the value that selectors see as <c>JMSCorrelationID</c>.</summary>
+    public static ProducerRecord WithCorrelationId(this ProducerRecord record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.CorrelationId, id) };
+
+    /// <summary>Sets the value that selectors see as <c>JMSCorrelationID</c>.</summary>
+    public static ProducerRecord<TKey, TValue> WithCorrelationId<TKey, TValue>(
+        this ProducerRecord<TKey, TValue> record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.CorrelationId, id) };
+
+    private static string TextOf(int priority) => priority is >= 0 and <= 9
+        ? priority.ToString(CultureInfo.InvariantCulture)
+        : throw new ArgumentOutOfRangeException(nameof(priority), priority, "A priority is from 0 to 9.");
+
     private static TimeSpan SinceEpoch(DateTimeOffset time) =>
         time < DateTimeOffset.UnixEpoch ? TimeSpan.Zero : time - DateTimeOffset.UnixEpoch;
 
@@ -54,7 +85,13 @@ public static class DeliverySchedule
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
         (long milliseconds, long rest) = Math.DivRem(duration.Ticks, TimeSpan.TicksPerMillisecond);
-        string roundedUp = (milliseconds + Math.Sign(rest)).ToString(CultureInfo.InvariantCulture);
-        return [.. (headers ?? []).Where(header => header.Key != name), new(name, Encoding.ASCII.GetBytes(roundedUp))];
+        return Set(headers, name, (milliseconds + Math.Sign(rest)).ToString(CultureInfo.InvariantCulture));
+    }
+
+    private static KeyValuePair<string, byte[]?>[] Set(
+        IReadOnlyList<KeyValuePair<string, byte[]?>>? headers, string name, string value)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(value, name);
+        return [.. (headers ?? []).Where(header => header.Key != name), new(name, Encoding.UTF8.GetBytes(value))];
     }
 }

@@ -13,6 +13,14 @@ public interface IRecordLock
     /// <exception cref="InvalidOperationException">The record was already acknowledged in another way.</exception>
     void Acknowledge(AckType type);
 
+    /// <summary>
+    /// Gives the reason for a release or rejection that follows, also in a transaction. If that makes the record a dead
+    /// letter, it carries the first 512 bytes. Apache Kafka ignores it.
+    /// </summary>
+    void SetError(string reason)
+    {
+    }
+
     /// <summary>Like <see cref="Acknowledge"/>, but sends the batch without lingering and returns the result.</summary>
     Task<AckResult> AcknowledgeAsync(AckType type);
 }

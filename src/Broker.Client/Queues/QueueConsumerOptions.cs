@@ -44,6 +44,12 @@ public sealed record QueueConsumerOptions
     /// </summary>
     public bool IsolateLastDelivery { get; init; }
 
+    /// <summary>
+    /// A JMS selector over the headers, such as <c>region = 'eu'</c>. Other records wait for other consumers. Default
+    /// null: all records. Reads throw if it is invalid, below feature level 10, and on Apache Kafka.
+    /// </summary>
+    public string? Selector { get; init; }
+
     internal QueueConsumerOptions Validated()
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(GroupId);
@@ -53,6 +59,6 @@ public sealed record QueueConsumerOptions
         OptionChecks.Duration(HeartbeatInterval);
         if (AutoRenewFor != TimeSpan.Zero)
             OptionChecks.Duration(AutoRenewFor);
-        return this;
+        return string.IsNullOrWhiteSpace(Selector) ? this with { Selector = null } : this;
     }
 }

@@ -46,6 +46,20 @@ public sealed class QueueRecord<TKey, TValue>(
     /// <inheritdoc cref="AckType.Reject"/>
     public void Reject() => recordLock.Acknowledge(AckType.Reject);
 
+    /// <summary>Releases the record. If this was its last delivery, its dead letter carries the reason.</summary>
+    public void Release(string reason)
+    {
+        recordLock.SetError(reason);
+        Release();
+    }
+
+    /// <summary>Rejects the record. Its dead letter carries the reason.</summary>
+    public void Reject(string reason)
+    {
+        recordLock.SetError(reason);
+        Reject();
+    }
+
     /// <summary>Accepts the record if the transaction commits, and releases it if that aborts.</summary>
     /// <inheritdoc cref="IBrokerTransaction.Acknowledge" path="/exception"/>
     public void Accept(IBrokerTransaction transaction) => transaction.Acknowledge(recordLock, AckType.Accept);

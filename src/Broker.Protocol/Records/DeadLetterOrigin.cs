@@ -13,7 +13,7 @@ public sealed record DeadLetterOrigin(
     public const string HandlerPrefix = "dead-letter.";
     public const string HandlerReason = "handler-failed";
 
-    /// <summary>The type and message of a hosted topic handler's exception; null for a share group.</summary>
+    /// <summary>The worker's reason, such as the type and message of a handler's exception; or null.</summary>
     public string? Error { get; init; }
 
     /// <summary>Whether dead-lettering added this header, so that a redrive removes it.</summary>
@@ -40,7 +40,7 @@ public sealed record DeadLetterOrigin(
 
         return new(group, new(topic, (int)partition), new(offset), (int)count, reason, Time(prefix + "timestamp"))
         {
-            Error = ofHandler ? Text(prefix + "error") : null,
+            Error = Text(prefix + "error"),
         };
 
         DateTimeOffset? Time(string name) => Number(name, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } ms

@@ -30,6 +30,20 @@ public sealed class QueueConsumerTests(SharedCluster shared) : QueueTest(shared)
     }
 
     [Fact]
+    public async Task A_selector_skips_other_records_and_a_dead_letter_carries_the_reason()
+    {
+        await PrepareAsync(1, 3);
+        await using var producer = Client.CreateProducer<string, int>();
+        await producer.SendAsync(new ProducerRecord<string, int>(Topic, "k", 42).WithCorrelationId("a"), Token);
+        await using var consumer = Join(new() { Selector = "JMSCorrelationID = 'a'" });
+
+        (await NextAsync(consumer)).Reject(new string('x', 100_000));
+
+        DeadLetter letter = DeadLetter.From((await DeadLettersAsync(1))[0].Headers)!;
+        Assert.Equal((3, new string('x', 512)), (letter.Offset.Value, letter.Error));
+    }
+
+    [Fact]
     public async Task Twenty_busy_workers_on_one_partition_hold_one_record_each()
     {
         await PrepareAsync(1, 1000);

@@ -12,6 +12,7 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>Acknowledges offsets that have no record.</summary>
     public const AckType Gap = 0;
 
+    private const int MaxErrorLength = 512;
     private const string LostLock = "its lock had ended, and another worker may have it";
 
     private CancellationTokenSource? _lost;
@@ -49,6 +50,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>The final acknowledgement.</summary>
     public AckType? Type { get; private set; }
 
+    /// <summary>The application's reason for a release or rejection.</summary>
+    public string? Error { get; private set; }
+
     /// <summary>The transaction that the final acknowledgement belongs to.</summary>
     public TransactionAcknowledgements? Transaction { get; private set; }
 
@@ -74,6 +78,15 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
             OptionChecks.Defined(type);
         lock (partition.State.Lock)
             Enqueue(type);
+    }
+
+    public void SetError(string reason)
+    {
+        ArgumentNullException.ThrowIfNull(reason);
+
+        // Runes replace unpaired surrogates, which have no encoding.
+        lock (partition.State.Lock)
+            Error = IsAcknowledged ? Error : string.Concat(reason.EnumerateRunes().Take(MaxErrorLength));
     }
 
     public Task<AckResult> AcknowledgeAsync(AckType type)

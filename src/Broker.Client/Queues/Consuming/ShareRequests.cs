@@ -22,6 +22,7 @@ internal static class ShareRequests
         BatchSize = records,
         IncludePolicy = true,
         DefaultToEarliest = state.Settings.DefaultToEarliest,
+        Selector = state.Settings.Selector,
         ShareAcquireMode = records >= WholeBatchesFrom && state.Demand.Loops > 0 && state.Settings.MaxPrefetch > 0
             ? BatchOptimized
             : RecordLimit,
@@ -84,11 +85,12 @@ internal static class ShareRequests
         {
             sbyte type = (sbyte)(isRenewal ? AckType.Renew : record.Type!.Value);
             bool isUnread = record is { Type: AckType.Release, IsRead: false };
+            string? error = record.Type is AckType.Release or AckType.Reject ? record.Error : null;
             if (range is null || range.LastOffset + 1 != record.First || range.AcknowledgeTypes[0] != type
-                || range.IsUnread != isUnread)
+                || range.IsUnread != isUnread || range.ErrorMessage != error)
             {
                 range = partition.AcknowledgementBatches.Add();
-                (range.FirstOffset, range.IsUnread) = (record.First, isUnread);
+                (range.FirstOffset, range.IsUnread, range.ErrorMessage) = (record.First, isUnread, error);
                 range.AcknowledgeTypes.Add(type);
             }
 

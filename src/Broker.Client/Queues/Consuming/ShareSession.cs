@@ -188,6 +188,11 @@ internal sealed class ShareSession(
     private TransactionAcknowledgements? NextTransaction() =>
         Partitions.Values.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
 
+    private RequestException NoSelectors() => new(
+        ErrorCode.UnsupportedVersion,
+        $"share group '{state.GroupId}' can't use a selector at {address}",
+        "this needs feature level 10, which Apache Kafka lacks; after an upgrade, run 'broker cluster finalize'");
+
     private int NextEpoch()
     {
         int epoch = _epoch;
@@ -226,6 +231,10 @@ internal sealed class ShareSession(
         (IsFetching, _isPolling, HasBacklog) = (false, false, partitions.Any(each => each.Locks.Count > 0));
         (state.DeliveryLimit, state.HasDeadLetterTopic) = (response.DeliveryLimit, response.HasDeadLetterTopic);
         state.SupportsTransactions |= response.SupportsTransactions;
+
+        // Fatal, because each retry would use up a delivery of records that belong to other consumers.
+        if (state.Settings.Selector is not null && !response.SupportsSelectors)
+            state.Fail(state.FatalError = NoSelectors());
         long expiresAt = received + Deadlines.Ticks(_options, state.LockDuration), now = _options.Clock.GetTimestamp();
         foreach ((SessionPartition partition, var data, List<RecordLock> locks, Exception? corruption) in partitions)
         {
