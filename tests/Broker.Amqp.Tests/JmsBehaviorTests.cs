@@ -1,6 +1,7 @@
 using Amqp;
 using Amqp.Framing;
 using Amqp.Types;
+using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Queues;
 using Broker.Metadata;
@@ -71,6 +72,7 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         reader.Accept(letter);
 
         Assert.Equal(("a", "rejected"), (letter.Body, letter.ApplicationProperties["broker-dlq-reason"]));
+        Assert.Equal("app:invalid: No price.", letter.ApplicationProperties["broker-dlq-error"]);
         await UntilAsync(async () => (await UsageAsync(queue)).DeadLetters == 0);
     }
 
@@ -120,12 +122,15 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     [Theory]
     [InlineData("same", "1 = 1", "before")]
     [InlineData("changed", "2 = 2", "after")]
+    [InlineData("upgraded", "2 = 2", "before")]
     [InlineData("removed", null, "after")]
     public async Task Another_selector_starts_a_durable_subscription_again(string topic, string? selector, string first)
     {
         Session session = await cluster.ConnectAsync(1);
         await (await SubscribeAsync(session, topic, "1 = 1")).DetachAsync();
         await SendAsync(session, topic, new Message("before"));
+        if (topic == "upgraded")
+            await Queues.ConfigureAsync($"amqp.app|{topic}", Config(SubscriptionConfigs.Filter, null), Token);
 
         ReceiverLink again = await SubscribeAsync(await cluster.ConnectAsync(2), topic, selector);
         await SendAsync(session, topic, new Message("after"));
@@ -135,9 +140,122 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         Assert.Empty(cluster.Brokers[2].Node.Cluster!.Image.ConfigsOfGroup($"amqp.app|{topic}"));
     }
 
+    [Fact]
+    public async Task Requesters_share_a_reply_queue_by_selectors()
+    {
+        Session session = await cluster.ConnectAsync();
+        await SendAsync(session, "queue://replies", Enumerable.Range(0, 3).Select(i => new Message($"{i}")
+        {
+            Properties = new() { CorrelationId = $"id-{i}" },
+            ApplicationProperties = new() { ["n"] = i },
+        }));
+
+        Assert.Equal(["1"], await AcceptAsync(Receiver(session, "replies", selector: "JMSCorrelationID = 'id-1'"), 1));
+        Assert.Equal(["2"], await AcceptAsync(Receiver(session, "replies", selector: "n > 1"), 1));
+        Assert.Equal(["0"], await AcceptAsync(Receiver(session, "replies"), 1));
+    }
+
+    [Fact]
+    public async Task A_group_keeps_its_order_across_sessions_and_protocols()
+    {
+        await Queues.CreateAsync("grouped", new() { Partitions = 4 }, Token);
+        await using var producer = cluster.Client.CreateProducer<string?, string>();
+        for (int i = 0; i < 6; i++)
+        {
+            var message = new Message("a") { Properties = new() { GroupId = "g" } };
+            await SendAsync(await cluster.ConnectAsync((i % 3) + 1), "grouped", message);
+
+            var record = new ProducerRecord<string?, string>("grouped", null, "b").WithGroupId("g");
+            Assert.Equal((2 * i) + 1, (await producer.SendAsync(record, Token)).Offset.Value);
+        }
+    }
+
+    [Fact]
+    public async Task Higher_priorities_of_any_protocol_go_first()
+    {
+        Session session = await cluster.ConnectAsync();
+        await SendAsync(session, "queue://urgent", new("low") { Header = new() { Priority = 0 } }, new("usual"));
+        await using var producer = cluster.Client.CreateProducer();
+        await producer.SendAsync(new ProducerRecord { Topic = "urgent" }.WithPriority(9).WithGroupId("g"), Token);
+
+        ReceiverLink receiver = Receiver(session, "urgent");
+        Message first = await receiver.ReceiveAsync(Limit);
+
+        Assert.Equal((9, "g"), (first.Header.Priority, first.Properties.GroupId));
+        Assert.Equal(["usual", "low"], await AcceptAsync(receiver, 2));
+    }
+
+    [Fact]
+    public async Task A_lone_receiver_takes_1000_messages_before_it_settles_any()
+    {
+        Session session = await cluster.ConnectAsync();
+        await SendAsync(session, "queue://batch", Numbers(1000).Select(body => new Message(body)));
+
+        ReceiverLink receiver = Receiver(session, "batch");
+
+        foreach (string body in Numbers(1000))
+            Assert.Equal(body, (await receiver.ReceiveAsync(Limit)).Body);
+    }
+
+    [Fact]
+    public async Task Only_the_message_that_crashes_a_prefetching_consumer_is_given_up()
+    {
+        await Queues.CreateAsync("poison", new() { Configs = Config(ShareConfigTable.DeliveryCountLimit, "2") }, Token);
+        await SendAsync(await cluster.ConnectAsync(), "poison", Numbers(20).Select(body => new Message(body)));
+
+        HashSet<object> done = [];
+        for (int crashes = 0; done.Count < 19; crashes++)
+        {
+            Assert.InRange(crashes, 0, 5);
+            ReceiverLink worker = Receiver(await cluster.ConnectAsync(), "poison");
+            while (done.Count < 19 && await worker.ReceiveAsync(Limit) is var message && message.Body is not "0")
+            {
+                done.Add(message.Body);
+                worker.Accept(message);
+            }
+
+            await Assert.ThrowsAsync<AmqpException>(() => worker.Session.Connection.CloseAsync(Limit, new("crash")));
+            await UntilAsync(async () => await Queues.ListOffsetsAsync("poison", Token) is [{ InFlight: 0 }]);
+        }
+
+        await UntilAsync(async () => (await UsageAsync("poison")).DeadLetters == 1);
+    }
+
+    [Fact]
+    public async Task Messages_expire_without_a_consumer_and_free_their_queue()
+    {
+        await Queues.CreateAsync("expiring", new() { MaxBytes = 1 }, Token);
+        Session session = await cluster.ConnectAsync();
+        await SendAsync(session, "expiring", new Message("a") { Header = new() { Ttl = 1 } });
+
+        await UntilAsync(async () => (await UsageAsync("expiring")).DeadLetters == 1);
+
+        await UntilAsync(async () =>
+            await Record.ExceptionAsync(() => SendAsync(session, "expiring", new Message("b"))) is null);
+    }
+
+    [Fact]
+    public async Task A_restart_of_the_leader_repeats_no_message_unmarked()
+    {
+        await Queues.CreateAsync("moving", token: Token);
+        await SendAsync(await cluster.ConnectAsync(), "moving", new Message("held"));
+        var view = cluster.Brokers[1].Node.Cluster!;
+        int leader = view.LeaderOf(view.Image.FindTopic("moving")!, 0).Leader.Value;
+        Session session = await cluster.ConnectAsync((leader % 3) + 1);
+        ReceiverLink receiver = Receiver(session, "moving");
+        Message held = await receiver.ReceiveAsync(Limit);
+
+        await cluster.Brokers[leader].RestartAsync(Token);
+        await SendAsync(session, "moving", new Message("next"));
+
+        // A loaded machine can turn the transfer into an election.
+        Assert.True(await receiver.ReceiveAsync(Limit) is { Body: "next" } or { Header.DeliveryCount: > 0 });
+        Assert.Equal("held", held.Body);
+    }
+
     private static string[] Numbers(int count) => [.. Enumerable.Range(0, count).Select(i => $"{i}")];
 
-    private static Dictionary<string, string?> Config(string name, string value) => new() { [name] = value };
+    private static Dictionary<string, string?> Config(string name, string? value) => new() { [name] = value };
 
     private static Map? Filter(string? selector) =>
         selector is null ? null : new() { [new Symbol("s")] = new DescribedValue(0x0000468C00000004UL, selector) };

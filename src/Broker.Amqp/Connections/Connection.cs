@@ -89,7 +89,7 @@ internal sealed class Connection
     public void Start() => _serial.Post(() => _ = RunAsync());
 
     public void Shutdown() => _serial.Post(() => BeginClose(
-        LinkEnd.SessionEnded,
+        LinkEnd.Interrupted,
         new AmqpFault(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.")));
 
     public void Abort() => _transport.Abort();
@@ -303,7 +303,7 @@ internal sealed class Connection
         if (_isClosing)
             return;
         Services.Security!.Audit.Disconnected(_handshake.Principal, Address, reason);
-        BeginClose(LinkEnd.SessionEnded, new AmqpFault(AmqpFault.UnauthorizedAccess, $"Connect again: {reason}."));
+        BeginClose(LinkEnd.Interrupted, new AmqpFault(AmqpFault.UnauthorizedAccess, $"Connect again: {reason}."));
     }
 
     private void Fail(AmqpFault fault)

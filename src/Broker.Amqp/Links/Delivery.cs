@@ -11,7 +11,7 @@ internal sealed class Delivery(OutgoingLink link, Receipt receipt, int failures)
 
     public OutgoingLink Link => link;
 
-    public Receipt Receipt => receipt;
+    public Receipt Receipt { get; set; } = receipt;
 
     public int Failures => failures;
 

@@ -22,6 +22,9 @@ internal enum LinkEnd
     /// <summary>Its session or connection was closed without an error.</summary>
     SessionEnded,
 
+    /// <summary>The broker closes its connection, to shut down or to end a login.</summary>
+    Interrupted,
+
     /// <summary>Its connection broke, so the client may have crashed on a message.</summary>
     Lost,
 }

@@ -5,6 +5,7 @@ using Broker.Amqp.Wire;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Replication;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
 using Microsoft.Azure.Amqp.Framing;
@@ -82,6 +83,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             Released or Modified { DeliveryFailed: not true } => Settlement.Return,
             _ => Settlement.Release,
         };
+        delivery.Receipt = delivery.Receipt with { Error = ErrorOf(outcome) };
         if (transactional is null)
         {
             Settle(delivery, settlement);
@@ -178,6 +180,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             delivery.IsSettled = true;
             if (End == LinkEnd.Lost)
                 Forget(delivery);
+            else if (End is LinkEnd.Failed or LinkEnd.Interrupted)
+                Settle(delivery, Settlement.Interrupt); // The client may be processing it.
             else
                 Settle(delivery, Settlement.Return);
         }
@@ -189,6 +193,10 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     }
 
     protected override void OnReleased() => _tables.Set(0);
+
+    private static string? ErrorOf(Outcome? outcome) => outcome is Rejected { Error: { } error }
+        ? WorkerError.Truncate(error.Condition.Value + (error.Description is { } text ? $": {text}" : ""))
+        : null;
 
     private static Source DurableSource(string topic) =>
         new() { Address = topic, Durable = (uint)TerminusDurability.UnsettledState, ExpiryPolicy = "never" };
@@ -203,10 +211,12 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         AmqpFault.ThrowIf(Caller.AuthorizeGroup(queue.Name));
         if (source.DistributionMode.Value == "copy")
             return new BrowseFeed(Caller, queue, Services.Time);
-        return _filter!.IsEmpty
-            ? new GroupFeed(Caller, queue, queue.Name)
-            : throw new AmqpFault(
-                AmqpFault.NotImplemented, "Selectors on queues are not supported. Use a subscription to a topic.");
+        if (_filter!.IsNoLocal)
+            throw new AmqpFault(AmqpFault.NotImplemented, "The no-local filter applies only to topics.");
+
+        // The leader selects. The link's own filter would finish what it does not match.
+        (string? selector, _filter) = (_filter.SelectorText, null);
+        return new GroupFeed(Caller, queue, queue.Name, selector);
     }
 
     private async Task<Feed> OpenTopicAsync(Destination topic, Source source)
@@ -299,7 +309,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         {
             var delivery = new Delivery(this, _feed!.ReceiptOf(record), _feed.FailuresOf(record)) { IsSettled = true };
             long origin = RecordMessage.Write(record, delivery.Failures, _message);
-            if (!_filter!.Passes(_message.Written, origin))
+            if (_filter?.Passes(_message.Written, origin) == false)
             {
                 Settle(delivery, Settlement.Accept);
             }
@@ -406,7 +416,10 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             await Task.Yield();
             List<Delivery> round = _settling;
             (_settling, _isRoundScheduled) = ([], false);
-            var calls = round.GroupBy(each => each.Outcome!.Value).Select(same => same.ToList())
+
+            // Failures go before returns, so that a returned message cannot overtake an earlier one that failed.
+            var calls = round.GroupBy(each => each.Outcome!.Value).OrderBy(same => same.Key)
+                .Select(same => same.ToList())
                 .Select(same => (same, _feed!.SettleAsync(same, same[0].Outcome!.Value))).ToArray();
             if (_feed is TopicFeed && round.Exists(each => each.Outcome is Settlement.Release or Settlement.Return))
                 Interrupt();

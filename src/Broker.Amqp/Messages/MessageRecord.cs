@@ -21,6 +21,7 @@ internal sealed class MessageRecord
     /// <summary>Bounds the objects that one message needs.</summary>
     public const int MaxProperties = 1000;
 
+    private const long DefaultPriority = 4;
     private const long MaxHeaderNumber = 999_999_999_999_999_999;
 
     /// <param name="isRelayed">The link has no address, so the message must have one.</param>
@@ -46,6 +47,8 @@ internal sealed class MessageRecord
                 Headers.Add(new(name, TextOf(field)));
         }
 
+        if (sections.Header[Field.Priority].Integer is >= 0 and not DefaultPriority and long priority)
+            Headers.Add(new(QueueHeaders.Priority, [(byte)('0' + Math.Min(priority, 9))]));
         AddTime(QueueHeaders.DeliverAt, sections.Annotations.Find("x-opt-delivery-time"u8));
         AddTime(QueueHeaders.Delay, sections.Annotations.Find("x-opt-delivery-delay"u8));
         RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));

@@ -118,23 +118,25 @@ internal static class RecordMessage
 
     private static void Convert(IncomingRecord record, int failures, WireBuffer into)
     {
-        WriteHeader(new Encoded([0xc0, 2, 1, 0x41]), new Changes(failures, false, false), into);
+        var fields = new byte[]?[MessageRecord.PropertyHeaders.Length];
+        byte? priority = null;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Ascii.Equals(header.Key, QueueHeaders.Priority) && header.Value is [>= (byte)'0' and <= (byte)'9'])
+                priority = (byte)(header.Value[0] - '0');
+            else if (FieldOf(header.Key) is >= 0 and int at && header.HasValue && Utf8.IsValid(header.Value))
+                fields[at] = header.Value.ToArray();
+        }
+
+        // A list of the durable flag, and of the priority if there is one.
+        ReadOnlySpan<byte> durable = priority is { } level ? [0xc0, 4, 2, 0x41, 0x50, level] : [0xc0, 2, 1, 0x41];
+        WriteHeader(new Encoded(durable), new Changes(failures, false, false), into);
         if (record.Key is { } key)
         {
             int map = into.Begin((byte)Section.MessageAnnotations, isMap: true);
             into.Symbol(MessageRecord.KeyAnnotation);
             WriteText(key.Span, into);
             into.End(map, 2);
-        }
-
-        var fields = new byte[]?[MessageRecord.PropertyHeaders.Length];
-        foreach (RecordHeaderView header in record.Headers)
-        {
-            if (header.HasValue && header.Key.StartsWith(PropertyPrefix) && Utf8.IsValid(header.Value)
-                && Array.IndexOf(MessageRecord.PropertyHeaders, Encoding.UTF8.GetString(header.Key)) is >= 0 and int at)
-            {
-                fields[at] = header.Value.ToArray();
-            }
         }
 
         int list = into.Begin((byte)Section.Properties);
@@ -155,6 +157,11 @@ internal static class RecordMessage
             WriteApplicationProperties(record, default, onlyAdditions: false, into);
         WriteBody(record, BodyKind.Data, into);
     }
+
+    /// <summary>The position in the properties section that a header fills, or -1.</summary>
+    private static int FieldOf(ReadOnlySpan<byte> key) => Ascii.Equals(key, QueueHeaders.GroupId) ? Field.GroupId
+        : key.StartsWith(PropertyPrefix) ? Array.IndexOf(MessageRecord.PropertyHeaders, Encoding.UTF8.GetString(key))
+        : -1;
 
     /// <summary>Writes headers over the original properties. The last header of a name wins.</summary>
     private static void WriteApplicationProperties(

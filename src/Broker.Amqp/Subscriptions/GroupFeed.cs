@@ -5,12 +5,14 @@ using Broker.Server.Routing;
 namespace Broker.Amqp.Subscriptions;
 
 /// <summary>A queue, or a durable or shared subscription. A share group has its state.</summary>
-internal sealed class GroupFeed(ICallerSession caller, Destination topic, string group) : Feed
+/// <param name="selector">Records that do not match it stay for other consumers.</param>
+internal sealed class GroupFeed(ICallerSession caller, Destination topic, string group, string? selector = null) : Feed
 {
     public string Group => group;
 
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
     {
+        options = options with { Selector = selector };
         FetchResult result = await CallAsync(() => caller.ReceiveAsync(topic, group, options, stop));
         return new(result.Records, result.Records.Count == 0);
     }

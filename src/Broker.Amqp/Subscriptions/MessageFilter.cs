@@ -38,9 +38,11 @@ internal sealed class MessageFilter
         }
     }
 
-    public bool IsEmpty => _selector is null && _excludedOrigin is null;
+    public string? SelectorText => _selector?.Text;
 
-    /// <summary>Equal for equal filters.</summary>
+    public bool IsNoLocal => _excludedOrigin is not null;
+
+    /// <summary>Equal for equal filters. A durable subscription stores its hash, so it must not change.</summary>
     public string Text => $"{_excludedOrigin} {_selector?.Text}";
 
     public bool Passes(ReadOnlySpan<byte> message, long origin) =>

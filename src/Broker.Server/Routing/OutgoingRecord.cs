@@ -7,8 +7,8 @@ internal sealed record OutgoingRecord(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<
     public IReadOnlyList<KeyValuePair<string, byte[]?>>? Headers { get; init; }
 
     /// <summary>
-    /// Null selects it by the key's murmur2 hash. Records without a key stay on one partition per session while that
-    /// is available, so they keep their order.
+    /// Null selects it by the murmur2 hash of the key, or else of the group id. Other records stay on one partition per
+    /// session while that is available, so they keep their order.
     /// </summary>
     public int? Partition { get; init; }
 

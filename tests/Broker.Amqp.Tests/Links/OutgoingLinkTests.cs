@@ -69,6 +69,17 @@ public sealed class OutgoingLinkTests
     }
 
     [Fact]
+    public void A_shutdown_marks_unsettled_messages_as_possible_repeats()
+    {
+        using var rig = new Rig();
+
+        Worker(rig, messages: 1, credit: 1).Connection.Shutdown();
+        rig.Run();
+
+        Assert.Equal([(0, Settlement.Interrupt)], rig.Router.Settled);
+    }
+
+    [Fact]
     public void A_link_survives_a_leader_change_and_reports_a_lost_lock()
     {
         using var rig = new Rig();
@@ -123,7 +134,7 @@ public sealed class OutgoingLinkTests
     }
 
     [Theory]
-    [InlineData("jobs", "a = 1", "Selectors on queues")]
+    [InlineData("jobs", "a = ", "position 5")]
     [InlineData("news", "a = ", "position 5")]
     public void An_unusable_selector_refuses_the_link(string address, string selector, string reason)
     {

@@ -32,7 +32,8 @@ public sealed class MessageRecordTests
         Assert.Equal("alice"u8.ToArray(), record.Key!.Value.ToArray());
         Assert.Equal(
             "text=é int=-5 big=18446744073709551615 real=1.5 flag=true nothing= id=00000000-0000-0000-0000-000000000000"
-            + " bytes=\ufffd time=1000 amqp.message-id=ID:1 amqp.subject=order amqp.correlation-id=42 amqp.group-id=g",
+            + " bytes=\ufffd time=1000 amqp.message-id=ID:1 amqp.subject=order amqp.correlation-id=42 amqp.group-id=g"
+            + " broker-priority=7",
             HeadersOf(record));
         Assert.Equal("hello"u8.ToArray(), RecordOf(Sample.Text("hello")).Value!.Value.ToArray());
         Assert.Equal([1, 2], RecordOf(Sample.Of(Bytes)).Value!.Value.ToArray());

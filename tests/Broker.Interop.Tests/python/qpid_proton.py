@@ -97,8 +97,8 @@ def outcomes(urls: list[str], name: str) -> None:
     assert take(receiver, 1)[0].body == "delayed"
     assert time.time() * 1000 > due - 500
     assert drain(receiver) == []
-    selector = Selector("n = 1")
-    assert refusal(lambda: connection.create_receiver(name, name="s", options=selector)) == "amqp:not-implemented"
+    selector = Selector("n = ")
+    assert refusal(lambda: connection.create_receiver(name, name="s", options=selector)) == "amqp:invalid-field"
     assert refusal(lambda: connection.create_sender("missing")) == "amqp:not-found"
     connection.close()
 

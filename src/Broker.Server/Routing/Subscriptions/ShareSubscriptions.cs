@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Coordination;
@@ -24,11 +25,11 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
             return refusal;
 
         // Read on an existing group is not enough to change its config.
-        bool needsConfig = !leaders.Cluster.Image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.IsolationLevel)
-            && !(topic.Settings.IsQueue && topic.Name == group);
+        var missing = ConfigsOfNew(group).RemoveRange(leaders.Cluster.Image.ConfigsOfGroup(group).Keys);
+        bool needsConfig = !missing.IsEmpty && !(topic.Settings.IsQueue && topic.Name == group);
         RouteError? error = needsConfig ? (await FindAsync(caller, group)).Error : null;
         if (error is { Code: ErrorCode.GroupIdNotFound })
-            changes.Add(new(ShareConfigTable.IsolationLevel, ConfigOperation.Set, ReadCommitted));
+            changes.AddRange(missing.Select(each => new ConfigChange(each.Key, ConfigOperation.Set, each.Value)));
         else if (error is not null)
             return error;
         if (await AlterAsync(caller, group, changes) is { } failure)
@@ -53,7 +54,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         return (found.Topics, found.End > 0, found.Failure);
     }
 
-    /// <summary>Also removes the config that creation set, unless the group has others.</summary>
+    /// <summary>Also removes the configs that creation set, unless the group has others.</summary>
     public async Task<RouteError?> DeleteAsync(CallContext caller, string group)
     {
         // The coordinator would also delete a consumer group of this name.
@@ -65,11 +66,18 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         // Only these keys are deleted, because this image may lack a config that has just been set.
         IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
         List<string> keys = set.ContainsKey(SubscriptionConfigs.Filter) ? [SubscriptionConfigs.Filter] : [];
-        if (set.Count == keys.Count + 1 && set.GetValueOrDefault(ShareConfigTable.IsolationLevel) == ReadCommitted)
-            keys.Add(ShareConfigTable.IsolationLevel);
+        if (set.Except(ConfigsOfNew(group)).Count() == keys.Count)
+            keys = [.. set.Keys];
         await AlterAsync(caller, group, keys.ConvertAll(key => new ConfigChange(key, ConfigOperation.Delete, null)));
         return null;
     }
+
+    private ImmutableSortedDictionary<string, string> ConfigsOfNew(string group) =>
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal)
+            .Add(ShareConfigTable.IsolationLevel, ReadCommitted)
+            .AddRange(SubscriptionConfigs.IsDurable(group) && leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics
+                ? QueueConfigs.NewGroupConfigs
+                : []);
 
     /// <summary>Deletes a group that has another filter. One that has stored none keeps its backlog.</summary>
     private async Task<RouteError?> PlanFilterAsync(

@@ -30,6 +30,8 @@ internal sealed class RecordWriter(
 
         long now = leaders.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var request = new WriteRequest(records, now, leaders.Deadlines.After(access.Caller.Timeout));
+        bool hasGroups = topic.Settings.IsQueue
+            && leaders.Cluster.Image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) == "group";
         List<PartitionWriter> touched = [];
         lock (Gate)
         {
@@ -37,7 +39,7 @@ internal sealed class RecordWriter(
             for (int i = 0; i < records.Count; i++)
             {
                 OutgoingRecord record = records[i];
-                int index = record.Partition ?? (record.Key is { } key
+                int index = record.Partition ?? ((record.Key ?? GroupOf(record, hasGroups)) is { } key
                     ? (int)((Murmur2.Hash(key.Span) & int.MaxValue) % topic.Partitions.Count)
                     : sticky ??= StickyPartition(topic));
                 int bytes =
@@ -60,6 +62,19 @@ internal sealed class RecordWriter(
     public int BatchBytesOf(TopicImage topic) =>
         Math.Min(options.At(leaders.Cluster.Image).Topics.Configs.SettingsOf(topic).MaxMessageBytes, MaxBatchBytes)
         - RecordBatchLayout.HeaderSize;
+
+    /// <param name="hasGroups">If not, AMQP messages keep the order of their session, whatever their group.</param>
+    private static ReadOnlyMemory<byte>? GroupOf(OutgoingRecord record, bool hasGroups)
+    {
+        for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
+        {
+            (string name, byte[]? id) = record.Headers![i];
+            if ((name == QueueHeaders.GroupId || (hasGroups && name == "amqp.group-id")) && id is { Length: > 0 })
+                return id;
+        }
+
+        return null;
+    }
 
     private static RouteError? Rejection(TopicImage topic, int index, int bytes) =>
         (uint)index >= topic.Partitions.Count
