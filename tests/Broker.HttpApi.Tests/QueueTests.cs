@@ -86,6 +86,28 @@ public sealed class QueueTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task Jobs_have_groups_and_priorities_and_workers_have_selectors_and_reasons()
+    {
+        const string Receive = "POST queues/sorted/receive", Produce = "POST topics/sorted/records";
+        await Api.OkAsync("POST queues", "{'name':'sorted','partitions':1}");
+        string[] jobs = ["{'value':'a'}", "{'value':'b','groupId':'g','ttlMs':600000}", "{'value':'c','priority':9}"];
+        await Api.ProduceAsync("sorted", ["{'value':'later','priority':9,'delayMs':600000}", .. jobs]);
+
+        Assert.Equal(["c"], Column(await ReceiveAsync("sorted"), "value"));
+        JsonNode selected = await Api.OkAsync(Receive, "{'selector':'JMSXGroupID IS NOT NULL','waitMs':60000}");
+        string failure = $"'receipts':['{selected["records"]![0]!["receipt"]}'],'reason':'No price.'";
+        (await Api.SendAsync("POST queues/sorted/acknowledge", $"{{{failure}}}")).Problem(400, "reason");
+        await Api.OkAsync("POST queues/sorted/acknowledge", $"{{{failure},'outcome':'reject'}}");
+
+        JsonNode letters = (await Api.OkAsync("POST queues/sorted.dlq/receive", "{'waitMs':60000}"))["records"]!;
+        Assert.Equal(["b"], Column(letters, "value"));
+        Assert.Contains("No price.", Column(letters[0]!["headers"], "value"));
+        Assert.Contains("600000", Column(letters[0]!["headers"], "value"));
+        (await Api.SendAsync(Receive, "{'selector':'a = '}")).Problem(400, "position 5");
+        (await Api.SendAsync(Produce, "{'records':[{'value':'a','priority':10}]}")).Problem(400, "priority");
+    }
+
+    [Fact]
     public async Task A_consumer_group_cannot_be_used_as_a_queue()
     {
         await Api.CreateAsync("streamed");

@@ -36,7 +36,11 @@ internal static class WorkerEndpoints
         call.ReleaseMemory();
         if (waitMs > 0)
             call.BeginWait();
-        var options = new FetchOptions(limit, TimeSpan.FromMilliseconds(waitMs)) { Memory = call.Limits.Memory };
+        var options = new FetchOptions(limit, TimeSpan.FromMilliseconds(waitMs))
+        {
+            Memory = call.Limits.Memory,
+            Selector = string.IsNullOrWhiteSpace(request.Selector) ? null : request.Selector,
+        };
         FetchResult result = await call.MeterAsync(() => call.Session.ReceiveAsync(topic, group, options, call.Token));
         if (call.Token.IsCancellationRequested)
             await call.Session.AcknowledgeAsync(group, [.. result.Records.Select(r => r.Receipt)], Settlement.Return);
@@ -63,7 +67,10 @@ internal static class WorkerEndpoints
         call.Require(call.Session.AuthorizeGroup(group));
         AcknowledgeRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.AcknowledgeRequest);
         Outcome outcome = Inputs.Choice<Outcome>("outcome", request.Outcome)!.Value;
-        Receipt[] receipts = [.. Inputs.Items("receipts", request.Receipts, MaxRecords).Select(Receipts.Parse)];
+        if (request.Reason is not null && outcome is not (Outcome.Release or Outcome.Reject))
+            throw ProblemException.Invalid("Only a failure has a reason.", "Send the outcome release or reject.");
+        Receipt[] receipts = [.. Inputs.Items("receipts", request.Receipts, MaxRecords)
+            .Select(text => Receipts.Parse(text) with { Error = request.Reason })];
         RouteError?[] errors =
             await call.MeterAsync(() => call.Session.AcknowledgeAsync(group, receipts, (Settlement)outcome));
         int first = Array.FindIndex(errors, error => error is not null);
@@ -90,11 +97,13 @@ internal sealed record ReceiveRequest(
     [property: Description("1 to 1000.")] int Limit = 1,
     [property: Description("0 to 60000.")] int WaitMs = 0,
     [property: Description("text, json, base64 or schema.")] string Encoding = "text",
-    [property: Description("With the schema encoding: adds the stored bytes to every record.")] bool Original = false);
+    [property: Description("With the schema encoding: adds the stored bytes to every record.")] bool Original = false,
+    [property: Description("A JMS selector over the headers. Other records stay queued.")] string? Selector = null);
 
 internal sealed record AcknowledgeRequest(
     IReadOnlyList<string> Receipts,
-    [property: Description("accept, release, reject or renew.")] string Outcome = "accept");
+    [property: Description("accept, release, reject or renew.")] string Outcome = "accept",
+    [property: Description("The worker's error. A dead letter carries its first 512 bytes.")] string? Reason = null);
 
 internal sealed record ReceiveResult(IReadOnlyList<QueueRecord> Records, int LockDurationMs);
 

@@ -1,8 +1,10 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
+using System.Text;
 using System.Text.Json.Serialization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Protocol.Records;
 using Broker.Schemas.Records;
 using Broker.Server.Routing;
 
@@ -48,6 +50,7 @@ internal sealed class NewRecord
     private const string MessageHelp = "The Protobuf message. Default: the first.";
     private const string OriginalHelp = "Bytes in base64, which are stored instead if they decode to the same JSON.";
     private const long NoTimestamp = -1;
+    private const long MaxDurationMs = 999_999_999_999_999_999;
 
     private JsonSlice? _value;
 
@@ -69,6 +72,18 @@ internal sealed class NewRecord
 
     [Description("Unix milliseconds. Default: now.")]
     public long? Timestamp { get; set; }
+
+    [Description("In a queue: the ordered group. Without a key, it selects the partition.")]
+    public string? GroupId { get; set; }
+
+    [Description("In a queue: 0 to 9, the highest first. Default 4.")]
+    public int? Priority { get; set; }
+
+    [Description("In a queue: milliseconds from the timestamp to the delivery.")]
+    public long? DelayMs { get; set; }
+
+    [Description("In a queue: milliseconds from the timestamp to the expiry.")]
+    public long? TtlMs { get; set; }
 
     [Description(Base64Help)]
     public JsonSlice KeyBase64 { get; set; }
@@ -145,8 +160,7 @@ internal sealed class NewRecord
         return new(KeyFields().Decode(body), ValueFields().Decode(body))
         {
             Partition = Partition,
-            Headers = Headers?.Select(header => header?.Decode(body) ?? throw ProblemException.Invalid(
-                "A header is null.", "Send an object with key and value.")).ToArray(),
+            Headers = DecodeHeaders(body),
             Timestamp = Timestamp is { } time and not NoTimestamp
                 ? Inputs.Time("timestamp", time).ToUnixTimeMilliseconds()
                 : null,
@@ -155,6 +169,24 @@ internal sealed class NewRecord
 
     private static SchemaChoice? ChoiceOf(int? id, string? subject, int? version, string? message) =>
         (id, subject, version, message) is (null, null, null, null) ? null : new(id, subject, version, message);
+
+    private List<KeyValuePair<string, byte[]?>>? DecodeHeaders(ReadOnlyMemory<byte> body)
+    {
+        var headers = Headers?.Select(header => header?.Decode(body) ?? throw ProblemException.Invalid(
+            "A header is null.", "Send an object with key and value.")).ToList();
+        if (GroupId is { } group)
+            Set(QueueHeaders.GroupId, group != "" ? group : throw Inputs.Invalid("groupId", "", "a non-empty string"));
+        if (Priority is { } priority)
+            Set(QueueHeaders.Priority, $"{Inputs.InRange("priority", priority, 0, 9)}");
+        if (DelayMs is { } delay)
+            Set(QueueHeaders.Delay, $"{Inputs.InRange("delayMs", delay, 0, MaxDurationMs)}");
+        if (TtlMs is { } timeToLive)
+            Set(QueueHeaders.TimeToLive, $"{Inputs.InRange("ttlMs", timeToLive, 1, MaxDurationMs)}");
+        return headers;
+
+        void Set(string name, string value) =>
+            headers = [.. (headers ?? []).Where(each => each.Key != name), new(name, Encoding.UTF8.GetBytes(value))];
+    }
 }
 
 internal sealed class NewHeader

@@ -23,6 +23,12 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         Description = $"Where the group starts in partitions that it has never read; sets its {OffsetReset}",
     };
 
+    private readonly Option<string?> _reason = new("--reason") { Description = "The error for the dead letters" };
+    private readonly Option<string?> _selector = new("--selector")
+    {
+        Description = "Take only the records whose headers match this JMS selector, such as \"region = 'eu'\"",
+    };
+
     private readonly Option<bool> _untilEmpty = new("--until-empty", "--until-end", "-e")
     {
         Description = "Exit when the group has finished all of the topic's records, including delayed ones",
@@ -46,7 +52,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         : base("consume", "Join a share group, and print and acknowledge the records of a topic")
     {
         Arguments.Add(_topic);
-        Options.AddAll(_group, _from, _ack, _count, _untilEmpty, _idle, _format, _separator);
+        Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
         Options.AddAll(_decode, _registry);
     }
 
@@ -71,6 +77,10 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         var outcome = (AckType)(parsed.GetValue(_ack) ?? Outcome.Accept);
         if (string.IsNullOrWhiteSpace(group))
             throw new UsageException("--group needs a group id");
+        if (parsed.GetValue(_reason) is not null && outcome == AckType.Accept)
+            throw new UsageException("--reason needs --ack reject or --ack release");
+        if (parsed.GetValue(_selector) is not null && parsed.GetValue(_untilEmpty))
+            throw new UsageException("--until-empty would wait for records that --selector skips; use --idle-timeout");
         if (parsed.GetValue(_group) is null && !await MayBeQueueAsync(client, topic, token))
             throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 
@@ -90,12 +100,14 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         await using var consumer = client.CreateQueueConsumer(new()
         {
             GroupId = group,
+            Selector = parsed.GetValue(_selector),
             MaxPrefetch = (int)Math.Min(count / 2, MaxPrefetch),
             AutoRenewFor = TimeSpan.FromHours(1),
         });
         consumer.Subscribe(topic);
         QueueRead read = new(
-            consumer, printer, outcome, count, idleTimeout, parsed.GetValue(_untilEmpty) ? IsEmptyAsync : null);
+            consumer, printer, outcome, parsed.GetValue(_reason), count, idleTimeout,
+            parsed.GetValue(_untilEmpty) ? IsEmptyAsync : null);
         await StandardOutput.WhileOpenAsync(read.RunAsync, token);
         if (await consumer.FlushAsync(token) is > 0 and long unconfirmed)
             throw new IOException($"{unconfirmed} acknowledgements were not confirmed; those records may return");

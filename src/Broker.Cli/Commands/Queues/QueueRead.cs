@@ -10,6 +10,7 @@ internal sealed class QueueRead(
     IQueueConsumer<byte[], byte[]> consumer,
     RecordPrinter printer,
     AckType outcome,
+    string? reason,
     long count,
     TimeSpan? idleTimeout,
     Func<CancellationToken, Task<bool>>? isEmpty)
@@ -40,6 +41,8 @@ internal sealed class QueueRead(
             // .NET reports a write to a closed pipe as successful.
             if (StandardOutput.IsClosed)
                 return;
+            if (reason is not null)
+                record.Lock.SetError(reason);
             record.Lock.Acknowledge(outcome);
             if (--remaining == 0)
                 return;

@@ -61,6 +61,7 @@ internal sealed class ProduceCommand : ClientCommand
         Description = "Ignore the partitions named in JSON input",
     };
 
+    private readonly JobOptions _job = new();
     private readonly SchemaOptions _keySchema = new("key");
     private readonly SchemaOptions _valueSchema = new("value", "--encode");
     private readonly Option<string?> _registry = RegistryConnection.Option();
@@ -72,7 +73,7 @@ internal sealed class ProduceCommand : ClientCommand
         Option[] options =
         [
             _files, _input, _separator, _tombstones, _nullMarker, _headers, _partition, _repartition, _acks,
-            _compression, _format, .. _valueSchema.Options, .. _keySchema.Options, _registry,
+            _compression, _format, .. _job.Options, .. _valueSchema.Options, .. _keySchema.Options, _registry,
         ];
         Options.AddAll(options);
     }
@@ -140,6 +141,7 @@ internal sealed class ProduceCommand : ClientCommand
                     .Select(pair => KeyValuePair.Create(pair.Key, (byte[]?)Encoding.UTF8.GetBytes(pair.Value!))),
             ],
         };
+        template = _job.Apply(parsed, template);
         return new RecordInput(files, parsed.GetValue(_input), new(template, key, value), converter)
         {
             KeySeparator = KeySeparator.Parse(parsed.GetValue(_separator)),

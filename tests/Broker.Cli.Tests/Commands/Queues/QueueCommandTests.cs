@@ -40,6 +40,21 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Contains("and its topics", await RunAsync("queue delete resize"));
     }
 
+    [Fact]
+    public async Task A_job_is_selected_by_its_group_and_priority_and_rejected_with_a_reason()
+    {
+        await RunAsync("queue create picky -p 1");
+        (await cli.PipeAsync("a\n", "produce", "picky")).Success();
+        (await cli.PipeAsync("b\n", "produce", "picky", "--group-id", "g", "--priority", "1", "--ttl", "1h")).Success();
+
+        const string Selector = "--selector (JMSXGroupID='g')AND(JMSPriority=1)";
+        Assert.Equal("b\n", await RunAsync($"queue consume picky -n 1 {Selector} --ack reject --reason unpaid"));
+
+        Assert.Matches("3600000.*unpaid", await RunAsync("queue consume picky.dlq -n 1 --format json"));
+        Assert.Contains("position 3", (await cli.RunAsync("queue", "consume", "picky", "--selector", "a=")).Error);
+        Assert.Contains("0 to 9", (await cli.PipeAsync("", "produce", "picky", "--priority", "10")).Error);
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;

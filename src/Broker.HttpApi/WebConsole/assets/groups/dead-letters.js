@@ -18,6 +18,7 @@ import { button, link, needs, toast } from "../ui/widgets.js";
 const COLUMNS = [
     ["Origin", "broker-dlq-topic", "dead-letter.topic"],
     ["Reason", "broker-dlq-reason", "dead-letter.error"],
+    ["Error", "broker-dlq-error"],
 ].map(([title, ...names]) =>
     [title, ({ headers }) => preview(headers.findLast(({ key }) => names.includes(key))?.value ?? null, 40), "nowrap"]);
 
