@@ -57,7 +57,7 @@ internal sealed partial class ReceiverDirectory(IClusterView cluster, PeerMesh m
     {
         Task<PeerResult<QueueReceiver[]>>[] calls = [.. cluster.Image.Brokers.Keys
             .Where(id => id != cluster.Self && cluster.IsAlive(id))
-            .Select(id => mesh.SendAsync(id, Call, group, CallTimeout, CancellationToken.None).AsTask())];
+            .Select(async id => await mesh.SendAsync(id, Call, group, CallTimeout, CancellationToken.None))];
         List<QueueReceiver> all = [.. Local(group)];
         foreach (Task<PeerResult<QueueReceiver[]>> call in calls)
             all.AddRange((await call).Value ?? []);
