@@ -4,6 +4,7 @@ using Broker.Benchmarks.Clients;
 using Broker.Benchmarks.Disks;
 using Broker.Benchmarks.Groups;
 using Broker.Benchmarks.Metadata;
+using Broker.Benchmarks.Queues;
 using Broker.Benchmarks.Quorum;
 using Broker.Benchmarks.Rabbit;
 using Broker.Benchmarks.Replication;
@@ -56,6 +57,12 @@ if (args is ["rabbitmq", .. string[] rabbit])
 // Load over AMQP 1.0, for this broker and RabbitMQ: started by scripts/bench.
 if (args is ["amqp", string url, string address, string messages])
     return await AmqpLoad.RunAsync(url, address, int.Parse(messages));
+
+// Ordered groups, priorities and selectors: started by scripts/bench queues.
+if (args is ["queue-rates", string cluster, string jobs])
+    return await QueueRates.RunAsync(cluster, int.Parse(jobs));
+if (args is ["queue-latency", string broker, string listener])
+    return await BacklogLatency.RunAsync(broker, listener);
 
 // What a disk does, likewise.
 if (args is ["flush-layout", .. string[] rest])
