@@ -248,13 +248,18 @@ internal sealed class SharePartition : Deadline
     /// <param name="confirmed">A confirmation of the leadership that the same request is waiting for, if any.</param>
     public async Task<bool> ConfirmDeliveryAsync(Acquisition fetch, Task<bool>? confirmed)
     {
-        bool isUnrecorded;
+        // A write that follows the acquisition also confirms the leadership.
+        bool awaitsWrite;
         lock (_gate)
-            isUnrecorded = _machine is { } machine && machine.MarksRepeats(fetch) && machine.Repeats.Add(fetch, Uptime);
+        {
+            awaitsWrite = _machine is { } machine && machine.MarksRepeats(fetch) && machine.Repeats.Add(fetch, Uptime);
+            awaitsWrite |= fetch.HasGroups && (_nextWrite is not null || _machine?.Changes.Count > 0);
+        }
+
         Task<bool> written = Flush();
 
         // If a failover lost the acknowledgement of a group's previous record, that would return after this one.
-        return await (isUnrecorded ? written : confirmed ?? ConfirmLeadershipAsync())
+        return await (awaitsWrite ? written : confirmed ?? ConfirmLeadershipAsync())
             && (!fetch.HasGroups || await written);
     }
 

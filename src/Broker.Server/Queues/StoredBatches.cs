@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Server.Partitions.Transactions;
@@ -42,18 +43,29 @@ internal static class StoredBatches
     public static SharedBuffer Filter(ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges)
     {
         List<Range> kept = [];
-        long baseOffset = RecordBatchHeader.Read(batch.Span).BaseOffset.Value;
+        RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
+        ReadOnlySpan<byte> records = batch.Span[RecordBatchLayout.HeaderSize..];
         (int count, int size) = (0, RecordBatchLayout.HeaderSize);
-        using var records = new RecordScanner(batch, default);
-        for (int start = 0; !ranges.IsEmpty && records.MoveNext(); start = (int)records.Consumed)
+
+        // A fetch may want a few records of thousands, so only their lengths are read, unless compaction left gaps.
+        bool hasGaps = header.RecordCount != header.LastOffsetDelta + 1L;
+        long offset = header.BaseOffset.Value;
+        for (int start = 0, end; !ranges.IsEmpty && start < records.Length; start = end, offset++)
         {
-            long offset = baseOffset + records.OffsetDelta;
+            int at = start;
+            end = ReadVarint(records, ref at) + at;
+            if (hasGaps)
+            {
+                // The attributes and the timestamp come first.
+                at += 2 + records[(at + 1)..].IndexOfAnyInRange((byte)0, (byte)0x7f);
+                offset = header.BaseOffset.Value + ReadVarint(records, ref at);
+            }
+
             while (!ranges.IsEmpty && ranges[0].Last < offset)
                 ranges = ranges[1..];
             if (ranges.IsEmpty || offset < ranges[0].First)
                 continue;
 
-            int end = (int)records.Consumed;
             (count, size) = (count + 1, size + end - start);
             if (kept is [.., var last] && last.End.Value == start)
                 kept[^1] = last.Start..end;
@@ -66,7 +78,7 @@ internal static class StoredBatches
         batch.Span[..RecordBatchLayout.HeaderSize].CopyTo(copy);
         foreach (Range range in kept)
         {
-            ReadOnlySpan<byte> bytes = batch.Span[RecordBatchLayout.HeaderSize..][range];
+            ReadOnlySpan<byte> bytes = records[range];
             bytes.CopyTo(rest);
             rest = rest[bytes.Length..];
         }
@@ -77,5 +89,15 @@ internal static class StoredBatches
         BinaryPrimitives.WriteUInt32BigEndian(
             copy[RecordBatchLayout.Crc..], Crc32C.Compute(copy[RecordBatchLayout.Attributes..]));
         return buffer;
+    }
+
+    /// <summary>Reads a zigzag number of a validated batch, which is not negative.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int ReadVarint(ReadOnlySpan<byte> bytes, ref int at)
+    {
+        int value = bytes[at] & 0x7f;
+        for (int shift = 7; bytes[at++] >= 0x80; shift += 7)
+            value |= (bytes[at] & 0x7f) << shift;
+        return value >>> 1;
     }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Broker.Server.Queues.State;
 
 /// <summary>The offsets from <paramref name="First"/> up to, but excluding, <paramref name="End"/>.</summary>
@@ -42,7 +44,7 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
 
     public void Set(long first, long end, T value)
     {
-        if (first >= end)
+        if (first >= end || TryFill(first, end, value))
             return;
         if (Holding(first - 1) is { } before && before.Value.Equals(value))
             first = before.First;
@@ -64,7 +66,9 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
             else
                 RemoveAt(chunk, index);
             if (run.First < first && run.End > end)
-                Insert(run with { First = end });
+                InsertAt(chunk, index + 1, run with { First = end });
+            if (run.End >= end)
+                return;
         }
     }
 
@@ -86,6 +90,30 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
             ? _chunks[chunk][index]
             : null;
 
+    /// <summary>Sets unmapped offsets between two runs of one chunk, which takes only one search.</summary>
+    private bool TryFill(long first, long end, T value)
+    {
+        if (!Locate(first, out int chunk, out int index) || index == 0 || _chunks[chunk][index].First < end)
+            return false;
+
+        List<OffsetRun<T>> runs = _chunks[chunk];
+        (OffsetRun<T> before, OffsetRun<T> after) = (runs[index - 1], runs[index]);
+        bool joinsBefore = before.End == first && before.Value.Equals(value);
+        bool joinsAfter = after.First == end && after.Value.Equals(value);
+        var joined = new OffsetRun<T>(joinsBefore ? before.First : first, joinsAfter ? after.End : end, value);
+        if (!joinsBefore && !joinsAfter)
+        {
+            InsertAt(chunk, index, joined);
+            return true;
+        }
+
+        runs[joinsBefore ? index - 1 : index] = joined;
+        Length += end - first;
+        if (joinsBefore && joinsAfter)
+            RemoveAt(chunk, index);
+        return true;
+    }
+
     private void RemoveAt(int chunk, int index)
     {
         List<OffsetRun<T>> runs = _chunks[chunk];
@@ -106,6 +134,11 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
             (chunk, index) = (_chunks.Count - 1, _chunks[^1].Count);
         }
 
+        InsertAt(chunk, index, run);
+    }
+
+    private void InsertAt(int chunk, int index, in OffsetRun<T> run)
+    {
         List<OffsetRun<T>> runs = _chunks[chunk];
         runs.Insert(index, run);
         Count++;
@@ -125,8 +158,8 @@ internal sealed class RangeMap<T>(int chunkSize = 128)
         if (chunk == _chunks.Count)
             return false;
 
-        List<OffsetRun<T>> runs = _chunks[chunk];
-        int high = runs.Count - 1;
+        ReadOnlySpan<OffsetRun<T>> runs = CollectionsMarshal.AsSpan(_chunks[chunk]);
+        int high = runs.Length - 1;
         if (_lastIndex > 0 && _lastIndex <= high && runs[_lastIndex - 1].End <= offset)
             index = _lastIndex;
         if (index < high && runs[index + 1].End > offset)
