@@ -53,6 +53,50 @@ public sealed class QueueLimitTests
         }
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task A_backlog_that_exceeds_its_index_drains_in_order()
+    {
+        await using TestCluster cluster = await StartAsync(TestContext.Current.CancellationToken);
+        TestQueue queue =
+            await TestQueue.CreateAsync(cluster, "jobs", "share.ordering=key", "share.priority.enable=true");
+
+        // Each key takes an entry, and the index may have 32,768.
+        foreach (string[] keys in Enumerable.Range(0, 40_000).Select(i => $"{i}").Chunk(2_000))
+            await queue.ProduceAsync(default, keys);
+        await queue.ProduceAsync(default, "urgent broker-priority=9", "0");
+        using ShareWorker holder = await queue.JoinAsync(), worker = await queue.JoinAsync();
+        Assert.Equal("0", (await holder.ReceiveAsync(1))[0].Value);
+
+        long accepted = 0;
+        while ((await worker.FetchAsync(2_000)).AcquiredRecords is [var range])
+        {
+            await worker.AcknowledgeAsync(range.FirstOffset, range.LastOffset, AcknowledgeType.Accept);
+            accepted += range.LastOffset - range.FirstOffset + 1;
+        }
+
+        Assert.Equal(40_000, accepted);
+        await holder.AcknowledgeAsync(0, 0, AcknowledgeType.Accept);
+        Assert.Equal(40_001, (await worker.ReceiveAsync(1))[0].Offset);
+    }
+
+    [Theory]
+    [InlineData(1 << 20, 1L << 30)]
+    [InlineData(1 << 30, 7L << 30)]
+    public void Finished_jobs_behind_an_unfinished_one_have_a_bound(long limit, long exempt) => Assert.Equal(
+        exempt, new Server.Partitions.QueueProgress(new(0), new(1000), 999).ExemptBytes(1L << 40, limit));
+
+    [Theory]
+    [InlineData(false, 0x01)]
+    [InlineData(true, 0x21)]
+    public void Entries_keep_their_old_format_below_the_feature_level(bool isExtended, byte operation)
+    {
+        var bench = new MachineBench(new() { DeadLetterTopic = "dead" }) { End = 2 };
+        bench.Machine.Configure(bench.Machine.Config, isQueue: true, isExtended);
+        bench.Fetch(new Acquisition("a") { Kind = LockKind.Session }, 2);
+        bench.Machine.Acknowledge("a", [new(0, 0, AcknowledgeType.Reject) { Error = "bad" }]);
+        Assert.Equal(operation, LedgerCodec.Update("g", bench.Machine.Ledger, bench.Machine.Changes)[0]);
+    }
+
     [Fact]
     public void A_partition_at_its_budget_fits_a_peer_frame()
     {
