@@ -3,7 +3,7 @@
 
 INTEROP=Broker.Interop.Tests
 # These start the executable.
-with_processes=("$INTEROP" Broker.Chaos.Tests Broker.Cli.Tests Broker.Browser.Tests)
+with_processes=("$INTEROP" Broker.Chaos.Tests Broker.Cli.Tests Broker.Browser.Tests Broker.Aspire.Tests)
 # --quick leaves these out.
 slow=("${with_processes[@]}" Broker.Simulation.Tests Broker.Mutants)
 # These wait for no timers, so they can make do with the CPU time that the others leave.
@@ -195,8 +195,8 @@ add_tests() {
         add_script foreground downloads '' download_test_tools
     fi
     for name in "${suites[@]}"; do
-        if [ "$name" = Broker.Cli.Tests ]; then
-            add_suite "$name" precompile # It always starts the JIT build.
+        if is_in "$name" Broker.Cli.Tests Broker.Aspire.Tests; then
+            add_suite "$name" precompile # They always start the JIT build.
         elif is_in "$name" "${with_processes[@]}"; then
             add_suite "$name" 'native precompile downloads'
         elif is_in "$name" "${later[@]}"; then

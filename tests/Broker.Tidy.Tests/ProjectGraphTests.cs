@@ -57,7 +57,7 @@ public sealed class ProjectGraphTests
         string[] besides =
         [
             "Broker.Simulation.Tests", "Broker.Interop.Tests", "Broker.Tidy.Tests", "Broker.Benchmarks",
-            "Broker.Mutants", "Broker.Samples.Tests", "Broker.Browser.Tests",
+            "Broker.Mutants", "Broker.Samples.Tests", "Broker.Browser.Tests", "Broker.Aspire.Tests",
 
             // No suites: the simulator itself, which scripts/simulate runs, and what scripts/record-fixtures runs to
             // record stock clients.

@@ -27,6 +27,8 @@ internal static class ProjectTable
         ["Broker.Client.Hosting"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Client.EntityFrameworkCore"] =
             ["Broker.Client", "Broker.Client.Hosting", "Broker.Model", "Broker.Protocol"],
+        ["Broker.Client.Aspire"] = ["Broker.Client", "Broker.Client.Hosting", "Broker.Model"],
+        ["Broker.Aspire.Hosting"] = ["Broker.Cli", "Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
@@ -93,6 +95,8 @@ internal static class ProjectTable
         ["Broker.Client.Hosting"] =
             ["Microsoft.Extensions.Configuration.Binder", "Microsoft.Extensions.Diagnostics.HealthChecks"],
         ["Broker.Client.EntityFrameworkCore"] = ["Microsoft.EntityFrameworkCore.Relational"],
+        ["Broker.Client.Aspire"] = ["OpenTelemetry.Extensions.Hosting"],
+        ["Broker.Aspire.Hosting"] = ["Aspire.Hosting"],
         ["Broker.Testing"] = [],
         ["Broker.HttpApi"] = ["Microsoft.AspNetCore.OpenApi"],
         ["Broker.Amqp"] = ["Microsoft.Azure.Amqp"],

@@ -1,3 +1,4 @@
+using Broker.Client.Aspire;
 using Broker.Client.EntityFrameworkCore;
 using Broker.Client.Hosting;
 using Microsoft.EntityFrameworkCore;
@@ -19,10 +20,11 @@ internal sealed class OrdersDb(string folder) : DbContext
 /// <summary>Takes orders. Each is saved and published, or neither, wherever the process is killed.</summary>
 internal static class OrderService
 {
-    public static async Task RunAsync(string servers, string folder, int count, CancellationToken token)
+    public static async Task RunAsync(string folder, int count, CancellationToken token)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddScoped(_ => new OrdersDb(folder)).AddBroker(servers)
+        HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
+        builder.Services.AddScoped(_ => new OrdersDb(folder));
+        builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddOutbox<OrdersDb>(options => options with { LeaseDuration = TimeSpan.FromSeconds(2) });
         using IHost host = builder.Build();

@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Client.Aspire;
 using Broker.Client.EntityFrameworkCore;
 using Broker.Client.Hosting;
 using Microsoft.EntityFrameworkCore;
@@ -25,10 +26,11 @@ internal sealed class PaymentWorker(PaymentsDb db, IInbox inbox, IOutbox outbox)
 {
     public const string Group = "payment";
 
-    public static Task RunAsync(string servers, string folder, double rate, CancellationToken token)
+    public static Task RunAsync(string folder, double rate, CancellationToken token)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddScoped(_ => new PaymentsDb(folder)).AddBroker(servers)
+        HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
+        builder.Services.AddScoped(_ => new PaymentsDb(folder));
+        builder.AddBrokerClient(ServiceDefaults.Cluster)
             .AddSerde(Order.Serde)
             .AddSerde(Payment.Serde)
             .AddInbox<PaymentsDb>()

@@ -13,10 +13,16 @@ Option<double> rate = new("--rate")
     DefaultValueFactory = _ => 40,
     Recursive = true,
 };
-Argument<string> servers = new("bootstrap-servers"), folder = new("database-folder");
+Option<bool> child = new("--child") { Description = "Exit when standard input closes" };
+Argument<string> folder = new("database-folder");
+Command setup = new("create-databases", "Create the two databases") { folder };
+setup.SetAction((parsed, token) => Shop.CreateDatabasesAsync(parsed.GetValue(folder)!, token));
+Command audit = new("audit", "Wait for all payments and check them") { folder };
+audit.SetAction((parsed, token) => Audit.RunAsync(parsed.GetValue(folder)!, parsed.GetValue(orders), token));
+setup.Hidden = audit.Hidden = true;
 RootCommand demo = new("Pay each order once while the order service, a worker and a broker are killed")
 {
-    orders, rate,
+    orders, rate, setup, audit,
     Service("order-service", orders, OrderService.RunAsync),
     Service("worker", rate, PaymentWorker.RunAsync),
 };
@@ -31,12 +37,14 @@ if (command.Errors.Count > 0 || command.GetValue(orders) < 1 || command.GetValue
 
 return await command.InvokeAsync(new() { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });
 
-Command Service<T>(string name, Option<T> option, Func<string, string, T, CancellationToken, Task> run)
+Command Service<T>(string name, Option<T> option, Func<string, T, CancellationToken, Task> run)
 {
-    Command service = new(name, "Run one service until standard input closes") { servers, folder };
+    Command service = new(name, "Run one service") { folder, child };
     service.Hidden = true;
     service.SetAction((parsed, token) => Task.WhenAny(
-        Task.Run(Console.In.ReadToEnd, token),
-        run(parsed.GetValue(servers)!, parsed.GetValue(folder)!, parsed.GetValue(option)!, token)).Unwrap());
+        parsed.GetValue(child)
+            ? Task.Run(Console.In.ReadToEnd, token)
+            : Task.Delay(Timeout.Infinite, CancellationToken.None),
+        run(parsed.GetValue(folder)!, parsed.GetValue(option)!, token)).Unwrap());
     return service;
 }

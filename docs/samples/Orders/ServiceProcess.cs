@@ -3,12 +3,13 @@ using System.Diagnostics;
 namespace Orders;
 
 /// <summary>A service in a child process, which exits when its standard input closes.</summary>
-internal sealed class ServiceProcess(string name, params string[] arguments) : IDisposable
+internal sealed class ServiceProcess(string name, string servers, params string[] arguments) : IDisposable
 {
     private readonly Process _process = Process.Start(
-        new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Orders"), arguments)
+        new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Orders"), [.. arguments, "--child"])
         {
             RedirectStandardInput = true,
+            Environment = { [$"ConnectionStrings__{ServiceDefaults.Cluster}"] = servers },
         })!;
 
     public string Name { get; } = name;

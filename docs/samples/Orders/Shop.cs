@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Broker.Client;
-using Broker.Client.Hosting;
 using Broker.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
@@ -32,6 +31,14 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
         }
     }
 
+    public static async Task CreateDatabasesAsync(string folder, CancellationToken token)
+    {
+        await using OrdersDb orders = new(folder);
+        await using PaymentsDb payments = new(folder);
+        await orders.Database.EnsureCreatedAsync(token);
+        await payments.Database.EnsureCreatedAsync(token);
+    }
+
     private static async Task<bool> RunAsync(string folder, int count, double rate, CancellationToken token)
     {
         Console.WriteLine($"Starting three brokers, and three workers that each pay {rate} orders per second...");
@@ -39,18 +46,12 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
             new TestClusterOptions { Settings = { ["group.consumer.session.timeout.ms"] = "3000" } }, token);
         await cluster.CreateTopicAsync(Order.Topic, Partitions, token);
         await cluster.CreateTopicAsync(Payment.Topic, Partitions, token);
+        await CreateDatabasesAsync(folder, token);
         await using OrdersDb orders = new(folder);
-        await using PaymentsDb payments = new(folder);
-        await orders.Database.EnsureCreatedAsync(token);
-        await payments.Database.EnsureCreatedAsync(token);
 
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<Analytics>().AddBroker(cluster.BootstrapServers)
-            .AddSerde(Order.Serde)
-            .AddSerde(Payment.Serde)
-            .AddHandler<string, Order, Analytics>(Order.Topic, "analytics")
-            .AddHandler<string, Payment, Analytics>(Payment.Topic, "ledger");
-        using IHost host = builder.Build();
+        HostApplicationBuilder builder = ServiceDefaults.CreateBuilder();
+        builder.Configuration[$"ConnectionStrings:{ServiceDefaults.Cluster}"] = cluster.BootstrapServers;
+        using IHost host = Audit.BuildHost(builder);
         await host.StartAsync(token);
 
         using ServiceProcess first = StartWorker(1), second = StartWorker(2), third = StartWorker(3);
@@ -67,13 +68,13 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
 
         await shop.WatchAsync(count, timeoutSeconds: 90 + (2.0 * count / rate), token);
         await host.StopAsync(token);
-        return shop.Audit([.. orders.Orders], [.. payments.Payments]);
+        return Audit.Check(folder, shop._analytics);
 
         ServiceProcess StartWorker(int number) =>
-            new($"payment-{number}", "worker", cluster.BootstrapServers, folder, "--rate", $"{rate}");
+            new($"payment-{number}", cluster.BootstrapServers, "worker", folder, "--rate", $"{rate}");
 
         ServiceProcess StartOrderService() =>
-            new("the order service", "order-service", cluster.BootstrapServers, folder, "--orders", $"{count}");
+            new("the order service", cluster.BootstrapServers, "order-service", folder, "--orders", $"{count}");
 
         async Task WaitForOrdersAsync(ServiceProcess service, int saved)
         {
@@ -124,21 +125,5 @@ internal sealed class Shop(TestCluster cluster, IServiceProvider services, Servi
                 Console.WriteLine($"  ✗ Broker {killed.Id} is killed. Its partitions elect new leaders.");
             }
         }
-    }
-
-    private bool Audit(Order[] orders, Payment[] payments)
-    {
-        int unpaid = orders.Except(payments.Select(payment => new Order(payment.OrderId, payment.Cents))).Count();
-        int extra = payments.Length - (orders.Length - unpaid);
-        if (unpaid > 0 || extra > 0 || _analytics.Ordered != orders.Length || _analytics.Paid != orders.Length)
-        {
-            Console.Error.WriteLine($"FAILED: {unpaid} unpaid orders and {extra} extra payments. "
-                + $"Analytics got {_analytics.Ordered} orders and {_analytics.Paid} payments.");
-            return false;
-        }
-
-        Console.WriteLine($"\n  ✓ Every order was paid, and none twice: {payments.Sum(p => p.Cents) / 100m:N2} €.");
-        Console.WriteLine($"  ✓ Analytics got all {_analytics.Ordered:N0} orders too.");
-        return true;
     }
 }

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
 using Xunit;
@@ -73,21 +74,39 @@ public sealed class PackageTests : IDisposable
             </Project>
             """);
 
-        // Dependencies come from the NuGet cache. A private cache keeps this build's packages out of it.
-        string cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "-l")).Split(':', 2)[1].Trim();
-        File.WriteAllText(Path.Combine(_folder, "nuget.config"), $"""
-            <configuration>
-              <packageSources>
-                <clear /><add key="dist" value="{await Dist.Value}" /><add key="cache" value="{cache}" />
-              </packageSources>
-              <packageSourceMapping>
-                <packageSource key="dist"><package pattern="Broker.*" /></packageSource>
-                <packageSource key="cache"><package pattern="*" /></packageSource>
-              </packageSourceMapping>
-            </configuration>
-            """);
+        await WriteNuGetConfigAsync();
         await RunAsync("dotnet", "build", "app", "--packages", "packages", "-o", "out", "--disable-build-servers");
         Assert.Equal("en: Hello\n", await ChildProcess.RunAsync(Path.Combine(_folder, "out", "app"), []));
+    }
+
+    [Fact]
+    public async Task An_aspire_app_host_pays_each_order_once_while_a_broker_is_killed()
+    {
+        // Puts the sample's dependencies into the NuGet cache.
+        await RunAsync("dotnet", "restore", $"{Tree.Root}/docs/samples/Orders.AppHost", "--disable-build-servers");
+        await WriteNuGetConfigAsync();
+        await CopySampleAsync("Orders");
+        await CopySampleAsync("Orders.AppHost");
+        await RunAsync("cp", $"{Tree.Root}/Directory.Packages.props", ".");
+        File.WriteAllText(Path.Combine(_folder, "Directory.Build.props"), """
+            <Project>
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <ManagePackageVersionsCentrally>true</ManagePackageVersionsCentrally>
+              </PropertyGroup>
+            </Project>
+            """);
+
+        // Naming another container runtime keeps the orchestrator from probing Docker.
+        string output = await RunAsync(
+            $"NUGET_PACKAGES={_folder}/packages", "ASPIRE_CONTAINER_RUNTIME=podman", "DOTNET_CLI_TELEMETRY_OPTOUT=1",
+            "timeout", "10m", "dotnet", "run", "--project", "Orders.AppHost", "--disable-build-servers",
+            "--", "--kill-broker", "true", "--orders", "1000");
+
+        TestContext.Current.TestOutputHelper!.WriteLine(output);
+        Assert.Matches("(?s)events-1 is killed.* of 1000 orders are paid.*The audit passed", output);
     }
 
     [Fact]
@@ -126,6 +145,7 @@ public sealed class PackageTests : IDisposable
         Check(File.ReadAllText(Path.Combine(dist, Notices)), hasRuntime: true);
         Check(ReadNotices(Path.Combine(dist, $"broker-{Version}-win-x64.zip")), hasRuntime: true);
         Check(ReadNotices(Path.Combine(dist, $"Broker.Cli.{Version}.nupkg")), hasRuntime: false);
+        Check(ReadNotices(Path.Combine(dist, $"Broker.Aspire.Hosting.{Version}.nupkg")), hasRuntime: false);
 
         static string ReadNotices(string path)
         {
@@ -149,6 +169,36 @@ public sealed class PackageTests : IDisposable
         string package = Directory.GetFiles(await Dist.Value, $"broker_{Version}_*.deb").Single();
 
         await RunAsync(Path.Combine(Tree.Suite, "Installation", "install-deb.sh"), package, _folder);
+    }
+
+    private async Task WriteNuGetConfigAsync()
+    {
+        // Dependencies come from the NuGet cache. A private cache keeps this build's packages out of it.
+        string cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "-l")).Split(':', 2)[1].Trim();
+        File.WriteAllText(Path.Combine(_folder, "nuget.config"), $"""
+            <configuration>
+              <packageSources>
+                <clear /><add key="dist" value="{await Dist.Value}" /><add key="cache" value="{cache}" />
+              </packageSources>
+              <packageSourceMapping>
+                <packageSource key="dist"><package pattern="Broker.*" /></packageSource>
+                <packageSource key="cache"><package pattern="*" /></packageSource>
+              </packageSourceMapping>
+            </configuration>
+            """);
+    }
+
+    /// <summary>Copies a sample, with packages in place of its references into the checkout.</summary>
+    private async Task CopySampleAsync(string name)
+    {
+        await RunAsync(
+            "tar", "-cf", "sample.tar", "--exclude=bin", "--exclude=obj", "-C", $"{Tree.Root}/docs/samples", name);
+        await RunAsync("tar", "-xf", "sample.tar");
+        string project = Path.Combine(_folder, name, $"{name}.csproj");
+        File.WriteAllText(project, Regex.Replace(
+            Regex.Replace(File.ReadAllText(project), "<Import [^>]*>", ""),
+            "<ProjectReference [^>]*/src/([^/]*)/[^>]*>",
+            $"""<PackageReference Include="$1" VersionOverride="{Version}" />"""));
     }
 
     private Task<string> InstallToolAsync(string dist) =>
