@@ -4,6 +4,7 @@ using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Uploads;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering;
 
@@ -25,7 +26,10 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
         IObjectStore own = Open(options.Url!);
         var ownership = new StoreOwnership(
             own, host.MetadataLog, host.Watch, context.Options.Id, host.Process, time,
-            new Random(context.Random.Next()), context.Loggers.CreateLogger("Broker.Tiering"));
+            new Random(context.Random.Next()), context.Loggers.CreateLogger("Broker.Tiering"))
+        {
+            TrustsStore = !options.RequiresConditionalWrites,
+        };
         var store = new OwnedStore(new OriginStore(own, Open), ownership);
         StoreMonitor.Register(statistics, ownership, host.Meter, host.Health);
         host.Run(async stop =>

@@ -19,6 +19,15 @@ internal sealed record RemoteStorageOptions
 
     public string? ConnectionString { get; init; }
 
+    /// <summary>The value of <c>x-amz-server-side-encryption</c>.</summary>
+    public string? Encryption { get; init; }
+
+    public string? KmsKey { get; init; }
+
+    public string? EncryptionScope { get; init; }
+
+    public bool RequiresConditionalWrites { get; init; } = true;
+
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     public int MaxConcurrentRequests { get; init; } = 32;
@@ -68,9 +77,26 @@ internal static class RemoteStorageSettings
         "remote.storage.azure.connection.string", "", "a connection string, or empty",
         "Holds an account key or a shared access signature. Empty: a managed or workload identity.");
 
+    private static readonly Setting<string> Encryption = SettingKind.Choice(
+        "remote.storage.s3.sse", "none", ["none", "AES256", "aws:kms", "aws:kms:dsse"],
+        "The server-side encryption that uploads request; `none` leaves it to the bucket's default.");
+
+    private static readonly Setting<string> KmsKey = SettingKind.Text(
+        "remote.storage.s3.kms.key.id", "", "a key id, alias or ARN, or empty",
+        "The key for `aws:kms` and `aws:kms:dsse`. Empty: the key that AWS manages.");
+
+    private static readonly Setting<string> EncryptionScope = SettingKind.Text(
+        "remote.storage.azure.encryption.scope", "", "a name, or empty",
+        "The encryption scope of uploads. Empty: the container's default.");
+
+    private static readonly Setting<bool> ConditionalWrites = SettingKind.Flag(
+        "remote.storage.require.conditional.writes", true,
+        "Writes nothing to a store that ignores conditional writes, which keep other clusters out of the prefix.");
+
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [
         Url, Endpoint, RequestTimeout, MaxConcurrentRequests, Region, PathStyle, AccessKey, SecretKey, ConnectionString,
+        Encryption, KmsKey, EncryptionScope, ConditionalWrites,
     ];
 
     public static RemoteStorageOptions Read(SettingValues values) => new()
@@ -84,6 +110,10 @@ internal static class RemoteStorageSettings
         AccessKey = NullIfEmpty(values.Get(AccessKey)),
         SecretKey = NullIfEmpty(values.Get(SecretKey)),
         ConnectionString = NullIfEmpty(values.Get(ConnectionString)),
+        Encryption = values.Get(Encryption) is not "none" and var method ? method : null,
+        KmsKey = NullIfEmpty(values.Get(KmsKey)),
+        EncryptionScope = NullIfEmpty(values.Get(EncryptionScope)),
+        RequiresConditionalWrites = values.Get(ConditionalWrites),
     };
 
     public static void Check(BrokerOptions broker, List<string> errors)
@@ -103,6 +133,12 @@ internal static class RemoteStorageSettings
 
         if ((options.AccessKey is null) != (options.SecretKey is null))
             errors.Add($"{AccessKey.Key}: set both this and {SecretKey.Key}, or neither.");
+        if (options is { KmsKey: not null, Encryption: null or "AES256" })
+            errors.Add($"{KmsKey.Key}: it needs {Encryption.Key}=aws:kms or aws:kms:dsse.");
+        if (options.Encryption is not null && location is { Kind: not StoreKind.S3 })
+            errors.Add($"{Encryption.Key}: it applies only to an s3:// store. Remove it.");
+        if (options.EncryptionScope is not null && location is { Kind: not StoreKind.Azure })
+            errors.Add($"{EncryptionScope.Key}: it applies only to an azure:// store. Remove it.");
         if (location?.Kind == StoreKind.Azure && options.ConnectionString is null
             && options.Endpoint?.StartsWith("https://", StringComparison.Ordinal) != true)
         {

@@ -22,7 +22,7 @@ internal sealed class ReplicaRestore(
 {
     private const int ReadAhead = 4;
 
-    /// <summary>Durable on return. An interrupted replica starts over, and a finished one is kept.</summary>
+    /// <summary>Durable on return. An interrupted replica continues, and a finished one is kept.</summary>
     public async Task RestoreAsync(TopicImage topic, PartitionId id, CancellationToken cancellation)
     {
         PartitionImage placed = topic.Partitions[id.Index];
@@ -32,10 +32,14 @@ internal sealed class ReplicaRestore(
             return;
         }
 
-        if (resources.FileSystem.DirectoryExists(directory.PartitionPath(id)))
-            Open(topic, id).Delete();
-
         PartitionBackup? backup = plan.Point.Partitions.GetValueOrDefault(id);
+        if (resources.FileSystem.DirectoryExists(directory.PartitionPath(id)))
+        {
+            using PartitionLog found = Open(topic, id);
+            if (backup is null || found.Damage is not null || found.LastIndex >= backup.Last)
+                found.Delete();
+        }
+
         LogBase? snapshot = backup is null ? null : (await archive.ReadSnapshotAsync(backup, cancellation)).Base;
         using (PartitionLog log =
             snapshot is null ? Open(topic, id) : await DownloadAsync(topic, backup!, snapshot, cancellation))
@@ -71,20 +75,22 @@ internal sealed class ReplicaRestore(
         PartitionLog log = Open(topic, backup.Id);
         try
         {
+            // An earlier run has installed the snapshot, and written the entries up to here.
+            LogIndex held = log.LastIndex;
             foreach (SegmentCopy copy in backup.Segments)
             {
-                long position = 0;
-                await ReadAllAsync(copy.Objects, bytes =>
-                {
-                    if (!log.Stage(copy.Segment, position, bytes))
-                        throw new BackupException($"A compacted segment of {topic.Name} is corrupt in the backup.");
-                    position += bytes.Length;
-                }, cancellation);
+                if (held == LogIndex.Zero)
+                    await StageAsync(log, copy, cancellation);
+                else
+                    downloaded(copy.Segment.Length);
             }
 
             if (backup.First > backup.Last)
                 BeginAt(backup.EndOffset);
-            await ReadAllAsync(backup.Chunks.Select(chunk => chunk.Object), AppendChunk, cancellation);
+            downloaded(backup.Chunks.Where(chunk => chunk.Last <= held).Sum(chunk => (long)chunk.Object.Length));
+            await ReadAllAsync(
+                backup.Chunks.Where(chunk => chunk.Last > held).Select(chunk => chunk.Object), AppendChunk,
+                cancellation);
             return log.LastIndex == backup.Last && log.NextOffset == backup.EndOffset
                 ? log
                 : throw new BackupException($"The backup of {topic.Name}-{backup.Id.Index} is incomplete.");
@@ -114,15 +120,26 @@ internal sealed class ReplicaRestore(
                 at += entry.Length;
                 if (skipsFirst && entry.Index == backup.First)
                     snapshot = snapshot with { Index = entry.Index, Term = entry.Term, LogStartIndex = first };
-                if (entry.Index == first)
+                if (entry.Index == first && log.LastIndex == LogIndex.Zero)
                     BeginAt(entry.Offset);
-                if (entry.Index >= first)
+                if (entry.Index >= first && entry.Index > log.LastIndex)
                     log.Append(entry);
             }
 
             buffer.Release();
             Write(log);
         }
+    }
+
+    private async Task StageAsync(PartitionLog log, SegmentCopy copy, CancellationToken cancellation)
+    {
+        long position = 0;
+        await ReadAllAsync(copy.Objects, bytes =>
+        {
+            if (!log.Stage(copy.Segment, position, bytes))
+                throw new BackupException($"A compacted segment of {log.Group} is corrupt in the backup.");
+            position += bytes.Length;
+        }, cancellation);
     }
 
     private async Task ReadAllAsync(

@@ -5,6 +5,22 @@ namespace Broker.Tiering.Stores;
 /// <summary>Tries every operation that a broker needs on one temporary object under <c>check/</c>.</summary>
 internal static class AccessTest
 {
+    /// <summary>Whether the store refuses to create an object twice.</summary>
+    /// <param name="name">No other process uses it at the same time.</param>
+    public static async Task<StoreResult<bool>> HasConditionalWritesAsync(
+        IObjectStore store, string name, CancellationToken cancellation)
+    {
+        string key = $"check/{name}";
+        StoreResult result = await store.CreateAsync(key, new byte[1], cancellation);
+        if (result.IsOk)
+            result = await store.CreateAsync(key, new byte[2], cancellation);
+        if (result.Status is not (StoreStatus.Ok or StoreStatus.AlreadyExists))
+            return result.As<bool>();
+
+        await store.DeleteAsync(key, cancellation);
+        return StoreResult.Of(!result.IsOk);
+    }
+
     /// <exception cref="StoreException">An operation failed or misbehaved.</exception>
     public static async Task RunAsync(IObjectStore store, Random random, CancellationToken cancellation)
     {

@@ -15,7 +15,9 @@ internal sealed class FaultyStore(IObjectStore inner, StoreFaults faults, TimePr
         WriteAsync("put", key, token => inner.PutAsync(key, data, token), cancellation);
 
     public Task<StoreResult> CreateAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
-        WriteAsync("put", key, token => inner.CreateAsync(key, data, token), cancellation);
+        faults.IgnoresConditions
+            ? PutAsync(key, data, cancellation)
+            : WriteAsync("put", key, token => inner.CreateAsync(key, data, token), cancellation);
 
     public Task<StoreResult> DeleteAsync(string key, CancellationToken cancellation) =>
         WriteAsync("delete", key, token => inner.DeleteAsync(key, token), cancellation);

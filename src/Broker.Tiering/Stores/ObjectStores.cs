@@ -16,6 +16,23 @@ internal static class ObjectStores
     public static IObjectStore Open(BrokerOptions options, TimeProvider time, Random random, string? url = null) =>
         Open(options.RemoteStorage with { Url = url ?? options.RemoteStorage.Url }, time, random);
 
+    /// <summary>For a long command, which outlasts five minutes of outage and follows the origin of a copy.</summary>
+    /// <param name="url">Null for the configured prefix.</param>
+    /// <param name="retrying">Gets the errors that are being retried. Any thread.</param>
+    public static IObjectStore OpenForCommand(
+        BrokerOptions options, TimeProvider time, Random random, string? url, Action<string> retrying)
+    {
+        int seed = random.Next();
+        return new OriginStore(OpenAt(url ?? options.RemoteStorage.Url), OpenAt);
+
+        IObjectStore OpenAt(string? at) => new ResilientStore(
+            OpenPlain(options.RemoteStorage with { Url = at }), options.RemoteStorage, time, new Random(seed))
+        {
+            OutageTimeout = TimeSpan.FromMinutes(5),
+            Retrying = retrying,
+        };
+    }
+
     /// <summary>Null if no store is configured.</summary>
     public static string? UrlOf(BrokerOptions options) => options.RemoteStorage.Url;
 

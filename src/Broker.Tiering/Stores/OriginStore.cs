@@ -5,7 +5,8 @@ namespace Broker.Tiering.Stores;
 
 /// <summary>
 /// Reads the objects that a prefix lacks from the prefix that its <c>owner/origin</c> names, so that a clone of a
-/// cluster can serve the original's history. Never lists or changes the origin.
+/// cluster can serve the original's history. Never lists or changes the origin. Reports records as missing only if
+/// their prefix is there.
 /// </summary>
 /// <param name="open">Opens the store at a URL.</param>
 /// <param name="depth">How many origins may follow. It ends a cycle.</param>
@@ -30,18 +31,18 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
         inner.ListAsync(prefix, pageToken, cancellation);
 
     public Task<StoreResult<byte[]>> GetAsync(string key, CancellationToken cancellation) =>
-        ReadAsync(store => store.GetAsync(key, cancellation), cancellation);
+        ReadAsync(key, store => store.GetAsync(key, cancellation), cancellation);
 
     public Task<StoreResult<byte[]>> GetRangeAsync(
         string key, long offset, int length, CancellationToken cancellation) =>
-        ReadAsync(store => store.GetRangeAsync(key, offset, length, cancellation), cancellation);
+        ReadAsync(key, store => store.GetRangeAsync(key, offset, length, cancellation), cancellation);
 
     public Task<StoreResult<SharedBuffer>> GetPooledAsync(
         string key, long offset, int length, CancellationToken cancellation) =>
-        ReadAsync(store => store.GetPooledAsync(key, offset, length, cancellation), cancellation);
+        ReadAsync(key, store => store.GetPooledAsync(key, offset, length, cancellation), cancellation);
 
     public Task<StoreResult<ObjectInfo>> HeadAsync(string key, CancellationToken cancellation) =>
-        ReadAsync(store => store.HeadAsync(key, cancellation), cancellation);
+        ReadAsync(key, store => store.HeadAsync(key, cancellation), cancellation);
 
     public void Dispose()
     {
@@ -51,13 +52,31 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
         inner.Dispose();
     }
 
-    private async Task<StoreResult<T>> ReadAsync<T>(
-        Func<IObjectStore, Task<StoreResult<T>>> read, CancellationToken cancellation)
-    {
-        StoreResult<T> own = await read(inner);
-        if (own.Status != StoreStatus.NotFound || depth == 0)
-            return own;
+    private static bool IsUnder(string key, string prefix) => key.StartsWith(prefix, StringComparison.Ordinal);
 
+    private async Task<StoreResult<T>> ReadAsync<T>(
+        string key, Func<IObjectStore, Task<StoreResult<T>>> read, CancellationToken cancellation)
+    {
+        StoreResult<T> result = await read(inner);
+        if (result.Status == StoreStatus.NotFound && depth > 0 && !IsUnder(key, "backup/") && !IsUnder(key, "owner/"))
+            result = await ReadOriginAsync(result, read, cancellation);
+        if (result.Status != StoreStatus.NotFound || !(IsUnder(key, "topics/") || IsUnder(key, "backup/data/")))
+            return result;
+
+        // An empty mount point, or a gateway without its store, reports every object as missing.
+        StoreResult<List<ObjectInfo>> claims = await OwnerObjects.ListAsync(inner, cancellation);
+        if (!claims.IsOk)
+            return claims.Outcome.As<T>();
+
+        // The outage may have ended since the first read.
+        return claims.Value.Count > 0 ? await read(inner) : StoreResult.Failed(
+            StoreStatus.NotOwner, "read", Url, key,
+            "owner/ is missing too. Check remote.storage.url and any mount").As<T>();
+    }
+
+    private async Task<StoreResult<T>> ReadOriginAsync<T>(
+        StoreResult<T> own, Func<IObjectStore, Task<StoreResult<T>>> read, CancellationToken cancellation)
+    {
         if (_origin is null)
         {
             StoreResult<string> url = await OwnerObjects.ReadAsync(inner, OwnerObjects.Origin, cancellation);

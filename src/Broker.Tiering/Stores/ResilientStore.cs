@@ -21,13 +21,23 @@ internal sealed class ResilientStore(
     private const double SlowShare = 1.0 / 6;
 
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(3);
 
     private readonly Turns[] _lanes =
         [.. Enum.GetValues<StoreLane>().Select(_ => new Turns(options.MaxConcurrentRequests))];
 
     private readonly Lock _randomGate = new();
+    private volatile bool _hasResponded;
 
     public string Url => inner.Url;
+
+    /// <summary>
+    /// How long a call outlasts an outage. It applies once the store has responded, so a wrong address fails quickly.
+    /// </summary>
+    public TimeSpan OutageTimeout { get; init; }
+
+    /// <summary>Gets the error of each call that goes on after its usual attempts. Any thread.</summary>
+    public Action<string>? Retrying { get; init; }
 
     public StoreStatistics Statistics { get; } = shared ?? new StoreStatistics(time);
 
@@ -110,12 +120,27 @@ internal sealed class ResilientStore(
 
         try
         {
+            long began = time.GetTimestamp();
             for (int attempt = 0; ; attempt++)
             {
-                TimeSpan timeout = options.RequestTimeout * (1 + (bytes / BytesPerTimeout) ?? 1 << attempt);
+                TimeSpan timeout = options.RequestTimeout
+                    * (1 + (bytes / BytesPerTimeout) ?? 1 << Math.Min(attempt, Attempts - 1));
                 StoreResult<T> result = await AttemptAsync(operation, key, timeout, call, cancellation);
-                if (attempt == Attempts - 1 || result.Status is not (StoreStatus.Unavailable or StoreStatus.TimedOut))
+                if (result.Status is not (StoreStatus.Unavailable or StoreStatus.TimedOut or StoreStatus.Throttled))
+                {
+                    _hasResponded = true;
                     return result;
+                }
+
+                // A throttled call keeps its turn while it waits, which lowers the rate of the whole lane.
+                bool isThrottled = result.Status == StoreStatus.Throttled;
+                TimeSpan elapsed = time.GetElapsedTime(began);
+                bool goesOn = attempt < Attempts - 1 || (isThrottled && elapsed < options.RequestTimeout)
+                    || (_hasResponded && elapsed < OutageTimeout);
+                if (!goesOn)
+                    return isThrottled ? result with { Status = StoreStatus.Unavailable } : result;
+                if (attempt == Attempts - 1)
+                    Retrying?.Invoke(result.Error!);
                 await Task.Delay(Backoff(attempt), time, cancellation);
             }
         }
@@ -172,8 +197,9 @@ internal sealed class ResilientStore(
 
     private TimeSpan Backoff(int attempt)
     {
+        TimeSpan pause = FirstBackoff * (attempt == 0 ? 1 : 2 << Math.Min(attempt, 8));
         lock (_randomGate)
-            return FirstBackoff * (1 << (2 * attempt)) * (0.5 + random.NextDouble());
+            return (pause < LongestBackoff ? pause : LongestBackoff) * (0.5 + random.NextDouble());
     }
 
     private StoreResult<T> TimedOut<T>(StoreOperation operation, string key, string cause) =>

@@ -21,6 +21,9 @@ public sealed class StoreFaults
     /// <summary>The share of calls that never respond.</summary>
     internal double HangRate { get; set; }
 
+    /// <summary>A creation replaces an existing object.</summary>
+    internal bool IgnoresConditions { get; set; }
+
     /// <summary>Every call fails.</summary>
     public bool IsDown { get; set; }
 
@@ -31,6 +34,6 @@ public sealed class StoreFaults
     {
         Latency = Jitter = TimeSpan.Zero;
         ErrorRate = LostResponseRate = LateWriteRate = HangRate = 0;
-        IsDown = IsHung = false;
+        IsDown = IsHung = IgnoresConditions = false;
     }
 }

@@ -38,6 +38,9 @@ internal sealed partial class StoreOwnership(
     private long? _renewedAt;
     private bool _isFailing;
 
+    /// <summary>Whether the store is known to honor conditional writes, or the operator does without them.</summary>
+    public bool TrustsStore { private get; set; }
+
     public bool IsOwner => _state.Generation > 0;
 
     /// <summary>Why this broker may not write, and the remedy. Null also while it briefly waits for a claim.</summary>
@@ -254,11 +257,25 @@ internal sealed partial class StoreOwnership(
         bool mayWrite = survey.Standing == ClaimStanding.Held
             ? IsOwner || survey.Image.RemoteStorageClaim!.Processes.Contains(process)
             : IsOwner && survey is { Standing: ClaimStanding.Pending, Latest.IsTransfer: false };
+        if (mayWrite && !TrustsStore && await TestStoreAsync(cancellation) is { IsOk: false } untrusted)
+            return untrusted.As<Survey>();
         if (mayWrite && !IsOwner)
             LogOwner(logger, store.Url);
         if (mayWrite || _state is not { Generation: 0, Refusal: null })
             Enter(new State(mayWrite ? survey.Latest!.Generation : 0, began, null));
         return StoreResult.Of(survey);
+    }
+
+    private async Task<StoreResult> TestStoreAsync(CancellationToken cancellation)
+    {
+        StoreResult<bool> tested = await AccessTest.HasConditionalWritesAsync(store, $"broker-{self}", cancellation);
+        TrustsStore = tested is { IsOk: true, Value: true };
+        if (!tested.IsOk || TrustsStore)
+            return tested.Outcome;
+
+        Refuse($"{store.Url} ignores conditional writes (If-None-Match), so a second cluster could destroy its data. "
+            + "Upgrade the store, or accept that with remote.storage.require.conditional.writes=false");
+        return NotOwner();
     }
 
     private static string ClaimCommand(ClusterImage image) =>

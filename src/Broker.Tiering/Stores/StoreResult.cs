@@ -11,6 +11,9 @@ internal enum StoreStatus
 
     TimedOut,
 
+    /// <summary>The store asks for fewer requests. A <see cref="ResilientStore"/> never returns it.</summary>
+    Throttled,
+
     /// <summary>Wrong credentials, missing permissions or no such bucket.</summary>
     Denied,
 

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Tiering.Stores;
 using Microsoft.Extensions.Time.Testing;
+using Xunit;
 
 namespace Broker.Tiering.Tests.Stores;
 
@@ -155,6 +156,31 @@ public sealed class StoreOwnershipTests
         Assert.Equal([1], (await clone.GetAsync("old", Token)).OrThrow());
         Assert.Equal(["old"], _bucket.Keys);
         Assert.Equal(StoreStatus.NotFound, (await clone.HeadAsync("neither", Token)).Status);
+    }
+
+    [Fact]
+    public async Task A_store_that_ignores_conditional_writes_is_refused_until_it_honors_them()
+    {
+        var faults = new StoreFaults { IgnoresConditions = true };
+        await using ClaimingCluster cluster = new(_bucket, null, faults);
+        await cluster.UntilRefusedAsync("ignores conditional writes");
+        Assert.Equal(StoreStatus.NotOwner, await cluster.PutAsync("k"));
+
+        faults.Clear();
+        await cluster.UntilOwnerAsync();
+    }
+
+    [Theory]
+    [InlineData("topics/t/0/object")]
+    [InlineData("backup/data/1/object")]
+    public async Task Records_count_as_missing_only_if_their_prefix_is_there(string key)
+    {
+        using var store = new OriginStore(new MemoryStore(_bucket), _ => throw new InvalidOperationException());
+        Assert.Equal(StoreStatus.NotOwner, (await store.GetAsync(key, Token)).Status);
+        Assert.Contains("any mount", (await store.HeadAsync(key, Token)).Error);
+
+        await RunOnceAsync(null);
+        Assert.Equal(StoreStatus.NotFound, (await store.GetAsync(key, Token)).Status);
     }
 
     private async Task<ClusterImage> RunOnceAsync(ClusterImage? image, StoreFaults? faults = null)

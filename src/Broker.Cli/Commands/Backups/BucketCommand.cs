@@ -53,8 +53,8 @@ internal abstract class BucketCommand : Command
     protected abstract Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token);
 
     /// <param name="url">Null for <c>remote.storage.url</c>.</param>
-    protected static IObjectStore Open(BrokerOptions options, string? url) =>
-        ObjectStores.Open(options, TimeProvider.System, new Random(), url);
+    public static IObjectStore Open(BrokerOptions options, string? url) => ObjectStores.OpenForCommand(
+        options, TimeProvider.System, new Random(), url, error => Console.Error.WriteLine($"retrying: {error}"));
 
     protected static JsonObject ToJson(BackupPoint point, ClusterImage image) => new()
     {

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Tiering.Backups;
-using Broker.Tiering.Stores;
 
 namespace Broker.Cli.Commands.Backups;
 
@@ -24,10 +23,7 @@ internal sealed class VerifyBackupCommand : BucketCommand
         if (!bucket.IsJson)
             Print(point, point.DecodeImage());
 
-        // A cluster that was restored with --from has tiered objects in the original's prefix.
-        using var store =
-            new OriginStore(Open(bucket.Options, bucket.Archive.Store.Url), url => Open(bucket.Options, url));
-        var verifier = new BackupVerifier(new BackupArchive(store), parsed.GetValue(_quick));
+        var verifier = new BackupVerifier(bucket.Archive, parsed.GetValue(_quick));
         BackupReport report = await verifier.VerifyAsync(point, token);
         bool isIntact = report.Problems.Count == 0;
         if (bucket.IsJson)

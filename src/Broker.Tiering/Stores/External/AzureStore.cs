@@ -72,10 +72,11 @@ internal sealed class AzureStore(StoreLocation location, RemoteStorageOptions op
     protected override Task RemoveAsync(string key, CancellationToken cancellation) =>
         BlobOf(key).DeleteAsync(DeleteSnapshotsOption.IncludeSnapshots, null, cancellation);
 
-    // The message of a response can quote the request's signature.
-    protected override StoreResult? Explain(Exception failure) => failure switch
+    // After its first line, the message of a response can quote the request's signature.
+    protected override StoreResult? Explain(StoreOperation operation, Exception failure) => failure switch
     {
-        RequestFailedException { Status: >= 300 } response => FromHttp(response.Status, response.ErrorCode),
+        RequestFailedException { Status: >= 300 } response =>
+            FromHttp(operation, response.Status, response.ErrorCode, response.Message.Split('\n')[0]),
         AuthenticationFailedException => new StoreResult(StoreStatus.Denied, failure.Message),
         _ => null,
     };
@@ -84,6 +85,7 @@ internal sealed class AzureStore(StoreLocation location, RemoteStorageOptions op
     {
         var client = new BlobClientOptions
         {
+            EncryptionScope = options.EncryptionScope,
             Retry = { MaxRetries = 0, NetworkTimeout = Timeout.InfiniteTimeSpan },
             Diagnostics = { IsLoggingEnabled = false, IsDistributedTracingEnabled = false },
         };
@@ -98,7 +100,8 @@ internal sealed class AzureStore(StoreLocation location, RemoteStorageOptions op
             throw new ConfigurationException(
             [
                 "remote.storage.azure.connection.string: missing or invalid; expected: AccountName and AccountKey, or "
-                + "BlobEndpoint and SharedAccessSignature. A managed identity needs remote.storage.endpoint instead.",
+                + "BlobEndpoint and SharedAccessSignature. A managed identity needs remote.storage.endpoint instead."
+                + (options.EncryptionScope is null ? "" : " An encryption scope needs HTTPS."),
             ]);
         }
     }

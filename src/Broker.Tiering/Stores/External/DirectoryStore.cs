@@ -23,15 +23,24 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
     private int _isDisposed;
     private volatile bool _hasSeenRoot;
     private volatile bool _isPrepared;
+    private volatile FileOwner? _owner;
+
+    // The directories that a privileged process has created for the store itself, innermost first.
+    private volatile string[] _created = [];
 
     private string Temporary => Path.Combine(_root, ".tmp");
+
+    private string LockPath => Path.Combine(_root, ".lock");
 
     /// <summary>Waits for the calls in flight, so that the directory can be deleted afterwards.</summary>
     public override void Dispose()
     {
         bool isFirst = Interlocked.Exchange(ref _isDisposed, 1) == 0;
         if (SpinWait.SpinUntil(() => Volatile.Read(ref _running) == 0, DisposeTimeout) && isFirst)
+        {
+            RemoveIfUnused();
             _files.Dispose();
+        }
     }
 
     protected override Task WriteAsync(
@@ -63,7 +72,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
     protected override Task RemoveAsync(string key, CancellationToken cancellation) =>
         RunAsync(() => Remove(key, cancellation), cancellation);
 
-    protected override StoreResult? Explain(Exception failure) =>
+    protected override StoreResult? Explain(StoreOperation operation, Exception failure) =>
         failure is UnauthorizedAccessException || failure.InnerException is UnauthorizedAccessException
             ? new StoreResult(StoreStatus.Denied, failure.Message)
             : null;
@@ -121,6 +130,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
                 file.DropCacheBehind(0, data.Length);
             }
 
+            _owner?.Give(temporary);
             bool isWritten = Publish(temporary, Path.Combine(_root, key), onlyIfAbsent, cancellation);
 
             // Also if the object existed: its writer may have stopped before it flushed the name.
@@ -141,7 +151,7 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         if (onlyIfAbsent && File.Exists(path))
             return false;
 
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        CreateDirectories(Path.GetDirectoryName(path)!);
         _files.Rename(temporary, path);
         return true;
     }
@@ -151,8 +161,12 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (_files.TryLock(Path.Combine(_root, ".lock")) is { } held)
+            if (_files.TryLock(LockPath) is { } held)
+            {
+                _owner?.Give(LockPath);
                 return held;
+            }
+
             Thread.Sleep(1);
         }
     }
@@ -162,12 +176,13 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         if (_isPrepared && Directory.Exists(Temporary))
             return;
 
-        List<string> parents = [];
-        for (string path = _root; !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent; path = parent)
-            parents.Add(parent);
-        Directory.CreateDirectory(Temporary);
+        _owner = FileOwner.Inherited(_root);
+        string[] created = CreateDirectories(Temporary);
         _hasSeenRoot = true;
-        parents.ForEach(_files.FlushDirectory);
+        if (Environment.IsPrivilegedProcess && created.Length > 0)
+            _created = created;
+        foreach (string directory in created.Skip(1))
+            _files.FlushDirectory(Path.GetDirectoryName(directory)!);
         foreach (FileInfo file in new DirectoryInfo(Temporary).GetFiles())
         {
             if (file.Exists && DateTime.UtcNow - file.LastWriteTimeUtc > AbandonedAfter)
@@ -175,6 +190,36 @@ internal sealed class DirectoryStore(StoreLocation location) : ExternalStore(loc
         }
 
         _isPrepared = true;
+    }
+
+    /// <summary>Returns those that were missing, innermost first.</summary>
+    private string[] CreateDirectories(string path)
+    {
+        List<string> missing = [];
+        for (string? each = path; each is not null && !Directory.Exists(each); each = Path.GetDirectoryName(each))
+            missing.Add(each);
+        Directory.CreateDirectory(path);
+        missing.ForEach(each => _owner?.Give(each));
+        return [.. missing];
+    }
+
+    // The directory may belong to root and admit the broker through its group, so no new owner would help.
+    private void RemoveIfUnused()
+    {
+        try
+        {
+            if (_created.Length == 0 || EntriesOf("").Any(entry => entry.Name[0] != '.' && entry.Name != "lost+found"))
+                return;
+
+            // Fails while another process is writing.
+            Directory.Delete(Temporary);
+            File.Delete(LockPath);
+            Array.ForEach(_created[1..], Directory.Delete);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The store is in use after all, or gone.
+        }
     }
 
     private int Read(string key, long offset, int? length, Func<long, Memory<byte>> allocate)

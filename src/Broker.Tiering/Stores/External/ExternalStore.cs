@@ -9,6 +9,8 @@ namespace Broker.Tiering.Stores.External;
 /// </summary>
 internal abstract class ExternalStore(StoreLocation location) : IObjectStore
 {
+    private const int MaxMessageLength = 400;
+
     public string Url => location.Url;
 
     public Task<StoreResult> PutAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
@@ -100,23 +102,29 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
     protected abstract Task RemoveAsync(string key, CancellationToken cancellation);
 
     /// <summary>Classifies a failure that is particular to this store, without revealing a secret.</summary>
-    protected abstract StoreResult? Explain(Exception failure);
+    protected abstract StoreResult? Explain(StoreOperation operation, Exception failure);
 
     /// <summary>Makes an exception whose message is the cause of a failed call.</summary>
     protected static StoreException Failure(StoreStatus status, string cause) => new(new StoreResult(status, cause));
 
-    protected static StoreResult FromHttp(int status, string? code) => new(
+    /// <param name="message">The store's own explanation, without secrets.</param>
+    protected static StoreResult FromHttp(StoreOperation operation, int status, string? code, string? message) => new(
         (status, code) switch
         {
             (_, "NoSuchBucket" or "ContainerNotFound") or (301 or 401 or 403, _) => StoreStatus.Denied,
-            (404, _) => StoreStatus.NotFound,
+            (404, "NoSuchKey" or "BlobNotFound") => StoreStatus.NotFound,
+
+            // A response to HEAD has no body. Any other bare 404 is from a gateway, not from the store.
+            (404, _) => operation == StoreOperation.Head ? StoreStatus.NotFound : StoreStatus.Unavailable,
+            (429 or 503, _) => StoreStatus.Throttled,
             (412, null or "PreconditionFailed" or "ConditionNotMet") or (_, "BlobAlreadyExists") =>
                 StoreStatus.AlreadyExists,
             (_, "RequestTimeout" or "ExpiredToken" or "BadDigest" or "Md5Mismatch" or "ConditionalRequestConflict")
-                or (408 or 429 or (>= 500 and not 501), _) => StoreStatus.Unavailable,
+                or (408 or (>= 500 and not 501), _) => StoreStatus.Unavailable,
             _ => StoreStatus.Invalid,
         },
-        $"HTTP {status} {code}".TrimEnd());
+        $"HTTP {status} {code}".TrimEnd()
+            + (string.IsNullOrWhiteSpace(message) ? "" : $": {message[..Math.Min(message.Length, MaxMessageLength)]}"));
 
     private static int Checked(long size, int? requested) => size <= (requested ?? ObjectKeys.MaxObjectBytes)
         ? (int)size
@@ -165,7 +173,8 @@ internal abstract class ExternalStore(StoreLocation location) : IObjectStore
             cancellation.ThrowIfCancellationRequested();
             StoreResult cause = failure is StoreException known
                 ? new StoreResult(known.Status, known.Message)
-                : Explain(failure) ?? new StoreResult(StoreStatus.Unavailable, failure.GetBaseException().Message);
+                : Explain(operation, failure)
+                    ?? new StoreResult(StoreStatus.Unavailable, failure.GetBaseException().Message);
             string firstLine = cause.Error!.Trim().Split('\n')[0].TrimEnd('.', '\r', ' ');
             return StoreResult.Failed(cause.Status, operation.Name(), Url, key, firstLine).As<T>();
         }

@@ -17,6 +17,7 @@ internal sealed class S3Store : ExternalStore
     private readonly string _bucket;
     private readonly string _prefix;
     private readonly bool _usesTls;
+    private readonly RemoteStorageOptions _options;
 
     // Created by the first request, because the SDK may block while it looks for a region. A failure is not cached.
     private readonly Lazy<AmazonS3Client> _client;
@@ -27,7 +28,7 @@ internal sealed class S3Store : ExternalStore
     public S3Store(StoreLocation location, RemoteStorageOptions options)
         : base(location)
     {
-        (_bucket, _prefix) = (location.Bucket, location.Prefix);
+        (_bucket, _prefix, _options) = (location.Bucket, location.Prefix, options);
         _usesTls = options.Endpoint?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
         _client = new(() => Connect(options), LazyThreadSafetyMode.PublicationOnly);
     }
@@ -49,6 +50,9 @@ internal sealed class S3Store : ExternalStore
                 ContentType = "application/octet-stream",
                 MD5Digest = Convert.ToBase64String(UploadBody.DigestOf(data)),
                 IfNoneMatch = onlyIfAbsent ? "*" : null,
+                ServerSideEncryptionMethod =
+                    _options.Encryption is { } method ? ServerSideEncryptionMethod.FindValue(method) : null,
+                ServerSideEncryptionKeyManagementServiceKeyId = _options.KmsKey,
                 UseChunkEncoding = false,
                 DisableDefaultChecksumValidation = true,
                 DisablePayloadSigning = _usesTls,
@@ -100,13 +104,21 @@ internal sealed class S3Store : ExternalStore
     protected override Task RemoveAsync(string key, CancellationToken cancellation) =>
         _client.Value.DeleteObjectAsync(_bucket, _prefix + key, cancellation);
 
-    protected override StoreResult? Explain(Exception failure) => failure switch
+    protected override StoreResult? Explain(StoreOperation operation, Exception failure) => failure switch
     {
         AmazonS3Exception { StatusCode: >= HttpStatusCode.MultipleChoices } response =>
-            FromHttp((int)response.StatusCode, response.ErrorCode),
+            FromHttp(operation, (int)response.StatusCode, response.ErrorCode, MessageOf(response)),
+        AmazonServiceException { StatusCode: >= HttpStatusCode.MultipleChoices } unparsed =>
+            new StoreResult(StoreStatus.Unavailable, $"HTTP {(int)unparsed.StatusCode}: {unparsed.Message}"),
         AmazonClientException => new StoreResult(StoreStatus.Denied, failure.Message),
         _ => null,
     };
+
+    // The SDK makes up a message for a response without one. A server may quote the credentials that it refuses.
+    private string? MessageOf(AmazonS3Exception response) =>
+        response.Message.StartsWith("Error making request", StringComparison.Ordinal) ? null
+        : _options.SecretKey is { } secret ? response.Message.Replace(secret, "[hidden]", StringComparison.Ordinal)
+        : response.Message;
 
     private static DateTimeOffset TimeOf(DateTime? time) => new(time.GetValueOrDefault().ToUniversalTime());
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Broker.Server.Configuration;
 using Broker.Tiering.Stores;
+using Xunit;
 
 namespace Broker.Tiering.Tests.Stores.External;
 
@@ -17,7 +18,8 @@ public abstract class CloudStoreConformance : StoreConformance
         foreach (StoreResult result in await CallAllAsync(store))
         {
             Assert.Equal(StoreStatus.Denied, result.Status);
-            Assert.Matches(@"^cannot \w+ \S+: HTTP 403( \w+)?$", result.Error);
+            Assert.Matches(@"^cannot \w+ \S+: HTTP 403( \w+)?: [\w ,.]+$", result.Error);
+            Assert.DoesNotContain(WrongSecret, result.Error);
         }
     }
 

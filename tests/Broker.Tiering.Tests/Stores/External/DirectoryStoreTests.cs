@@ -1,5 +1,8 @@
 using Broker.Server.Configuration;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Stores.External;
+using Tiers;
+using Xunit;
 
 namespace Broker.Tiering.Tests.Stores.External;
 
@@ -47,6 +50,22 @@ public sealed class DirectoryStoreTests : StoreConformance, IDisposable
             (await store.PutAsync(key, Bytes(1), Token)).ThrowIfFailed();
 
         Assert.Equal(["b/2", "c"], (await store.ListAsync("", "b/1", Token)).OrThrow().Objects.Select(o => o.Key));
+    }
+
+    [Fact]
+    public async Task Root_leaves_nothing_that_locks_out_the_owner_of_the_directory()
+    {
+        Requires.That(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "root on Linux");
+        var broker = new FileOwner(65534, 65534);
+        broker.Give(_root);
+        using (IObjectStore tested = Open("a/s"))
+            await AccessTest.RunAsync(tested, new Random(1), Token);
+        Assert.Empty(Directory.GetFileSystemEntries(_root));
+
+        using (IObjectStore store = Open("a/s"))
+            (await store.PutAsync("b/c/d", Bytes(1), Token)).ThrowIfFailed();
+        string[] entries = Directory.GetFileSystemEntries(_root, "*", SearchOption.AllDirectories);
+        Assert.Equal(Enumerable.Repeat(broker, 7), entries.Select(FileOwner.Of));
     }
 
     private protected override IObjectStore Open(string prefix) =>

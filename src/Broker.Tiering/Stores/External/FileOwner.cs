@@ -1,0 +1,37 @@
+using System.Runtime.InteropServices;
+
+namespace Broker.Tiering.Stores.External;
+
+/// <summary>The user and group that get the files which root creates, so that they do not lock a broker out.</summary>
+internal sealed partial record FileOwner(uint User, uint Group)
+{
+    private const int CurrentDirectory = -100;
+    private const uint UserAndGroup = 0x18;
+
+    /// <summary>The owner of a directory or its nearest parent. Null unless this is root, and that is not.</summary>
+    public static FileOwner? Inherited(string directory)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
+            return null;
+        while (!Directory.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
+            directory = parent;
+        return Of(directory) is { User: not 0 } owner ? owner : null;
+    }
+
+    /// <summary>Linux only. Null if it cannot be read.</summary>
+    public static FileOwner? Of(string path)
+    {
+        // struct statx, which is the same on all architectures.
+        Span<uint> status = stackalloc uint[64];
+        return Statx(CurrentDirectory, path, 0, UserAndGroup, status) == 0 ? new(status[5], status[6]) : null;
+    }
+
+    /// <summary>Has no effect on a file system that maps root to another user, or has no owners.</summary>
+    public void Give(string path) => _ = ChangeOwner(path, User, Group);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Statx(int directory, string path, int flags, uint mask, Span<uint> status);
+
+    [LibraryImport("libc", EntryPoint = "lchown", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ChangeOwner(string path, uint user, uint group);
+}
