@@ -193,6 +193,22 @@ groups:
           summary: "The latest backup is older than backup.interval.ms"
           description: Run broker cluster health for the cause. See backup_overdue in docs/runbooks.md.
 
+      - alert: BackupIncomplete
+        expr: broker_health_condition{condition="backup_incomplete"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The latest backup needs missing or corrupt objects"
+          description: Run broker backup verify. See Verify in docs/backup.md.
+
+      - alert: BackupNeedsAttention
+        expr: broker_health_condition{condition=~"backup_history_incomplete|backup_unverified|retention_extended"} == 1
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
+          description: Run broker cluster health for the remedy. See docs/backup.md.
+
       - alert: BackupCleanupFailing
         expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
         for: 30m

@@ -4,6 +4,7 @@ using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Uploads;
+using Broker.Tiering.Verifying;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering;
@@ -37,9 +38,10 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
             using (store)
                 await ownership.RunAsync(stop);
         });
-        _backups = new BackupService(host, store);
+        var repairs = new RepairRequests();
+        _backups = new BackupService(host, store, repairs);
 
-        var uploads = new UploadService(host, store, new OwnedStore(own, ownership), ownership)
+        var uploads = new UploadService(host, store, new OwnedStore(own, ownership), ownership, repairs)
         {
             BackupHorizon = _backups.Horizon,
         };

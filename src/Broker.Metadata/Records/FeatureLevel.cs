@@ -90,6 +90,9 @@ public static class FeatureLevel
     /// <summary>Continuous backup: its peer call and its objects.</summary>
     public const int Backups = 9;
 
+    /// <summary>Backups are repaired object by object, and points may be thinned, pinned or unproven.</summary>
+    public const int VerifiedBackups = 10;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

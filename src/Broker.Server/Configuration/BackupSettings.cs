@@ -1,3 +1,6 @@
+using Broker.Metadata;
+using Broker.Server.Configuration.Live;
+
 namespace Broker.Server.Configuration;
 
 internal sealed record BackupOptions
@@ -10,6 +13,12 @@ internal sealed record BackupOptions
     public int RetainedPoints { get; init; } = 120;
 
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(1);
+
+    public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(7);
+
+    public long VerifyBytesPerSecond { get; init; } = 1 << 20;
+
+    public TimeSpan RetentionExtension { get; init; }
 }
 
 /// <summary>The settings of continuous backup.</summary>
@@ -28,7 +37,28 @@ internal static class BackupSettings
     private static readonly Setting<TimeSpan> MaxPause = SettingKind.Milliseconds(
         "backup.max.pause.ms", 1000, 10, 10_000, "The longest time that a backup point delays an EndTxn request.");
 
-    public static IReadOnlyList<SettingDefinition> All { get; } = [Enable, Interval, RetainedPoints, MaxPause];
+    private static readonly Setting<TimeSpan> VerifyInterval = SettingKind.Milliseconds(
+        "backup.verify.interval.ms", 604_800_000, 200, 31_536_000_000,
+        "How often the metadata leader downloads and checks all that the backup points need.");
+
+    private static readonly Setting<long> VerifyRate = SettingKind.Long(
+        "backup.verify.bytes.per.second", 1 << 20, 0, long.MaxValue,
+        "The rate of that check. With 0, it checks only that the data objects exist.");
+
+    public static Setting<TimeSpan> RetentionExtension { get; } = SettingKind.Milliseconds(
+        "log.retention.extension.ms", 0, 0, 1_000_000_000_000,
+        "Added to the retention time of all topics and group offsets. "
+        + "A [restore](backup.md#retention-after-a-restore) may set it.");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+        [Enable, Interval, RetainedPoints, MaxPause, VerifyInterval, VerifyRate, RetentionExtension];
+
+    public static IReadOnlyList<DynamicSetting> Dynamic { get; } =
+    [
+        OfCluster(VerifyInterval, (backup, value) => backup with { VerifyInterval = value }),
+        OfCluster(VerifyRate, (backup, value) => backup with { VerifyBytesPerSecond = value }),
+        OfCluster(RetentionExtension, (backup, value) => backup with { RetentionExtension = value }),
+    ];
 
     public static BackupOptions Read(SettingValues values) => new()
     {
@@ -36,5 +66,13 @@ internal static class BackupSettings
         Interval = values.Get(Interval),
         RetainedPoints = values.Get(RetainedPoints),
         MaxPause = values.Get(MaxPause),
+        VerifyInterval = values.Get(VerifyInterval),
+        VerifyBytesPerSecond = values.Get(VerifyRate),
+        RetentionExtension = values.Get(RetentionExtension),
     };
+
+    private static DynamicSetting OfCluster<T>(Setting<T> setting, Func<BackupOptions, T, BackupOptions> with) =>
+        DynamicSetting.Of(
+            setting, (options, value) => options with { Backup = with(options.Backup, value) }, isOfCluster: true)
+            .From(FeatureLevel.VerifiedBackups);
 }

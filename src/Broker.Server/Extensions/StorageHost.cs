@@ -30,4 +30,7 @@ internal sealed class StorageHost : ClusterHost
 
     /// <summary>The first offset that a partition's queues still need. Call it on the replica's loop.</summary>
     public required Func<PartitionId, Offset?> KeepFrom { get; init; }
+
+    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
+    public required Func<long> RetentionNow { get; init; }
 }

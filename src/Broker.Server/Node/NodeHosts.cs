@@ -27,6 +27,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
         Queues = replicas.Queues.Replicas,
         Reserve = parts.Storage.Resources.Reserve,
         KeepFrom = replicas.Retention.KeepFrom,
+        RetentionNow = replicas.Retention.Now,
     };
 
     public ExtensionHost ForClients(

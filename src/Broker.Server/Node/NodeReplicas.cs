@@ -88,7 +88,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, expiry, _time, logger)
         {
             KeepFrom = id => Queues.Replicas.Find(id)?.RetainedFrom(),
+            Extension = () => control.LiveOptions.At(control.Watch.Image).Backup.RetentionExtension,
         };
+        Retention.Register(parts.Health);
+        Queues.Cleaner.RetentionNow = Retention.Now;
         _host.BeginCompacting(new CompactedLogs(Partitions, () => control.Watch.Image, control.LiveOptions, _time));
         control.Watch.TopicGone += Groups.TopicGone;
         _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
@@ -226,7 +229,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private void Expire(BrokerOptions options)
     {
-        Groups.Expire(options.Offsets.Retention);
+        Groups.Expire(options.Offsets.Retention + options.Backup.RetentionExtension);
         Transactions.Expire(options.Transactions.IdExpiration);
         Queues.Replicas.Expire();
     }

@@ -45,6 +45,12 @@ internal sealed partial class StartupRecovery
                 $"The restore into {directory.Root} was interrupted. Run 'broker restore' again to finish it.");
         }
 
+        if (_files.Exists(RecoveryFiles.Downloading))
+        {
+            throw new DataDirectoryException(
+                $"A download from the backup into {directory.Root} was interrupted. Run 'broker recover' again.");
+        }
+
         if (_files.Exists(RecoveryFiles.Pending))
             _request = RecoveryCodec.DecodeRequest(_files.Read(RecoveryFiles.Pending));
     }

@@ -19,6 +19,9 @@ internal sealed class QueueCleaner(
     // Deletion lags by one pass, which gives a consumer group that has just started the time to commit.
     private Dictionary<ShareReplica, long> _finished = [];
 
+    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
+    public Func<long> RetentionNow { get; set; } = () => 0;
+
     public async Task RunAsync(CancellationToken token)
     {
         TimeSpan interval = checkInterval < MaxInterval ? checkInterval : MaxInterval;
@@ -80,7 +83,7 @@ internal sealed class QueueCleaner(
     private long? RetentionEnd(ShareReplica replica)
     {
         TopicSettings settings = replica.Partition.Settings;
-        long olderThan = settings.RetentionMs < 0 ? -1 : resources.Now - settings.RetentionMs;
+        long olderThan = settings.RetentionMs < 0 ? -1 : RetentionNow() - settings.RetentionMs;
         if (!settings.Deletes || host.Find(replica.Partition.Id) is not { } stored)
             return null;
 

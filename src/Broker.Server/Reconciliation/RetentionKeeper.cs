@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Timing;
@@ -32,6 +33,20 @@ internal sealed class RetentionKeeper(
     /// <summary>The first offset of a partition that must outlive retention, if there is one.</summary>
     public Func<PartitionId, Offset?> KeepFrom { get; init; } = _ => null;
 
+    /// <summary>The effective <c>log.retention.extension.ms</c>.</summary>
+    public required Func<TimeSpan> Extension { get; init; }
+
+    /// <summary>The time from which retention counts back, in Unix milliseconds. Any thread.</summary>
+    public long Now() => time.ExpiryNow() - (long)Extension().TotalMilliseconds;
+
+    public void Register(HealthConditions health) => health.Add(
+        "retention_extended",
+        Severity.Warning,
+        () => Extension() is { Ticks: > 0 } extension
+            ? $"Records and group offsets stay {extension.TotalHours:F1} hours longer than their retention, as after a "
+                + "restore. Raise the retention of what you need, and then remove log.retention.extension.ms."
+            : null);
+
     public async Task RunAsync(CancellationToken cancellation)
     {
         int steps = (int)Math.Clamp(options.RetentionCheckInterval.TotalSeconds, 1, MaxStepsPerCheck);
@@ -48,7 +63,7 @@ internal sealed class RetentionKeeper(
 
     private async Task VerifyTimestampsAsync(List<Replica> leaders, CancellationToken cancellation)
     {
-        long now = time.ExpiryNow();
+        long now = Now();
         foreach (Replica replica in leaders)
         {
             if (partitions.Find(replica.Id) is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings } partition
@@ -70,7 +85,7 @@ internal sealed class RetentionKeeper(
     /// <summary>Returns the leaders to which it applied retention.</summary>
     private List<Replica> Look(bool isCheck)
     {
-        long now = time.ExpiryNow();
+        long now = Now();
         List<Replica> due = [];
         foreach (Replica replica in host.Replicas)
         {

@@ -38,6 +38,15 @@ public sealed class ClusterRecovery : IDisposable
         Validate(named);
     }
 
+    /// <summary>This survivor's metadata.</summary>
+    internal ClusterImage Image => _image;
+
+    internal DataDirectory Directory => _directory;
+
+    /// <summary>The broker has started with this request, so its replicas must not change any more.</summary>
+    internal bool HasBegun =>
+        _pending?.Cluster == _request.Cluster && _files.Exists(RecoveryFiles.InventoryOf(_options.Id));
+
     private IEnumerable<BrokerId> KnownBrokers =>
         _image.Brokers.Keys.Union(_options.MetadataVoters.Select(voter => voter.Id)).Union([_options.Id]).Order();
 
@@ -98,10 +107,16 @@ public sealed class ClusterRecovery : IDisposable
 
     /// <summary>Accepts the data loss: the broker recovers at its next start. Repeating it changes nothing.</summary>
     /// <exception cref="RefusedByClusterException">Other brokers still run with their data.</exception>
-    public async Task AcceptAsync(CancellationToken cancellation)
+    public Task AcceptAsync(CancellationToken cancellation) => AcceptAsync(() => Task.CompletedTask, cancellation);
+
+    /// <param name="prepare">May add replicas, unless the recovery <see cref="HasBegun"/>.</param>
+    internal async Task AcceptAsync(Func<Task> prepare, CancellationToken cancellation)
     {
         if (_pending?.Cluster == _request.Cluster)
+        {
+            await prepare();
             return;
+        }
 
         if (await RunningBrokers.FindAsync(_image, _options, _environment, cancellation) is { Count: > 0 } running)
         {
@@ -111,6 +126,7 @@ public sealed class ClusterRecovery : IDisposable
                 + "--survivors. Otherwise start this broker again.");
         }
 
+        await prepare();
         _files.DeleteAll();
         _files.Write(RecoveryFiles.Pending, RecoveryCodec.Encode(_request));
     }

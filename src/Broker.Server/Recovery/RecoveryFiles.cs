@@ -19,6 +19,9 @@ internal sealed class RecoveryFiles(IFileSystem files, string root)
     /// <summary>The restore from a backup that is writing this data directory, until it is complete.</summary>
     public const string Restoring = "restoring";
 
+    /// <summary>The partition that a recovery is taking from the backup, until it is complete.</summary>
+    public const string Downloading = "downloading";
+
     // Format version and CRC-32C.
     private const int HeaderSize = 8;
 

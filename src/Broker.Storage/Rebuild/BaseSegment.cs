@@ -17,6 +17,9 @@ public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, l
 
     internal string Name => Segment.NameOf(FirstIndex, Generation) + Segment.LogSuffix;
 
+    /// <summary>The position of the first frame, from the verified first piece of a segment.</summary>
+    public static int FramesStartIn(ReadOnlySpan<byte> piece) => SegmentHeader.SizeIn(piece);
+
     internal static BaseSegment Of(Segment segment) =>
         new(segment.FirstIndex, segment.Header.Generation, segment.Length, segment.Header.Checksum);
 

@@ -99,6 +99,8 @@ internal sealed record SegmentHeader
         return bytes;
     }
 
+    public static int SizeIn(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32LittleEndian(header[8..]);
+
     /// <summary>Reads a header, or returns null and describes the problem.</summary>
     public static SegmentHeader? Read(IFile file, out string problem)
     {
@@ -108,7 +110,7 @@ internal sealed record SegmentHeader
         if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic)
             return Refuse("the segment's magic number is wrong", out problem);
         int version = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(4));
-        int size = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8));
+        int size = SizeIn(bytes);
         if (size is < FixedSize or > MaxSize)
             return Refuse("the header's length is invalid", out problem);
         Array.Resize(ref bytes, size);

@@ -21,6 +21,9 @@ internal sealed class BackupAgent(
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(45);
 
     private readonly Turns _turn = new(1);
+
+    // For each queue, the last point whose cut has older delivery state than records, and so must not be reused.
+    private readonly Dictionary<PartitionId, long> _extended = [];
     private PointUploader? _uploader;
     private Round? _round;
     private long _calledAt;
@@ -38,7 +41,8 @@ internal sealed class BackupAgent(
 
             return request.Step switch
             {
-                BackupStep.Pause => await PauseAsync(round),
+                BackupStep.Pause => await PauseAsync(round, mayGiveUp: false),
+                BackupStep.TryPause => await PauseAsync(round, mayGiveUp: true),
                 BackupStep.Cut => await CutAsync(round, request.Stage),
                 BackupStep.Resume => Resume(round),
                 BackupStep.Terms => Report(host.Replicas.Replicas.Select(TermOf)),
@@ -104,8 +108,9 @@ internal sealed class BackupAgent(
             ? coordinator.CommittedSince(previous.Coordinators.GetValueOrDefault(coordinator.Id))
             : null;
 
-    private async Task<BackupResponse> PauseAsync(Round round)
+    private async Task<BackupResponse> PauseAsync(Round round, bool mayGiveUp)
     {
+        long began = time.GetTimestamp();
         Task pause = round.Resumed.Task.WithinAsync(maxPause, time, CancellationToken.None);
         host.Transactions.Pause.Until(pause);
         while (true)
@@ -113,6 +118,10 @@ internal sealed class BackupAgent(
             List<(ReplicaReport Report, bool IsDrained)> coordinators = Coordinators(round);
             if (coordinators.TrueForAll(each => each.IsDrained))
                 return Report(coordinators.Select(each => each.Report));
+
+            // A coordinator that is left out makes the point unproven.
+            if (mayGiveUp && time.GetElapsedTime(began) >= maxPause / 10)
+                return Report(coordinators.Where(each => each.IsDrained).Select(each => each.Report));
             if (pause.IsCompleted)
             {
                 throw new BackupException(
@@ -152,6 +161,10 @@ internal sealed class BackupAgent(
         ClusterImage image = cluster.Image;
         Replica[] due = [.. host.Replicas.Replicas.Where(
             replica => replica.Status.IsLeaderReady && !round.Cuts.ContainsKey(replica.Id) && IsDue(replica.Id))];
+        if (stage == CutStage.Records)
+            await ExtendQueuesAsync(round);
+
+        bool extends = stage == CutStage.Queues && image.Level >= FeatureLevel.VerifiedBackups;
         var cuts = new PartitionCut?[due.Length];
         try
         {
@@ -159,15 +172,17 @@ internal sealed class BackupAgent(
             {
                 if (host.Partitions.Find(replica.Id) is not { } partition)
                     return;
-                PartitionBackup? previous = round.Uploader.Previous?.Partitions.GetValueOrDefault(replica.Id);
-                ShareReplica? share = host.Queues.Find(replica.Id);
-                cuts[i] = await PartitionCut.TakeAsync(replica, partition, share, previous, time, round.Ending.Token);
+                cuts[i] = await PartitionCut.TakeAsync(
+                    replica, partition, host.Queues.Find(replica.Id), extends ? null : ReusableOf(round, replica.Id),
+                    time, round.Ending.Token);
             }));
         }
         finally
         {
             foreach (PartitionCut cut in cuts.OfType<PartitionCut>())
                 round.Cuts.Add(cut.Replica.Id, cut);
+            if (extends)
+                round.Queues.AddRange(cuts.OfType<PartitionCut>());
         }
 
         return Report(cuts.OfType<PartitionCut>().Select(
@@ -181,6 +196,36 @@ internal sealed class BackupAgent(
             _ => stage == CutStage.Records
                 || (stage == CutStage.Queues && host.Queues.Find(id)?.Led().Length > 0),
         };
+    }
+
+    private PartitionBackup? ReusableOf(Round round, PartitionId id) =>
+        round.Uploader.Previous?.Partitions.GetValueOrDefault(id) is { } previous && !_extended.ContainsKey(id)
+        && !previous.Objects.Any(resources.IsLost) ? previous : null;
+
+    private async Task ExtendQueuesAsync(Round round)
+    {
+        foreach ((PartitionId id, long number) in _extended)
+        {
+            if (number < round.Uploader.Previous?.Number || number > round.Uploader.Number)
+                _extended.Remove(id);
+        }
+
+        Task<bool>[] extensions =
+            [.. round.Queues.Select(cut => cut.ExtendAsync(ReusableOf(round, cut.Replica.Id), round.Ending.Token))];
+        await Waiting.AllAsync(extensions);
+        foreach ((PartitionCut cut, Task<bool> extension) in round.Queues.Zip(extensions))
+        {
+            if (!await extension)
+            {
+                // The point fails without its upload, unless the topic is gone.
+                round.Cuts.Remove(cut.Replica.Id);
+                cut.Dispose();
+            }
+            else if (cut.Snapshot?.Checkpoint.Index < cut.Outline.Last)
+            {
+                _extended[cut.Replica.Id] = round.Uploader.Number;
+            }
+        }
     }
 
     private async Task<BackupResponse> PollUploadAsync(Round round)
@@ -239,6 +284,9 @@ internal sealed class BackupAgent(
         public TaskCompletionSource Resumed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public SortedDictionary<PartitionId, PartitionCut> Cuts { get; } = [];
+
+        /// <summary>The cuts that get their records at the next stage.</summary>
+        public List<PartitionCut> Queues { get; } = [];
 
         public Task<BackupResponse>? Upload { get; set; }
     }

@@ -73,12 +73,12 @@ internal sealed class BackupArchive(IObjectStore store)
     {
         StoreResult<byte[]> read = await store.GetAsync(stored.Key, cancellation);
         if (read.Status == StoreStatus.NotFound)
-            throw new BackupException($"Backup object {NameOf(stored.Key)} is missing.");
+            throw new BackupException($"Backup object {NameOf(stored.Key)} is missing.") { IsLoss = true };
 
         byte[] bytes = read.OrThrow();
         return bytes.Length == stored.Length && Crc32C.Compute(bytes) == stored.Checksum
             ? bytes
-            : throw new BackupException($"Backup object {NameOf(stored.Key)} is corrupt.");
+            : throw new BackupException($"Backup object {NameOf(stored.Key)} is corrupt.") { IsLoss = true };
     }
 
     public async Task<PartitionSnapshot> ReadSnapshotAsync(PartitionBackup partition, CancellationToken cancellation) =>

@@ -64,11 +64,9 @@ internal sealed partial class BackupMonitor(
     public void Succeeded(BackupPoint point, string? absence)
     {
         Learn(point.Time);
-        string? carried = point.Carried.IsEmpty
+        string? carried = point.IsComplete
             ? null
-            : $"No backup of {CarriedCuts.Describe(point.DecodeImage(), point.Carried.Keys)} since "
-                + $"{point.Carried.Values.Min():u}, for lack of a leader. All other partitions are backed up. "
-                + (absence ?? "Restore the brokers, or delete the topics.");
+            : DescribeGaps(point) + (absence ?? "Restore the brokers, or delete the topics.");
         if (carried is not null && _carried is null)
             LogCarried(logger, carried);
         _carried = carried;
@@ -92,17 +90,22 @@ internal sealed partial class BackupMonitor(
 
     public void Swept(string? failure) => _sweepFailure = failure;
 
-    public void LogMissing(string name) => LogMissing(logger, name);
+    private static string DescribeGaps(BackupPoint point)
+    {
+        string risk = point.IsUnproven
+            ? "Partitions have no leader, so the latest backup point may hold a part of a transaction or lack schemas. "
+            : "";
+        return point.Carried.IsEmpty
+            ? risk
+            : $"No backup of {CarriedCuts.Describe(point.DecodeImage(), point.Carried.Keys)} since "
+                + $"{point.Carried.Values.Min():u}, for lack of a leader. All other partitions are backed up. {risk}";
+    }
 
     [LoggerMessage(EventId = 4600, Message = "Wrote backup point {Number}")]
     private static partial void LogWritten(ILogger log, LogLevel level, long number);
 
     [LoggerMessage(EventId = 4601, Message = "Cannot write a backup point, retrying. {Reason}")]
     private static partial void LogFailed(ILogger log, LogLevel level, string reason);
-
-    [LoggerMessage(4602, LogLevel.Error,
-        "Backup object {Name} is missing or truncated. The next backup point uploads everything again")]
-    private static partial void LogMissing(ILogger log, string name);
 
     [LoggerMessage(4603, LogLevel.Warning, "The backup point is partial. {Reason}")]
     private static partial void LogCarried(ILogger log, string reason);

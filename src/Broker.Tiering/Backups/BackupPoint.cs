@@ -31,8 +31,13 @@ internal sealed record BackupPoint(
     public ImmutableSortedDictionary<PartitionId, DateTimeOffset> Carried { get; init; } =
         ImmutableSortedDictionary<PartitionId, DateTimeOffset>.Empty;
 
-    /// <summary>The latest point without <see cref="Carried"/> partitions; null if that is this one.</summary>
+    /// <summary>The latest point that <see cref="IsComplete"/>; null if that is this one, or there is none.</summary>
     public long? LastComplete { get; init; }
+
+    /// <summary>For lack of a leader, it may hold a part of a transaction, or records without their schema.</summary>
+    public bool IsUnproven { get; init; }
+
+    public bool IsComplete => Carried.IsEmpty && !IsUnproven;
 
     public IEnumerable<BackupObject> Objects => Partitions.Values.SelectMany(partition => partition.Objects);
 
@@ -57,7 +62,7 @@ internal sealed record PartitionBackup
     /// <summary>The first entry to restore from chunks. Earlier ones are deleted, tiered or in segments.</summary>
     public required LogIndex First { get; init; }
 
-    /// <summary>The checkpoint's entry.</summary>
+    /// <summary>The checkpoint's entry. For a queue, further records may follow the checkpoint up to here.</summary>
     public required LogIndex Last { get; init; }
 
     public required Term LastTerm { get; init; }

@@ -28,6 +28,11 @@ internal enum BackupStep : byte
     Upload,
 
     End,
+
+    /// <summary>
+    /// Replaces <see cref="Pause"/> if markers may wait for a partition without a leader. From feature level 10.
+    /// </summary>
+    TryPause,
 }
 
 /// <summary>A call from the metadata leader to a broker's <see cref="BackupAgent"/>.</summary>

@@ -30,6 +30,12 @@ internal sealed class BackupRound(
     private BrokerId[] _brokers = [];
     private string? _firstError;
 
+    // Leaders are missing, and the point is written even if it is not provably consistent.
+    private bool _needsNoProof;
+
+    /// <summary>Whether partitions without a leader may lead to a <see cref="BackupPoint.IsUnproven"/> point.</summary>
+    public bool MayBeUnproven { get; init; }
+
     /// <summary>Why a broker took no part in the cut, if one was called and failed.</summary>
     public string? Absence { get; private set; }
 
@@ -45,14 +51,22 @@ internal sealed class BackupRound(
             DateTimeOffset cutAt = time.GetUtcNow();
             ConsistentCut cut = await CutAsync(image, cancellation);
             image = await cluster.ReadImageAsync(cancellation);
-            ImmutableSortedDictionary<PartitionId, BrokerId> sources = cut.Validate(image, request.MayCarry);
+            BackupException? objection = null;
+            ImmutableSortedDictionary<PartitionId, BrokerId> sources = _needsNoProof
+                ? cut.Assess(image, mayCarry: true, out objection)
+                : cut.Validate(image, request.MayCarry);
             PartitionId[] carried = [.. ConsistentCut.PartitionsOf(image)
                 .Where(each => each.Topic.Name != InternalTopics.TransactionState && !sources.ContainsKey(each.Id))
                 .Select(each => each.Id)];
-            CarriedCuts.Validate(image, carried, cut.Paused, previous);
+            bool isProven = CanCarry(image, carried, cut.Paused) && objection is null;
             Absence = _firstError;
-            return await UploadAsync(image, sources, carried, cutAt, cancellation) with
+            BackupPoint point = await UploadAsync(image, sources, carried, cutAt, cancellation);
+            return point with
             {
+                IsUnproven = !isProven,
+                LastComplete = isProven && point.Carried.IsEmpty ? null
+                    : previous is { IsComplete: true } ? previous.Number
+                    : previous?.LastComplete,
                 Coordinators = cut.Paused.GroupBy(each => each.Id)
                     .ToImmutableSortedDictionary(each => each.Key, each => each.Min(report => report.End)),
             };
@@ -76,14 +90,30 @@ internal sealed class BackupRound(
             [.. ConsistentCut.PartitionsOf(image).Select(each => each.Id).Except(leaders.Select(each => each.Id))];
         if (leaderless.Length > 0 && !request.MayCarry)
             throw ConsistentCut.NoLeader(leaderless.Length);
-        CarriedCuts.Validate(image, leaderless, leaders, previous);
+        _needsNoProof = MayBeUnproven && leaderless.Length > 0;
+        if (!_needsNoProof)
+            CarriedCuts.Validate(image, leaderless, leaders, previous);
+    }
+
+    private bool CanCarry(ClusterImage image, PartitionId[] carried, IEnumerable<ReplicaReport> coordinators)
+    {
+        try
+        {
+            CarriedCuts.Validate(image, carried, coordinators, previous);
+            return true;
+        }
+        catch (BackupException) when (_needsNoProof)
+        {
+            return false;
+        }
     }
 
     private async Task<ConsistentCut> CutAsync(ClusterImage image, CancellationToken cancellation)
     {
-        List<ReplicaReport> paused = await ReportsAsync(BackupStep.Pause, cancellation);
+        List<ReplicaReport> paused =
+            await ReportsAsync(_needsNoProof ? BackupStep.TryPause : BackupStep.Pause, cancellation);
         int coordinators = image.FindTopic(InternalTopics.TransactionState)?.Partitions.Count ?? 0;
-        if (paused.Count < coordinators)
+        if (paused.Count < coordinators && !_needsNoProof)
             throw ConsistentCut.NoLeader(coordinators - paused.Count);
 
         List<ReplicaReport> cuts = await ReportsAsync(BackupStep.Cut, cancellation, CutStage.Offsets);
@@ -140,11 +170,11 @@ internal sealed class BackupRound(
         }
 
         var times = carried.Where(id => image.FindTopic(id.Topic) is not null)
-            .ToImmutableSortedDictionary(id => id, id => previous!.Carried.GetValueOrDefault(id, previous.Time));
+            .ToImmutableSortedDictionary(
+                id => id, id => previous?.Carried.GetValueOrDefault(id, previous.Time) ?? DateTimeOffset.UnixEpoch);
         return new(request.Number, cutAt, image.ClusterId, ImageCodec.Encode(image), partitions.ToImmutable())
         {
             Carried = times,
-            LastComplete = times.IsEmpty ? null : previous!.LastComplete ?? previous.Number,
         };
     }
 

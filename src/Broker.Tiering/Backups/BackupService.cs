@@ -6,6 +6,8 @@ using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Backups;
 
@@ -27,27 +29,32 @@ internal sealed class BackupService : IBackupCluster
     private readonly BackupHorizon _horizon;
     private readonly BackupMonitor _monitor;
     private readonly Random _random;
+    private readonly RepairRequests _repairs;
+    private readonly ScrubService _scrub;
     private BackupAgent _agent = null!;
     private CancellationToken _stopping;
     private BackupPoint? _latest;
     private long? _failingSince;
 
-    // Points up to this one refer to an object that the store has lost, so the next one reuses nothing.
-    private long _incompleteUpTo;
-    private long _rewrittenAt;
+    private volatile BackupPoint? _latestOwn;
 
-    public BackupService(StorageHost host, IObjectStore store)
+    public BackupService(StorageHost host, IObjectStore store, RepairRequests repairs)
     {
         (_host, _options, _time) = (host, host.Context.Options.Backup, host.Time);
         _archive = new BackupArchive(store);
         _horizon = new BackupHorizon(_archive);
         _random = new Random(_options.IsEnabled ? host.Context.Random.Next() : 0);
-        _monitor = new BackupMonitor(
-            _options, () => IsLeader, _time, host.Context.Loggers.CreateLogger("Broker.Backup"));
+        ILogger logger = host.Context.Loggers.CreateLogger("Broker.Backup");
+        _monitor = new BackupMonitor(_options, () => IsLeader, _time, logger);
+        _repairs = repairs;
+        _scrub = new ScrubService(host, _archive, repairs, () => IsLeader ? _latestOwn : null, logger);
     }
 
     /// <summary>Null if backups are off.</summary>
     public BackupHorizon? Horizon => _options.IsEnabled ? _horizon : null;
+
+    /// <summary>How long attempts fail before a point does without its proof. Outlasts a restart.</summary>
+    private TimeSpan UnprovenDelay => 3 * (CarryDelay + _options.Interval);
 
     private bool IsLeader => _host.Watch.Leadership.Leader == _host.Context.Options.Id;
 
@@ -61,6 +68,7 @@ internal sealed class BackupService : IBackupCluster
         _host.Run(ServeAsync);
         _host.Run(LeadAsync);
         _host.Run(TrackHorizonAsync);
+        _scrub.Start();
     }
 
     async Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) =>
@@ -89,7 +97,10 @@ internal sealed class BackupService : IBackupCluster
     {
         using var disk = new DiskReads(_host.Context.Scheduler, 1, "backup");
         int width = (int)Math.Clamp(_host.Context.Options.Resources.HeapBytes / 32 / ChunkPlan.ChunkBytes, 2, 16);
-        var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded);
+        var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded)
+        {
+            IsLost = _repairs.IsLost,
+        };
         _agent = new BackupAgent(_host.Cluster, _host, resources, _options.MaxPause, _time);
         _stopping = stopping;
         _host.Mesh.Serve(BackupRequest.Call, (_, request, _) => HandleAsync(request));
@@ -143,6 +154,7 @@ internal sealed class BackupService : IBackupCluster
                 if (!IsLeader)
                 {
                     (wait, retry, _latest, _failingSince) = (Min(period, Poll), FirstRetry, null, null);
+                    _latestOwn = null;
                     _monitor.Follow();
                 }
                 else if (await TryWritePointAsync(stopping) is { } point)
@@ -179,33 +191,41 @@ internal sealed class BackupService : IBackupCluster
             if (_latest?.Number != latest)
                 _latest = latest == 0 ? null : await _archive.FindPointAsync(latest, stopping);
             if (_latest?.Cluster == _host.Cluster.Image.ClusterId)
-                _monitor.Learn(_latest.Time);
+                _monitor.Learn((_latestOwn = _latest).Time);
             else if (_latest is not null)
                 await RequireSuccessorAsync(_latest, stopping);
 
-            BackupPoint? previous = Volatile.Read(ref _incompleteUpTo) > _rewrittenAt ? null : _latest;
+            // Below this level the other brokers learn of no lost objects, so they must reuse nothing.
+            bool isVerified = _host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups;
+            BackupPoint? previous = !isVerified && _latest?.Objects.Any(_repairs.IsLost) == true ? null : _latest;
+            TimeSpan failing = _failingSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
             var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest)
             {
-                MayCarry = previous?.LastComplete is not null
-                    || (_failingSince is { } since && _time.GetElapsedTime(since) >= CarryDelay),
+                MayCarry = previous is { IsComplete: false } || failing >= CarryDelay,
             };
-            var round = new BackupRound(this, request, previous, _time);
+            var round = new BackupRound(this, request, previous, _time)
+            {
+                // Without the previous point, the only backup of a leaderless partition would expire.
+                MayBeUnproven = isVerified && (previous is not null || latest == 0)
+                    && (previous is { IsUnproven: true } || failing >= UnprovenDelay),
+            };
             BackupPoint point = await round.RunAsync(stopping);
 
             // The conditional write alone would let a stalled former leader reuse the number of a deleted point.
             if (await _archive.LatestNumberAsync(stopping) != latest)
                 throw new BackupException("Another metadata leader has written a backup point meanwhile.");
             await _archive.WritePointAsync(point, stopping);
-            if (previous is null)
-                _rewrittenAt = latest;
             _monitor.Succeeded(point, round.Absence);
             _failingSince = null;
-            return _latest = point;
+            return _latestOwn = _latest = point;
         }
         catch (IOException failure)
         {
             _monitor.Failed(failure.Message);
             _failingSince ??= _time.GetTimestamp();
+
+            // The store may have corrupted the point, which the agents then cannot read.
+            _latest = null;
             return null;
         }
     }
@@ -233,12 +253,7 @@ internal sealed class BackupService : IBackupCluster
     {
         try
         {
-            if (await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping) is { } key)
-            {
-                _monitor.LogMissing(_archive.NameOf(key));
-                Volatile.Write(ref _incompleteUpTo, latest.Number);
-            }
-
+            await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping);
             _monitor.Swept(null);
         }
         catch (IOException failure)

@@ -11,8 +11,7 @@ internal static class BackupSweep
 {
     private const int Width = 8;
 
-    /// <returns>The key of an object that the latest point needs and the store lacks, if there is one.</returns>
-    public static async Task<string?> RunAsync(
+    public static async Task RunAsync(
         BackupArchive archive, BackupPoint latest, int retained, CancellationToken cancellation)
     {
         IObjectStore store = archive.Store;
@@ -37,9 +36,6 @@ internal static class BackupSweep
             await DeleteAsync(
                 [.. sizes.Keys.Where(key => BackupObject.PointOf(key) <= first && !needed.Contains(key))]);
         }
-
-        return latest.Objects.Where(each => sizes.GetValueOrDefault(each.Key, -1) != each.Length)
-            .Select(each => each.Key).FirstOrDefault();
 
         Task DeleteAsync(string[] keys) => Concurrently.ForEachAsync(
             keys, Width, async key => (await store.DeleteAsync(key, cancellation)).ThrowIfFailed());

@@ -21,6 +21,9 @@ internal static class CarriedCuts
         if (previous?.Cluster != image.ClusterId)
             throw Refusal("there is no earlier backup to keep");
 
+        if (previous.IsUnproven)
+            throw Refusal("the earlier backup is not provably consistent");
+
         HashSet<TopicPartition> names = [.. leaderless.Select(id => NameOf(image, id))];
         if (names.Any(each => InternalTopics.IsInternal(each.Topic) && each.Topic != InternalTopics.ConsumerOffsets))
             throw Refusal("other topics depend on the schemas and transaction coordinators");

@@ -11,7 +11,7 @@ internal enum CutStage : byte
     /// <summary>Committed offsets, so that no consumer is ahead of the data.</summary>
     Offsets,
 
-    /// <summary>Partitions with share groups, so that a finished job has its results and its dead letter.</summary>
+    /// <summary>The state of share groups, so that a finished job has its results and its dead letter.</summary>
     Queues,
 
     Records,
@@ -57,7 +57,14 @@ internal sealed record ConsistentCut(
     /// <param name="image">Read after the last cut.</param>
     /// <param name="mayCarry">Leaves out the partitions without a leader, except for coordinators.</param>
     /// <exception cref="BackupException">The cut is not provably consistent.</exception>
-    public ImmutableSortedDictionary<PartitionId, BrokerId> Validate(ClusterImage image, bool mayCarry = false)
+    public ImmutableSortedDictionary<PartitionId, BrokerId> Validate(ClusterImage image, bool mayCarry = false) =>
+        Assess(image, mayCarry, out BackupException? objection) is var sources && objection is null
+            ? sources
+            : throw objection;
+
+    /// <summary>Like <see cref="Validate"/>, but returns why the cut is not provably consistent.</summary>
+    public ImmutableSortedDictionary<PartitionId, BrokerId> Assess(
+        ClusterImage image, bool mayCarry, out BackupException? objection)
     {
         ILookup<PartitionId, ReplicaReport> leaders = Paused.Concat(Cuts).ToLookup(report => report.Id);
         var voters = Terms.Select(report => (report.Id, report.Broker, report.Term)).ToHashSet();
@@ -79,10 +86,9 @@ internal sealed record ConsistentCut(
                 hasCommitted |= !resumed.Contains((id, leader.Term, leader.Commits));
         }
 
-        if (unconfirmed > 0)
-            throw NoLeader(unconfirmed);
-        return hasCommitted
-            ? throw new BackupException("A transaction committed during the cut. Raise backup.max.pause.ms.")
-            : sources.ToImmutable();
+        objection = unconfirmed > 0 ? NoLeader(unconfirmed)
+            : hasCommitted ? new BackupException("A transaction committed during the cut. Raise backup.max.pause.ms.")
+            : null;
+        return sources.ToImmutable();
     }
 }

@@ -11,7 +11,11 @@ namespace Broker.Tiering.Backups;
 /// <summary>A leader's applied state at one moment. It pins the entries to upload until it is disposed.</summary>
 internal sealed class PartitionCut : IDisposable
 {
-    private PartitionCut(Replica replica, TimeProvider time) => (Replica, Pin) = (replica, new LogPin(replica, time));
+    private readonly Partition _partition;
+    private readonly ShareReplica? _share;
+
+    private PartitionCut(Replica replica, Partition partition, ShareReplica? share, TimeProvider time) =>
+        (Replica, _partition, _share, Pin) = (replica, partition, share, new LogPin(replica, time));
 
     public Replica Replica { get; }
 
@@ -44,12 +48,11 @@ internal sealed class PartitionCut : IDisposable
         TimeProvider time,
         CancellationToken cancellation)
     {
-        var cut = new PartitionCut(replica, time);
+        var cut = new PartitionCut(replica, partition, share, time);
         bool isUnchanged = false;
         try
         {
-            cut.Snapshot = await replica.SnapshotAsync(
-                IsNeeded, whole => cut.Describe(whole, partition, share), cancellation);
+            cut.Snapshot = await replica.SnapshotAsync(IsNeeded, cut.Describe, cancellation);
         }
         finally
         {
@@ -64,29 +67,71 @@ internal sealed class PartitionCut : IDisposable
         bool IsNeeded(LogIndex applied)
         {
             cut.Status = replica.Status;
-            PartitionLog log = replica.Log;
-            isUnchanged = previous is not null && previous.Last == applied
-                && previous.LastTerm == log.TermOf(previous.Last) && previous.First >= log.SendableIndex
-                && (!previous.OmitsTiered || partition.Settings.IsTiered);
+            isUnchanged = cut.IsAsIn(previous, applied);
             return !isUnchanged;
+        }
+    }
+
+    /// <summary>
+    /// Adds the records that were applied since the cut, and keeps its state. So a job that is finished in any queue's
+    /// cut has its results in all others. Returns false if the replica has lost the leadership.
+    /// </summary>
+    public async Task<bool> ExtendAsync(PartitionBackup? previous, CancellationToken cancellation)
+    {
+        (bool isIdle, bool isUnchanged) = (false, false);
+        LogBase? later = await Replica.SnapshotAsync(HasGrown, Extend, cancellation);
+        if (isUnchanged)
+        {
+            Snapshot = null;
+            Dispose();
+        }
+
+        return isIdle || later is not null;
+
+        bool HasGrown(LogIndex applied)
+        {
+            isIdle = applied == Outline.Last;
+            isUnchanged = isIdle && IsAsIn(previous, applied);
+            return !isIdle && Replica.Status.Term == Status.Term;
+        }
+
+        LogBase Extend(LogBase whole)
+        {
+            if (Evictable is { } range)
+                Evictable = range with { Terms = range.Terms.Insert(0, (Outline.Last + 1, Status.Term)) };
+            Outline = Outline with
+            {
+                Last = whole.Checkpoint.Index,
+                LastTerm = whole.Checkpoint.Term,
+                EndOffset = Replica.HighWatermark,
+                OpenProducers = [.. Outline.OpenProducers.Union(OpenProducers())],
+            };
+            return whole;
         }
     }
 
     public void Dispose() => Pin.Dispose();
 
+    private bool IsAsIn(PartitionBackup? previous, LogIndex applied) =>
+        previous is not null && previous.Last == applied && previous.LastTerm == Replica.Log.TermOf(applied)
+        && previous.First >= Replica.Log.SendableIndex && (!previous.OmitsTiered || _partition.Settings.IsTiered);
+
+    private IEnumerable<ProducerId> OpenProducers() => _partition.Producers.CommittedState()
+        .Where(each => each.Value.IsOpen).Select(each => each.Key).Union(_share?.HoldingProducers() ?? []);
+
     // On the group's loop, so that everything is as of the checkpoint.
-    private LogBase? Describe(LogBase snapshot, Partition partition, ShareReplica? share)
+    private LogBase? Describe(LogBase snapshot)
     {
         PartitionLog log = Replica.Log;
-        Manifest = partition.Remote.Manifest;
+        Manifest = _partition.Remote.Manifest;
 
         // Turning tiering off deletes what is not on the disk, which would be all tiered records after a restore.
-        LogIndex first = partition.Settings.IsTiered && Manifest is { Entries.Length: > 0 } tiered
+        LogIndex first = _partition.Settings.IsTiered && Manifest is { Entries.Length: > 0 } tiered
             ? LogIndex.Max(snapshot.LogStartIndex, tiered.LastIndex + 1)
             : snapshot.LogStartIndex;
         bool omitsTiered = first > snapshot.LogStartIndex;
-        if (partition.Settings.IsTiered && snapshot.Segments.IsEmpty && OffsetOf(first, snapshot) is { } offset)
-            Evictable = new EvictableRange(partition.Remote, offset, TermsOf(first, snapshot.Checkpoint.Index));
+        if (_partition.Settings.IsTiered && snapshot.Segments.IsEmpty && OffsetOf(first, snapshot) is { } offset)
+            Evictable = new EvictableRange(_partition.Remote, offset, TermsOf(first, snapshot.Checkpoint.Index));
         if (first > snapshot.Index)
         {
             if (log.TermOf(first - 1) is not { } term)
@@ -101,8 +146,6 @@ internal sealed class PartitionCut : IDisposable
             };
         }
 
-        IEnumerable<ProducerId> open =
-            partition.Producers.CommittedState().Where(each => each.Value.IsOpen).Select(each => each.Key);
         Truncations = log.Truncations;
         Outline = new PartitionBackup
         {
@@ -112,7 +155,7 @@ internal sealed class PartitionCut : IDisposable
             LastTerm = snapshot.Checkpoint.Term,
             EndOffset = Replica.HighWatermark,
             OmitsTiered = omitsTiered,
-            OpenProducers = [.. open.Union(share?.HoldingProducers() ?? [])],
+            OpenProducers = [.. OpenProducers()],
         };
         return snapshot;
     }

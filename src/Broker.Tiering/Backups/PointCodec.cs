@@ -17,6 +17,10 @@ internal static class PointCodec
         WriteMap(writer, point.Coordinators, offset => writer.Write7BitEncodedInt64(offset.Value));
         WriteMap(writer, point.Carried, writer.WriteTime);
         writer.Write7BitEncodedInt64(point.LastComplete ?? 0);
+
+        // Only from feature level 10, whose metadata an older version refuses.
+        if (point.IsUnproven)
+            writer.Write(true);
     });
 
     /// <summary>Null if the bytes are corrupt.</summary>
@@ -33,6 +37,7 @@ internal static class PointCodec
             Coordinators = ReadMap(reader, () => new Offset(reader.Read7BitEncodedInt64())),
             Carried = ReadMap(reader, reader.ReadTime),
             LastComplete = reader.Read7BitEncodedInt64() is > 0 and long number ? number : null,
+            IsUnproven = reader.BaseStream.ReadByte() > 0,
         };
     }
 
@@ -97,7 +102,7 @@ internal static class PointCodec
     private static ImmutableSortedDictionary<PartitionId, T> ReadMap<T>(BinaryReader reader, Func<T> read) =>
         reader.ReadList(() => KeyValuePair.Create(reader.ReadPartitionId(), read())).ToImmutableSortedDictionary();
 
-    private static void Write(BinaryWriter writer, BackupObject stored)
+    public static void Write(BinaryWriter writer, BackupObject stored)
     {
         writer.Write7BitEncodedInt64(stored.Point);
         writer.WriteGuid(stored.Id);
@@ -105,6 +110,6 @@ internal static class PointCodec
         writer.Write(stored.Checksum);
     }
 
-    private static BackupObject ReadObject(BinaryReader reader) =>
+    public static BackupObject ReadObject(BinaryReader reader) =>
         new(reader.Read7BitEncodedInt64(), reader.ReadGuid(), reader.ReadInt32(), reader.ReadUInt32());
 }

@@ -13,7 +13,11 @@ namespace Broker.Tiering.Backups;
 /// <param name="NewId">Thread-safe.</param>
 /// <param name="Uploaded">Counts bytes.</param>
 internal sealed record UploadResources(
-    BackupArchive Archive, DiskReads Disk, int Width, Func<Guid> NewId, Action<long> Uploaded);
+    BackupArchive Archive, DiskReads Disk, int Width, Func<Guid> NewId, Action<long> Uploaded)
+{
+    /// <summary>Such an object is not reused. Thread-safe.</summary>
+    public Func<BackupObject, bool> IsLost { get; init; } = _ => false;
+}
 
 /// <summary>
 /// Uploads a broker's part of one backup point. It remembers its objects, so the attempts at a point add up even if
@@ -39,6 +43,8 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         PartitionBackup outline = cut.Outline;
         Uploaded known = _uploaded.GetOrAdd(outline.Id, id => new Uploaded(previous?.Partitions.GetValueOrDefault(id)));
         known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
+        known.Segments.RemoveAll(copy => copy.Objects.Any(resources.IsLost));
+        known.Chunks.RemoveAll(chunk => resources.IsLost(chunk.Object));
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
 
         // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.

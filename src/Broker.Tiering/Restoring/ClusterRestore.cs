@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
@@ -8,6 +9,7 @@ using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Restoring;
 
@@ -21,6 +23,9 @@ internal sealed record RestoreRequest
 
     /// <summary>Overrides <see cref="ClusterRestore.Objection"/>, and does not wait for the old cluster.</summary>
     public bool Force { get; init; }
+
+    /// <summary>Restores an unproven point, and partitions whose backup has lost objects.</summary>
+    public bool AcceptsLoss { get; init; }
 }
 
 internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas, long Bytes, long TotalBytes);
@@ -79,6 +84,9 @@ internal sealed class ClusterRestore
     /// <summary>The claim of the cluster that the restore takes the prefix from; null if there is none.</summary>
     public StoreClaim? Owner { get; private set; }
 
+    /// <summary>What the restored cluster lacks, as far as the last run has found.</summary>
+    public IReadOnlyList<RestoreLoss> Losses { get; private set; } = [];
+
     /// <summary>What this broker downloads.</summary>
     public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
 
@@ -110,6 +118,7 @@ internal sealed class ClusterRestore
         {
             if (Objection is not null && !_request.Force)
                 throw new BackupException(Objection);
+            RequireProof();
             CheckSpace();
             if (await MayTakeOverAsync(waiting, cancellation)
                 && (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation)))
@@ -265,6 +274,33 @@ internal sealed class ClusterRestore
         }
     }
 
+    private void RequireProof()
+    {
+        if (Plan.Point is not { IsUnproven: true } point || _request.AcceptsLoss)
+            return;
+        throw new BackupException(
+            $"Backup point {point.Number} may hold a part of a transaction or lack schemas, because partitions had no "
+            + "leader. To restore it, add --accept-data-loss."
+            + (point.LastComplete is { } complete ? $" For the last complete point, add --point {complete}." : ""));
+    }
+
+    // They do not stop the restore: the manifest keeps listing such an object, so it can still be put back.
+    private async Task FindTieredLossesAsync(CancellationToken cancellation)
+    {
+        List<RestoreLoss> losses = [.. Losses];
+        var tiered = Plan.Point.Partitions.RemoveRange(
+            Plan.Point.Partitions.Keys.Where(id => !Plan.Original.FindTopic(id.Topic)!.Settings.IsTiered));
+        await PresenceCheck.RunAsync(
+            _source, Plan.Point with { Partitions = tiered }, Add, () => Task.CompletedTask, cancellation);
+        Losses = losses;
+
+        void Add(NeededObject lost)
+        {
+            if (lost.Entry is { } entry)
+                losses.Add(new(lost.Partition, LossKind.Tiered, entry.First, entry.Next, [lost.Key]));
+        }
+    }
+
     private void CheckSpace()
     {
         string existing = _root;
@@ -311,7 +347,9 @@ internal sealed class ClusterRestore
             record,
             record.Point == Plan.Point.Number ? Plan.Point : await _source.ReadPointAsync(record.Point, cancellation));
 
+        RequireProof();
         await RestoreReplicasAsync(directory, report, cancellation);
+        await FindTieredLossesAsync(cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();
         metadata.Replace(directory.MetadataPath, _options.Id, directory.First, Plan.Metadata);
         directory.ReplaceCluster(record.Cluster);
@@ -327,15 +365,31 @@ internal sealed class ClusterRestore
         var gate = new Lock();
         BrokerOptions options = DerivedDefaults.Apply(_options, _environment.Limits);
         using var storage = new NodeStorage(directory, _environment, options);
-        var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes));
+        var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes))
+        {
+            Accepted = new AcceptedLosses(_store, Plan.Record),
+            AcceptsLoss = _request.AcceptsLoss,
+        };
+        await restore.Accepted.LoadAsync(cancellation);
+        ConcurrentQueue<string> refused = new();
         int width = (int)Math.Clamp(options.Resources.HeapBytes / HeapPerReplica, 1, MaxWidth);
         await Concurrently.ForEachAsync(replicas, width, async replica =>
         {
             cancellation.ThrowIfCancellationRequested();
-            await restore.RestoreAsync(replica.Topic, replica.Id, cancellation);
-            Advance(1, 0);
+            ImmutableArray<RestoreLoss> losses = await restore.RestoreAsync(replica.Topic, replica.Id, cancellation);
+            foreach (RestoreLoss loss in losses)
+                refused.Enqueue(loss.Describe(Plan.Original));
+            Advance(losses.IsEmpty ? 1 : 0, 0);
         });
         storage.Power.Stop();
+        Losses = [.. restore.Accepted.All];
+        if (!refused.IsEmpty)
+        {
+            throw new BackupException(
+                $"Backup point {Plan.Point.Number} is incomplete:\n  "
+                + $"{string.Join("\n  ", refused.Order(StringComparer.Ordinal))}\nAll other partitions are restored. "
+                + "Put the objects back and repeat the command, or add --accept-data-loss to finish without them.");
+        }
 
         void Advance(int finished, long bytes)
         {

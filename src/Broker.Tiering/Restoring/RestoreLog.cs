@@ -66,7 +66,7 @@ internal sealed class RestoreLog(IObjectStore store)
     public async Task FinishAsync(RestoreRecord record, BrokerId broker, CancellationToken cancellation) =>
         (await store.PutAsync(MarkOf(record, broker), record.Encode(), cancellation)).ThrowIfFailed();
 
-    private static string FolderOf(RestoreRecord record) =>
+    public static string FolderOf(RestoreRecord record) =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{record.Generation:D6}");
 
     private static string MarkOf(RestoreRecord record, BrokerId broker) => $"{FolderOf(record)}/broker-{broker}";

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Tiering.Backups;
 
 namespace Broker.Tiering.Restoring;
@@ -17,6 +18,9 @@ internal sealed class RestorePlan
     private const long ProducerIdFloor = 10_000_000_000_000;
     private const long IndexGap = 1_000_000;
 
+    /// <summary>For the download, and for the operator to raise the retention.</summary>
+    private static readonly TimeSpan ExtensionMargin = TimeSpan.FromHours(1);
+
     private readonly long _index;
     private int _placed;
 
@@ -24,6 +28,9 @@ internal sealed class RestorePlan
     {
         (Record, Point, Original) = (record, point, point.DecodeImage());
         _index = Original.Index + IndexGap;
+        ImmutableSortedDictionary<string, string> configs = Original.ConfigsOf(BrokerId.None);
+        if ((RetentionExtension = ExtensionFor(configs)) is { } extension)
+            configs = configs.SetItem(BackupSettings.RetentionExtension.Key, $"{(long)extension.TotalMilliseconds}");
         Image = Original with
         {
             Index = _index,
@@ -31,8 +38,9 @@ internal sealed class RestorePlan
             NextProducerId = Math.Max(Original.NextProducerId + ProducerIdGap, record.Generation * ProducerIdFloor),
             RemoteStorageClaim = null,
             Brokers = Original.Brokers.Clear(),
-            BrokerConfigs =
-                Original.BrokerConfigs.RemoveRange(Original.BrokerConfigs.Keys.Where(id => id != BrokerId.None)),
+            BrokerConfigs = configs.IsEmpty
+                ? Original.BrokerConfigs.Clear()
+                : Original.BrokerConfigs.Clear().Add(BrokerId.None, configs),
             Topics = Original.Topics.SetItems(
                 [.. Original.Topics.Values.Select(topic => KeyValuePair.Create(topic.Name, Place(topic)))]),
         };
@@ -47,6 +55,9 @@ internal sealed class RestorePlan
 
     public ClusterImage Image { get; }
 
+    /// <summary>Null unless the point is so old that retention would delete much of it at once.</summary>
+    public TimeSpan? RetentionExtension { get; }
+
     public StoredMetadata Metadata => new(Image, (long)Record.Generation * TermFloor, Record.Voters);
 
     public IEnumerable<(TopicImage Topic, PartitionId Id)> ReplicasOn(BrokerId broker) =>
@@ -54,6 +65,21 @@ internal sealed class RestorePlan
 
     /// <summary>What a replica downloads.</summary>
     public long BytesOf(PartitionId id) => Point.Partitions.GetValueOrDefault(id)?.Bytes ?? 0;
+
+    private TimeSpan? ExtensionFor(ImmutableSortedDictionary<string, string> configs)
+    {
+        // In milliseconds, as the other brokers read both times.
+        long age = Record.Time.ToUnixTimeMilliseconds() - Point.Time.ToUnixTimeMilliseconds();
+        long negligible = Original.Topics.Values.Select(topic => topic.Settings)
+            .Where(settings => settings is { Deletes: true, RetentionMs: >= 0 })
+            .Select(settings => settings.RetentionMs / 10).Append((long)ExtensionMargin.TotalMilliseconds).Min();
+        if (Original.Level < FeatureLevel.VerifiedBackups || age <= negligible)
+            return null;
+
+        Setting<TimeSpan> setting = BackupSettings.RetentionExtension;
+        TimeSpan earlier = setting.Read(configs.GetValueOrDefault(setting.Key, "0")) as TimeSpan? ?? TimeSpan.Zero;
+        return earlier + TimeSpan.FromMilliseconds(age) + ExtensionMargin;
+    }
 
     private TopicImage Place(TopicImage topic)
     {

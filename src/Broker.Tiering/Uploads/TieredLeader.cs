@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Remote;
-using Broker.Server.Timing;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Objects;
 
@@ -135,9 +134,9 @@ internal sealed class TieredLeader : IDisposable
             if (_changes.IsReady(RetirePause))
                 _changes.Start(_writer.RetireAsync, _ended.Token);
         }
-        else if (isReady && missing is not null && CanReupload(missing))
+        else if (isReady && NextReupload(missing) is { } lost)
         {
-            _reuploads.Start(cancellation => ReuploadAsync(missing, cancellation), _ended.Token);
+            _reuploads.Start(cancellation => ReuploadAsync(lost, cancellation), _ended.Token);
         }
         else if (isReady && IsMergeDue(manifest))
         {
@@ -164,6 +163,20 @@ internal sealed class TieredLeader : IDisposable
 
         _mergedVersion = manifest.Version;
         return MergePolicy.Find(manifest, _partition.Settings, _shared.Options.ObjectBytes) is not null;
+    }
+
+    private MissingRange? NextReupload(MissingRange? unconfirmed)
+    {
+        if (unconfirmed is not null && CanReupload(unconfirmed))
+            return unconfirmed;
+        while (_reuploads.IsReady() && _shared.Repairs.Take(_replica.Id) is { } entry)
+        {
+            var lost = new MissingRange(entry.First, entry.Next, entry);
+            if (CanReupload(lost))
+                return lost;
+        }
+
+        return null;
     }
 
     private bool CanReupload(MissingRange missing) => Uploads && missing != _reuploaded && _reuploads.IsReady()
@@ -200,7 +213,7 @@ internal sealed class TieredLeader : IDisposable
             return;
         }
 
-        long olderThan = settings.RetentionMs < 0 ? -1 : _shared.Time.ExpiryNow() - settings.RetentionMs;
+        long olderThan = settings.RetentionMs < 0 ? -1 : _shared.RetentionNow() - settings.RetentionMs;
         long? maxBytes =
             settings.RetentionBytes < 0 ? null : settings.RetentionBytes - _replica.Log.KnownBytesFrom(manifest.End);
         (Offset start, Offset cut) = (_partition.Replica.LogStart, Offset.Zero);

@@ -5,6 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions.Reading;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Uploads;
@@ -44,6 +45,11 @@ internal sealed class UploadResources
 
     /// <summary>The first offset that a share group needs. Call it on the group's loop.</summary>
     public required Func<PartitionId, Offset?> KeepFrom { get; init; }
+
+    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
+    public required Func<long> RetentionNow { get; init; }
+
+    public required RepairRequests Repairs { get; init; }
 
     public required TimeProvider Time { get; init; }
 

@@ -11,6 +11,7 @@ using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Uploads;
 
@@ -46,7 +47,8 @@ internal sealed class UploadService
     private volatile UploadStatus _status = UploadStatus.Empty;
 
     /// <param name="ownStore">The same store without its origin.</param>
-    public UploadService(StorageHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership)
+    public UploadService(
+        StorageHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership, RepairRequests repairs)
     {
         (RemoteLogOptions options, TimeProvider time) = (host.Context.Options.RemoteLog, host.Time);
         (_replicas, _partitions) = (host.Replicas, host.Partitions);
@@ -72,6 +74,8 @@ internal sealed class UploadService
             Grace = new GracePeriod(options.DeleteDelay, time),
             Disk = new DiskReads(host.Context.Scheduler, DiskLoops, "upload"),
             KeepFrom = host.KeepFrom,
+            RetentionNow = host.RetentionNow,
+            Repairs = repairs,
             Time = time,
             Logger = host.Context.Loggers.CreateLogger("Broker.Tiering"),
         };

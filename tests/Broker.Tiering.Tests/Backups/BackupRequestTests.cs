@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Verifying;
 using Xunit;
 
 namespace Broker.Tiering.Tests.Backups;
@@ -9,6 +10,17 @@ public sealed class BackupRequestTests
     private const string Uuid = "030201000504070608090A0B0C0D0E0F";
     private const string Request = $"{Uuid}02000000000000000100000000000000E803000000000000020101";
     private const string Response = $"01650101{Uuid}070200000000030401010174050000000001{Uuid}07";
+
+    [Fact]
+    public void The_bytes_of_a_repair_request_never_change()
+    {
+        const string Repair = $"01{Uuid}070000000002{Uuid}0300000004000000";
+        var id = new PartitionId(new(new Guid(Convert.FromHexString(Uuid))), 7);
+        NeededObject[] lost = [new(id, new BackupObject(2, id.Topic.Value, 3, 4), null)];
+        Assert.Equal(175, RepairRequests.Call.Method.Number);
+        Assert.Equal(Repair, Convert.ToHexString(RepairRequests.Call.Request.Encode(lost).Span));
+        Assert.Equal(lost, RepairRequests.Call.Request.Decode(Convert.FromHexString(Repair)));
+    }
 
     [Fact]
     public void The_wire_bytes_never_change()

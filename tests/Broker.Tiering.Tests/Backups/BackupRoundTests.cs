@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
 using Broker.Tiering.Backups;
+using Xunit;
 
 namespace Broker.Tiering.Tests.Backups;
 
@@ -75,6 +76,31 @@ public sealed class BackupRoundTests : IBackupCluster
         BackupPoint recovered = await RunAfterAsync(second, mayCarry: true);
         Assert.Empty(recovered.Carried);
         Assert.Null(recovered.LastComplete);
+    }
+
+    [Theory]
+    [InlineData("__transaction_state")]
+    [InlineData("__schema_registry")]
+    public async Task A_leaderless_internal_partition_makes_the_points_unproven_instead_of_stopping_them(string name)
+    {
+        (BackupPoint complete, ClusterImage healthy) = (await RunAsync() with { Number = 7 }, _image);
+        var topic = new TopicId(new Guid(2, 0, 0, new byte[8]));
+        _image = _image.Apply([new TopicCreated(topic, name, [Brokers], _image.Topics["orders"].Configs)], 2);
+        await Assert.ThrowsAsync<BackupException>(() => RunAfterAsync(complete, mayCarry: true));
+
+        BackupPoint point = await RunUnprovenAsync(await RunUnprovenAsync(complete));
+        Assert.Equal((true, 7), (point.IsUnproven, point.LastComplete));
+        Assert.Equal([Orders], point.Partitions.Keys);
+
+        _image = healthy;
+        Assert.True(await RunUnprovenAsync(point) is { IsComplete: true, LastComplete: null });
+
+        async Task<BackupPoint> RunUnprovenAsync(BackupPoint previous)
+        {
+            var request = new BackupRequest(Guid.Empty, 8, 0, default) { MayCarry = true };
+            var round = new BackupRound(this, request, previous, TimeProvider.System) { MayBeUnproven = true };
+            return PointCodec.Decode(PointCodec.Encode(await round.RunAsync(CancellationToken.None)), "")!;
+        }
     }
 
     [Fact]

@@ -90,12 +90,14 @@ internal sealed class BackupSite : IDisposable
         string name, int broker, int brokers, RestoreRequest request, IObjectStore store) => ClusterRestore.PlanAsync(
             OptionsOf(name, broker, brokers, Bucket), NewEnvironment(), store, store, request, Token);
 
-    public async Task<TestCluster> RestoreAsync(string name, int brokers, long? point = null, string bucket = Bucket)
+    public async Task<TestCluster> RestoreAsync(
+        string name, int brokers, long? point = null, string bucket = Bucket, bool acceptsLoss = false)
     {
         // All plan first, so they compete to create the restore as they would on separate hosts.
         List<ClusterRestore> restores = [];
+        var request = new RestoreRequest { Point = point, Force = bucket == Bucket, AcceptsLoss = acceptsLoss };
         for (int id = 1; id <= brokers; id++)
-            restores.Add(await PlanAsync(name, id, brokers, new() { Point = point, Force = bucket == Bucket }, bucket));
+            restores.Add(await PlanAsync(name, id, brokers, request, bucket));
         await Task.WhenAll(restores.Select(restore => restore.RunAsync(_ => { }, null, Token)));
         return await StartAsync(name, brokers, bucket);
     }
@@ -117,7 +119,7 @@ internal sealed class BackupSite : IDisposable
         Directory.Delete(_root, recursive: true);
     }
 
-    private BrokerEnvironment NewEnvironment() =>
+    public BrokerEnvironment NewEnvironment() =>
         BrokerEnvironment.Real(RestoreTime, new Random(), NullLoggerFactory.Instance);
 
     private string UrlOf(string bucket) => new Uri(Directory.CreateDirectory(PathOf(bucket)).FullName).AbsoluteUri;

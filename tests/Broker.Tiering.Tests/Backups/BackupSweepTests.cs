@@ -47,6 +47,6 @@ public sealed class BackupSweepTests
         var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(partition.Id, partition);
         var point = new BackupPoint(number, default, default, [], partitions) { LastComplete = lastComplete };
         await archive.WritePointAsync(point, Token);
-        Assert.Null(await BackupSweep.RunAsync(archive, point, retained: 2, Token));
+        await BackupSweep.RunAsync(archive, point, retained: 2, Token);
     }
 }

@@ -8,7 +8,9 @@ using Broker.Server.Node;
 using Broker.Server.Partitions.Reading;
 using Broker.Testing;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Tests.Restoring;
 using Microsoft.Extensions.Time.Testing;
+using Xunit;
 
 namespace Broker.Tiering.Tests.Backups;
 
@@ -249,6 +251,45 @@ public sealed class PartitionCutTests
         restored[1].Start();
         await BackupSite.UntilAsync("the lost state to be noticed", () => Task.FromResult(
             restored[1].Node.Services?.Health.Current().Any(each => each.Kind == "state_lost") == true));
+    }
+
+    [Fact]
+    public async Task A_queue_has_the_jobs_but_not_the_acknowledgements_from_between_the_two_stages()
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using (TestCluster cluster = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await cluster.ConnectAsync(Token))
+        {
+            await client.Queues.CreateAsync("jobs", new() { Partitions = 1 }, Token);
+            await using var producer = client.CreateProducer<string, string>();
+            await producer.SendAsync("jobs", "k", "finished", Token);
+            await ClusterRestoreTests.ReceiveAsync(client, 1);
+            await producer.SendAsync("jobs", "k", "passed on", Token);
+
+            (var image, NodeReplicas replicas) = (cluster[1].Node.Cluster!.Image, ReplicasOf(cluster));
+            var id = new PartitionId(image.FindTopic("jobs")!.Id, 0);
+            var partition = replicas.Partitions.Find(id)!;
+            await BackupSite.UntilAsync("the first job", () => Task.FromResult(partition.BacklogStart.Value == 1));
+            using PartitionCut cut = (await PartitionCut.TakeAsync(
+                replicas.Host.Find(id)!, partition, replicas.Queues.Replicas.Find(id), null, TimeProvider.System,
+                Token))!;
+            await ClusterRestoreTests.ReceiveAsync(client, 1);
+            await producer.SendAsync("jobs", "k", "received", Token);
+            Assert.True(await cut.ExtendAsync(null, Token));
+
+            using var disk = new DiskReads(new ThreadScheduler(), 1);
+            var uploader = new PointUploader(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null);
+            var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty
+                .Add(id, await uploader.UploadAsync(cut, cut.Snapshot!, Token));
+            await site.Archive.WritePointAsync(
+                new(1, TimeProvider.System.GetUtcNow(), image.ClusterId, Metadata.ImageCodec.Encode(image), partitions),
+                Token);
+        }
+
+        await using TestCluster restored = await site.RestoreAsync("new", 1);
+        await using BrokerClient reader = await restored.ConnectAsync(Token);
+        Assert.Equal(["passed on", "received"], await ClusterRestoreTests.ReceiveAsync(reader, 2));
     }
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)

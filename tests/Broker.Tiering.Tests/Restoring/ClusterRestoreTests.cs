@@ -10,6 +10,7 @@ using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Tests.Backups;
+using Broker.Tiering.Verifying;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
 namespace Broker.Tiering.Tests.Restoring;
@@ -262,7 +263,7 @@ public sealed class ClusterRestoreTests
         Assert.ThrowsAsync<TimeoutException>(
             () => restore.RunAsync(_ => { }, _ => throw new TimeoutException(), Token));
 
-    private static Task CreateAsync(TestCluster cluster, string topic, params (string Key, string? Value)[] configs) =>
+    internal static Task CreateAsync(TestCluster cluster, string topic, params (string Key, string? Value)[] configs) =>
         cluster.CreateTopicAsync(
             topic, new Client.TopicSettings { Partitions = 1, Configs = configs.ToDictionary() }, Token);
 
@@ -314,7 +315,7 @@ public sealed class ClusterRestoreTests
     }
 
     /// <summary>Accepts jobs, and returns them sorted.</summary>
-    private static async Task<List<string>> ReceiveAsync(BrokerClient client, int count)
+    internal static async Task<List<string>> ReceiveAsync(BrokerClient client, int count)
     {
         List<string> jobs = [];
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120));

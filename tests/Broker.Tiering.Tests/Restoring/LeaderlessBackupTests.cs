@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Tests.Backups;
+using Xunit;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
 namespace Broker.Tiering.Tests.Restoring;
@@ -46,7 +47,7 @@ public sealed class LeaderlessBackupTests
     }
 
     [Fact]
-    public async Task No_point_is_written_if_it_would_hold_half_of_a_transaction()
+    public async Task A_point_that_may_hold_half_of_a_transaction_comes_late_and_needs_consent()
     {
         using var site = new BackupSite();
         await using TestCluster old = await site.StartAsync("old", 3);
@@ -69,8 +70,18 @@ public sealed class LeaderlessBackupTests
 
         // One point may have been cut before the outage.
         Assert.InRange(await site.Archive.LatestNumberAsync(Token), last, last + 1);
+        await CommitAsync(client, "later", "orders");
+        BackupPoint unproven = await site.NextPointAsync(carried: 1);
+        Assert.True(unproven.IsUnproven);
+        await UntilReportedAsync(old, "may hold a part of a transaction");
+        var refused = await Assert.ThrowsAsync<BackupException>(() => site.RestoreAsync("new", 1, null, "copy"));
+        Assert.Contains($"--point {unproven.LastComplete}", refused.Message);
+        await using (TestCluster restored = await site.RestoreAsync("new", 1, null, "copy", acceptsLoss: true))
+        await using (BrokerClient reader = await restored.ConnectAsync(Token))
+            Assert.Equal(["before", "after", "later"], (await ReadAsync(reader, "orders")).Select(each => each.Value));
+
         holder.Start();
-        await site.NextPointAsync();
+        await UntilAsync("a complete point", async () => (await site.NextPointAsync()).IsComplete);
     }
 
     private static async Task CreateTopicsAsync(TestCluster cluster)

@@ -69,6 +69,7 @@ internal abstract class BucketCommand : Command
         ["openTransactions"] = OpenTransactionsOf(point),
         ["untieredBytes"] = point.Partitions.Values.Sum(partition => partition.Bytes),
         ["lastCompletePoint"] = point.LastComplete ?? point.Number,
+        ["isUnproven"] = point.IsUnproven,
         ["carriedPartitions"] = point.Carried.Select(each => new JsonObject
         {
             ["topic"] = CarriedCuts.NameOf(image, each.Key).Topic,
@@ -96,6 +97,8 @@ internal abstract class BucketCommand : Command
                 $"  without a leader:  {CarriedCuts.Describe(image, carried)}, as of {Text(carried.Key)}");
         }
 
+        if (point.IsUnproven)
+            Console.WriteLine("  unproven:          it may hold a part of a transaction, or lack schemas");
         if (point.LastComplete is { } complete)
             Console.WriteLine($"  complete point:    {complete} is the latest with all partitions from one moment");
     }

@@ -31,12 +31,18 @@ internal sealed class RestoreCommand : BucketCommand
         Description = "Take the prefix at once, even from a running cluster, or abandon another unfinished restore",
     };
 
+    private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
+    {
+        Description = "Restore all that is intact of a point that has lost objects, or may split a transaction",
+    };
+
     public RestoreCommand()
         : base("restore", "Restore a lost cluster from its bucket; run it on each new broker before the first start")
     {
         Options.Add(_brokers);
         Options.Add(_yes);
         Options.Add(_force);
+        Options.Add(_acceptLoss);
     }
 
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
@@ -46,6 +52,7 @@ internal sealed class RestoreCommand : BucketCommand
             Point = bucket.Point,
             Brokers = parsed.GetValue(_brokers) is { } ids ? CommonOptions.BrokerIds(ids, _brokers.Name) : [],
             Force = parsed.GetValue(_force),
+            AcceptsLoss = parsed.GetValue(_acceptLoss),
         };
         BrokerId self = bucket.Options.Id;
         using IObjectStore store = Open(bucket.Options, null);
@@ -72,6 +79,8 @@ internal sealed class RestoreCommand : BucketCommand
         }
         else if (restore.IsComplete)
         {
+            foreach (RestoreLoss loss in restore.Losses)
+                Console.WriteLine($"Warning: {loss.Describe(restore.Plan.Original)}.");
             Console.WriteLine(
                 $"Broker {self} is restored from point {restore.Plan.Point.Number} as a part of cluster "
                 + $"{restore.Plan.Record.Cluster}. Start the brokers once all of them are restored.");
@@ -128,6 +137,13 @@ internal sealed class RestoreCommand : BucketCommand
         Console.WriteLine(plan.Record.Source.Length == 0
             ? $"  store:             takes over {url}; the old cluster can no longer write there"
             : $"  store:             writes to {url}; reads tiered history from {plan.Record.Source}");
+        if (plan.RetentionExtension is { } extension)
+        {
+            Console.WriteLine(
+                $"  retention:         extended by {extension.TotalHours:F1} hours, until you remove "
+                + "log.retention.extension.ms");
+        }
+
         if (restore.Owner is { } owner)
         {
             Console.WriteLine(
@@ -171,6 +187,16 @@ internal sealed class RestoreCommand : BucketCommand
         ["untieredDownloadBytes"] = UntieredBytes(restore.Plan, self),
         ["ownerLastSeen"] = restore.Owner?.Renewed,
         ["needsForce"] = restore.IsComplete ? null : restore.Objection,
+        ["retentionExtensionMs"] = (long?)restore.Plan.RetentionExtension?.TotalMilliseconds,
+        ["losses"] = restore.Losses.Select(loss => new JsonObject
+        {
+            ["topic"] = CarriedCuts.NameOf(restore.Plan.Original, loss.Partition).Topic,
+            ["partition"] = loss.Partition.Index,
+            ["firstOffset"] = loss.First.Value,
+            ["nextOffset"] = loss.Next.Value,
+            ["objects"] = loss.Keys.ToJson(),
+            ["message"] = loss.Describe(restore.Plan.Original),
+        }).ToJson(),
         ["topics"] = TopicsOf(restore.Plan, self).Select(each => new JsonObject
         {
             ["name"] = each.New.Name,

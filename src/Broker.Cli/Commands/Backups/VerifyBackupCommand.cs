@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Verifying;
 
 namespace Broker.Cli.Commands.Backups;
 

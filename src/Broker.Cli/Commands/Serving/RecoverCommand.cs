@@ -1,9 +1,13 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Backups;
 using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Recovery;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Cli.Commands.Serving;
@@ -24,12 +28,18 @@ internal sealed class RecoverCommand : Command
         Description = "Give up what only the lost brokers held. Without it, print the plan and change nothing",
     };
 
+    private readonly Option<bool> _withoutBackup = new("--without-backup")
+    {
+        Description = "Restart the partitions without a surviving replica empty, and do not read the backup",
+    };
+
     public RecoverCommand()
         : base("recover", "Recover from the permanent loss of a majority; run it on each stopped survivor")
     {
         _config.AddTo(this);
         Options.Add(_survivors);
         Options.Add(_accept);
+        Options.Add(_withoutBackup);
         SetAction(RunAsync);
     }
 
@@ -40,12 +50,22 @@ internal sealed class RecoverCommand : Command
         var environment = BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
         using var recovery = ClusterRecovery.Open(options, environment, survivors);
         RecoveryPreview plan = recovery.Preview();
+        var lost = new LostPartitions(recovery, options, environment);
+        using IObjectStore? store =
+            lost.MayBeInBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
+        if (store is not null)
+            await ReadBackupAsync(lost, store, token);
+
         bool accepted = parsed.GetValue(_accept);
         if (accepted)
-            await recovery.AcceptAsync(token);
+            await lost.AcceptAsync(PrintDownload, token);
 
-        PrintPlan(plan, options.Id, survivors);
+        PrintPlan(plan, options.Id, survivors, lost);
         PrintWarnings(plan);
+        if (lost.MayBeInBackup && store is null)
+            Console.WriteLine("The backup of the lost partitions expires with its points, unless you pin one.");
+        foreach (string loss in lost.Losses)
+            Console.WriteLine($"{loss}.");
         Console.WriteLine();
         Console.WriteLine(
             !accepted ? "Nothing was changed. To recover, repeat the command with --accept-data-loss."
@@ -55,7 +75,25 @@ internal sealed class RecoverCommand : Command
             Console.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
     }
 
-    private static void PrintPlan(RecoveryPreview plan, BrokerId self, BrokerId[] survivors)
+    private static async Task ReadBackupAsync(LostPartitions lost, IObjectStore store, CancellationToken token)
+    {
+        try
+        {
+            await lost.PlanAsync(new BackupArchive(store), token);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"Partitions have no surviving replica, and their backup cannot be read: {failure.Message}. Fix the "
+                + "store, or add --without-backup to restart them empty.",
+                failure);
+        }
+    }
+
+    private static void PrintDownload(TopicPartition partition, long bytes) =>
+        Console.Error.WriteLine($"downloading {partition} from the backup: {ByteText.Of(bytes)}");
+
+    private static void PrintPlan(RecoveryPreview plan, BrokerId self, BrokerId[] survivors, LostPartitions lost)
     {
         string metadata = plan.MetadataIndex > 0 ? $"up to entry {plan.MetadataIndex}" : "none";
         Console.WriteLine($"Recovery plan of broker {self}");
@@ -63,6 +101,8 @@ internal sealed class RecoverCommand : Command
         Console.WriteLine($"  lost and fenced: {Join(plan.Lost)}");
         Console.WriteLine($"  new cluster id:  {plan.NewCluster}");
         Console.WriteLine($"  local metadata:  {metadata}");
+        if (lost.Point is { } point)
+            Console.WriteLine($"  backup:          point {point.Number}, taken at {point.Time:u}");
         Console.WriteLine();
         if (plan.Partitions.Count == 0)
             return;
@@ -70,7 +110,7 @@ internal sealed class RecoverCommand : Command
         TextTable.Print(
             ["TOPIC", "REPLICAS", "SURVIVING", "ACTION", "PARTITIONS"],
             plan.Partitions
-                .GroupBy(each => (each.Topic, Join(each.Replicas), Join(each.Surviving), ActionFor(each)))
+                .GroupBy(each => (each.Topic, Join(each.Replicas), Join(each.Surviving), ActionFor(each, lost)))
                 .Select(string[] (group) =>
                 {
                     (string topic, string replicas, string surviving, string action) = group.Key;
@@ -98,8 +138,9 @@ internal sealed class RecoverCommand : Command
         }
     }
 
-    private static string ActionFor(PartitionPreview partition) => partition.Surviving.Count switch
+    private static string ActionFor(PartitionPreview partition, LostPartitions lost) => partition.Surviving.Count switch
     {
+        _ when lost.IsInBackup(partition) => "LOST: take it from the backup",
         0 => "LOST: restart empty",
         1 => "keep the surviving log",
         _ => "keep the most recent log",

@@ -35,6 +35,7 @@ public static class DynamicSettings
             isOfCluster: true),
         .. BalancerSettings.Dynamic,
         .. BudgetSettings.Dynamic,
+        .. BackupSettings.Dynamic,
         RemoteLogSettings.DynamicCopyRate,
         DynamicSetting.Extended(SettingAlias.RollMs, (options, text) => SettingAlias.RollMs.Read(text) is TimeSpan age
             ? options with { Topics = options.Topics with { SegmentTime = age } }

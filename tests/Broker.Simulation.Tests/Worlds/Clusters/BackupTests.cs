@@ -2,6 +2,7 @@ using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
 using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;

@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Configuration;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Simulation.Time;
@@ -19,7 +20,8 @@ internal sealed class RoutedWorld : IDisposable
     public static readonly CallContext Caller =
         new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
 
-    public RoutedWorld(int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3)
+    public RoutedWorld(
+        int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3, BackupOptions? backup = null)
     {
         World = new ClusterWorld(seed, new WorldOptions
         {
@@ -29,6 +31,8 @@ internal sealed class RoutedWorld : IDisposable
             HasTiering = isTiered,
             DiskReserveBytes = reserveBytes,
         });
+        if (backup is not null)
+            (World.Bucket!.HasBackups, World.Bucket.Backup) = (true, backup);
         World.StartAll();
         Until(World.AllReady);
     }

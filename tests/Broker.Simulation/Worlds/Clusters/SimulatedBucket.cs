@@ -48,6 +48,14 @@ internal sealed class SimulatedBucket
     /// <summary>Applies to the brokers that start afterwards. By default it depends on the seed.</summary>
     public TimeSpan? DeleteDelay { get; set; }
 
+    /// <summary>Applies to the brokers that start afterwards, with <see cref="HasBackups"/>.</summary>
+    public BackupOptions Backup { get; set; } = new()
+    {
+        Interval = TimeSpan.FromMilliseconds(600),
+        RetainedPoints = 3,
+        VerifyInterval = TimeSpan.FromSeconds(1),
+    };
+
     public MemoryBucket Objects => _objects;
 
     public bool Contains(byte[] token) => KeysWith(token).Any();
@@ -74,7 +82,7 @@ internal sealed class SimulatedBucket
             DeleteDelay = DeleteDelay ?? TimeSpan.FromMilliseconds(_world.Seed % 3 * 400),
             TaskInterval = TimeSpan.FromMilliseconds(500),
         },
-        Backup = new() { IsEnabled = HasBackups, Interval = TimeSpan.FromMilliseconds(600), RetainedPoints = 3 },
+        Backup = Backup with { IsEnabled = HasBackups },
         RemoteCacheBytes = _world.Seed % 2 == 0 ? 64 << 10 : 1 << 20,
     };
 
@@ -85,6 +93,25 @@ internal sealed class SimulatedBucket
         ExtensionFactory create = environment.Extensions[ExtensionId.Tiering];
         return environment.WithExtension(ExtensionId.Tiering, context =>
             create(context) is { } tiering ? new Observed(tiering, host => _hosts[broker] = (life, host)) : null);
+    }
+
+    /// <summary>Deletes or truncates an object, or flips one of its bits.</summary>
+    public void Corrupt(string key)
+    {
+        byte[] bytes = _objects.Find(key)!;
+        int at = _queue.Random.Next(bytes.Length);
+        switch (_queue.Random.Next(3))
+        {
+            case 0:
+                _objects.Remove(key);
+                break;
+            case 1:
+                _objects.Set(key, bytes[..at]);
+                break;
+            default:
+                bytes[at] ^= 1;
+                break;
+        }
     }
 
     public void BeginFaults()

@@ -1,0 +1,29 @@
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Objects;
+
+/// <summary>Finds ascending keys in a listing, with one page in memory. Throws if the store fails.</summary>
+/// <param name="throttle">Runs before each request.</param>
+internal sealed class ListingCursor(IObjectStore store, string prefix, Func<Task>? throttle = null)
+{
+    private ObjectPage? _page;
+    private int _at;
+
+    /// <summary>Null if the key is not listed, or was passed already.</summary>
+    public async Task<long?> SizeOfAsync(string key, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            for (; _at < _page?.Objects.Count; _at++)
+            {
+                if (string.CompareOrdinal(_page.Objects[_at].Key, key) is >= 0 and int order)
+                    return order == 0 ? _page.Objects[_at].Size : null;
+            }
+
+            if (_page is { NextPageToken: null })
+                return null;
+            await (throttle?.Invoke() ?? Task.CompletedTask);
+            (_page, _at) = ((await store.ListAsync(prefix, _page?.NextPageToken, cancellation)).OrThrow(), 0);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+using System.Buffers.Binary;
+using Broker.Model;
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>Parses the entries of a backup, and appends the ones that a restore makes up.</summary>
+internal static class LogEntries
+{
+    /// <summary>The entries refer to a pooled buffer, which lasts until the enumeration ends.</summary>
+    public static IEnumerable<LogEntry> In(ReadOnlyMemory<byte> frames)
+    {
+        SharedBuffer buffer = SharedBuffer.Rent(frames.Length);
+        frames.CopyTo(buffer.Memory);
+        for (int at = 0; at < frames.Length;)
+        {
+            if (EntryFrame.TryRead(buffer, at, frames.Length - at, out LogEntry entry) != FrameStatus.Ok)
+                throw new BackupException("The backup has an unsupported entry: upgrade.");
+            at += entry.Length;
+            yield return entry;
+        }
+
+        buffer.Release();
+    }
+
+    /// <summary>After the checkpoint of a queue, only the records count; see <see cref="PartitionCut"/>.</summary>
+    public static void AppendCopy(this PartitionLog log, in LogEntry entry, LogIndex checkpoint)
+    {
+        if (entry.Index <= checkpoint || entry.Kind == EntryKind.Data)
+            log.Append(entry);
+        else
+            log.AppendControl(entry.Term, EntryKind.NoOp, []);
+    }
+
+    public static void AppendControl(this PartitionLog log, Term term, EntryKind kind, ReadOnlySpan<byte> payload)
+    {
+        SharedBuffer buffer = Frame(payload);
+        log.Append(EntryFrame.Seal(buffer, 0, payload.Length, new EntryHeader
+        {
+            Index = log.LastIndex + 1,
+            Term = term,
+            Kind = kind,
+            Offset = log.NextOffset,
+            MaxTimestamp = -1,
+            Mark = default,
+        }));
+        buffer.Release();
+    }
+
+    public static void AppendBatch(this PartitionLog log, Term term, ReadOnlySpan<byte> batch)
+    {
+        SharedBuffer buffer = Frame(batch);
+        var point = new AppendPoint(log.LastIndex + 1, term, log.NextOffset, default, InSyncReplicas: 0);
+        log.Append(ProduceProposal.Seal(buffer, 0, batch.Length, RecordBatchHeader.Read(batch), point));
+        buffer.Release();
+    }
+
+    /// <summary>The highest epoch fences the producer for good.</summary>
+    public static void AppendAbort(this PartitionLog log, Term term, ProducerId producer, long timestamp) =>
+        log.AppendBatch(
+            term,
+            new TransactionMarker(IsCommit: false, CoordinatorEpoch: term.Value)
+                .ToBatch(producer, short.MaxValue, timestamp));
+
+    /// <summary>Skips to an offset with batches without records, like those that compaction leaves.</summary>
+    public static void AppendGap(this PartitionLog log, Term term, Offset next, long timestamp)
+    {
+        while (log.NextOffset < next)
+        {
+            Span<byte> batch = new byte[RecordBatchLayout.HeaderSize];
+            int offsets = (int)Math.Min(next - log.NextOffset, int.MaxValue);
+            BinaryPrimitives.WriteInt32BigEndian(
+                batch[RecordBatchLayout.BatchLength..], batch.Length - RecordBatchLayout.LogOverhead);
+            batch[RecordBatchLayout.Magic] = RecordBatchLayout.CurrentMagic;
+            BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.LastOffsetDelta..], offsets - 1);
+            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.BaseTimestamp..], timestamp);
+            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.MaxTimestamp..], timestamp);
+            batch[RecordBatchLayout.ProducerId..RecordBatchLayout.RecordCount].Fill(0xFF);
+            BinaryPrimitives.WriteUInt32BigEndian(
+                batch[RecordBatchLayout.Crc..], Crc32C.Compute(batch[RecordBatchLayout.Attributes..]));
+            log.AppendBatch(term, batch);
+        }
+    }
+
+    public static void WriteAll(this PartitionLog log)
+    {
+        while (log.HasPending)
+        {
+            if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
+                throw failed.Error ?? new StorageException($"Cannot write the log of {log.Group}: {failed.Status}");
+        }
+    }
+
+    private static SharedBuffer Frame(ReadOnlySpan<byte> payload)
+    {
+        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + payload.Length);
+        payload.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);
+        return buffer;
+    }
+}

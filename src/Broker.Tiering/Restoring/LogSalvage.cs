@@ -1,0 +1,190 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Coordination;
+using Broker.Server.Partitions.Fencing;
+using Broker.Server.Partitions.Producers;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Transactions;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Restoring;
+
+// The log keeps its offsets and its last index, so the checkpoint and all group offsets stay valid. A gap becomes
+// empty batches, the abort markers that the checkpoint lists there, and no-ops. These never outnumber the lost entries.
+// A compacted segment cannot have a gap, so its batches become ordinary entries just before the first chunk.
+
+/// <summary>Writes all that is intact of a partition whose backup has lost objects. Deterministic.</summary>
+/// <param name="time">That of the backup point.</param>
+internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, DateTimeOffset time)
+{
+    private const int NoOpsPerWrite = 1 << 12;
+
+    private IEnumerable<Piece> Pieces => backup.Segments
+        .SelectMany(copy => copy.Objects.Select((stored, i) => new Piece(stored, IsCompacted: true, HasHeader: i == 0)))
+        .Concat(backup.Chunks.Select(chunk => new Piece(chunk.Object, IsCompacted: false, HasHeader: false)));
+
+    /// <summary>Downloads the whole backup, and returns what it lacks.</summary>
+    public async Task<ImmutableArray<RestoreLoss>> SurveyAsync(CancellationToken cancellation)
+    {
+        List<RestoreLoss> losses = [];
+        List<string> lost = [];
+        PartitionSnapshot? snapshot = await UnlessLostAsync(archive.ReadSnapshotAsync(backup, cancellation));
+        if (snapshot is null)
+            losses.Add(new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Key]));
+
+        Offset next = snapshot is null ? Offset.Zero : StartOf(snapshot);
+        foreach (Piece piece in Pieces)
+        {
+            if (await UnlessLostAsync(archive.ReadAsync(piece.Object, cancellation)) is not { } bytes)
+            {
+                lost.Add(piece.Object.Key);
+                continue;
+            }
+
+            foreach (LogEntry entry in EntriesOf(piece, bytes))
+            {
+                EndGap(entry.Offset);
+                next = entry.NextOffset;
+            }
+        }
+
+        EndGap(backup.EndOffset);
+        return [.. losses];
+
+        void EndGap(Offset end)
+        {
+            if (lost.Count > 0)
+                losses.Add(new(backup.Id, LossKind.Records, Offset.Min(next, end), end, [.. lost]));
+            lost.Clear();
+        }
+    }
+
+    /// <summary>Replaces the log. Returns the partition's checkpoint, unless that is lost.</summary>
+    /// <param name="losses">Their objects are left out, even if they are intact by now.</param>
+    public async Task<LogCheckpoint?> WriteAsync(
+        RestoredLog target, ImmutableArray<RestoreLoss> losses, CancellationToken cancellation)
+    {
+        HashSet<string> lost = [.. losses.SelectMany(loss => loss.Keys)];
+        PartitionSnapshot? snapshot = losses.Any(loss => loss.Kind == LossKind.State)
+            ? null
+            : await archive.ReadSnapshotAsync(backup, cancellation);
+        Queue<AbortedTransaction> aborted = new(snapshot is null ? [] : AbortedIn(snapshot.Base.Checkpoint));
+        (LogIndex first, bool isInstalled, bool hasSkipped) = (FirstIndex(), false, false);
+        long? timestamp = null;
+        target.Delete();
+        foreach (Piece piece in Pieces)
+        {
+            if (lost.Contains(piece.Object.Key))
+            {
+                hasSkipped = true;
+                continue;
+            }
+
+            foreach (LogEntry entry in EntriesOf(piece, await archive.ReadAsync(piece.Object, cancellation)))
+            {
+                if (piece.IsCompacted ? entry.Kind != EntryKind.Data : entry.Index < first)
+                    continue;
+                timestamp = entry.MaxTimestamp > 0 ? entry.MaxTimestamp : timestamp;
+                FillUpTo(piece.IsCompacted ? LogIndex.Zero : entry.Index, entry.Offset, entry.Term);
+                if (piece.IsCompacted)
+                    target.Log.AppendBatch(entry.Term, entry.Payload.Span);
+                else
+                    target.Log.AppendCopy(entry, snapshot?.Base.Checkpoint.Index ?? backup.Last);
+            }
+
+            target.Log.WriteAll();
+        }
+
+        FillUpTo(backup.Last + 1, backup.EndOffset, backup.LastTerm);
+        return snapshot?.Base.Checkpoint;
+
+        void FillUpTo(LogIndex index, Offset offset, Term term)
+        {
+            if (!isInstalled)
+            {
+                bool startsEarlier = snapshot is not null && (hasSkipped || !backup.Segments.IsEmpty);
+                target.Install(
+                    BaseOf(snapshot, first, startsEarlier ? Offset.Min(StartOf(snapshot!), offset) : offset));
+                isInstalled = true;
+            }
+
+            // Without its marker, a read_committed consumer would skip all later records of the producer.
+            (PartitionLog log, long at) = (target.Log, timestamp ?? time.ToUnixTimeMilliseconds());
+            while (aborted.TryPeek(out AbortedTransaction transaction) && transaction.Last < offset)
+            {
+                if (aborted.Dequeue().Last < log.NextOffset)
+                    continue;
+                log.AppendGap(term, transaction.Last, at);
+                log.AppendAbort(term, transaction.Producer, at);
+            }
+
+            log.AppendGap(term, offset, at);
+            while (log.LastIndex + 1 < index)
+            {
+                log.AppendControl(term, EntryKind.NoOp, []);
+                if (log.LastIndex.Value % NoOpsPerWrite == 0)
+                    log.WriteAll();
+            }
+        }
+    }
+
+    private static async Task<T?> UnlessLostAsync<T>(Task<T> read)
+        where T : class
+    {
+        try
+        {
+            return await read;
+        }
+        catch (BackupException failure) when (failure.IsLoss)
+        {
+            return null;
+        }
+    }
+
+    // The state of a queue or coordinator encloses that of its partition.
+    private List<AbortedTransaction> AbortedIn(LogCheckpoint checkpoint)
+    {
+        ReadOnlySpan<byte> state = CheckpointHead.StateOf(checkpoint.State.Span), enclosing = state[1..];
+        return Parse(state) ?? Parse(CoordinatorCheckpoint.TakePiece(ref enclosing))
+            ?? throw new BackupException($"The snapshot of {backup.Id} has an unsupported format: upgrade.");
+
+        List<AbortedTransaction>? Parse(ReadOnlySpan<byte> bytes)
+        {
+            bytes = new WriteFence(backup.Id.Topic, () => ClusterImage.Empty).Restore(new RemoteLog().Restore(bytes));
+            bytes = ProducerCheckpoint.ReadOmittedBelow(bytes, out _);
+            return ProducerCheckpoint.TryDecode(bytes, out _, out _, out List<AbortedTransaction> all) ? all : null;
+        }
+    }
+
+    private IEnumerable<LogEntry> EntriesOf(Piece piece, byte[] bytes) =>
+        LogEntries.In(bytes.AsMemory(piece.HasHeader ? BaseSegment.FramesStartIn(bytes) : 0))
+            .Where(entry => piece.IsCompacted || entry.Index >= backup.First);
+
+    private Offset StartOf(PartitionSnapshot snapshot) =>
+        !backup.Segments.IsEmpty ? snapshot.Base.LogStartOffset
+        : Offset.Max(
+            snapshot.Base.LogStartOffset, backup.OmitsTiered ? snapshot.Manifest!.End : snapshot.Base.NextOffset);
+
+    // After entry 1, which is never a record, so that no replica replays this log in place of the checkpoint.
+    private LogIndex FirstIndex()
+    {
+        long mostFrames = backup.Segments.Sum(copy => copy.Segment.Length) / EntryFrame.HeaderSize;
+        return new LogIndex(Math.Max(2, backup.First.Value - mostFrames));
+    }
+
+    // A checkpoint beyond the end of the log is given up when the log is finished.
+    private LogBase BaseOf(PartitionSnapshot? snapshot, LogIndex first, Offset offset) => new(
+        first - 1,
+        first > backup.Last ? backup.LastTerm
+            : snapshot is not null && first == backup.First ? snapshot.Base.Term
+            : new Term(1),
+        offset,
+        first,
+        snapshot?.Base.LogStartOffset ?? Offset.Zero,
+        snapshot?.Base.Checkpoint ?? new LogCheckpoint(backup.Last + int.MaxValue, backup.LastTerm, new byte[8]));
+
+    private readonly record struct Piece(BackupObject Object, bool IsCompacted, bool HasHeader);
+}

@@ -1,0 +1,200 @@
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Verifying;
+
+/// <summary>
+/// Checks what the points need for as long as a broker leads the metadata (decision 0063). Three loops share the state:
+/// one lists the objects of the latest point, one downloads those of all points, and one acts on the findings.
+/// </summary>
+/// <param name="repair">Asks the brokers to upload objects again.</param>
+internal sealed partial class BackupScrubber(
+    BackupArchive archive,
+    Func<BackupPoint> latest,
+    Func<BackupOptions> options,
+    Func<bool> mayStoreState,
+    Func<NeededObject[], CancellationToken, Task> repair,
+    TimeProvider time,
+    ILogger logger)
+{
+    private const int IntervalsPerListing = 5;
+
+    /// <summary>The least time between two requests of a loop.</summary>
+    private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Keeps the listings of a large bucket to five requests a second on average.</summary>
+    private static readonly TimeSpan RestPerRequest = TimeSpan.FromMilliseconds(200);
+
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+
+    private readonly string?[] _failures = new string?[3];
+    private ScrubState _state = new(latest().Cluster);
+    private ScrubState? _stored;
+
+    public ScrubState State => Volatile.Read(ref _state);
+
+    /// <summary>Why a loop fails, unless that is an outage, which the store reports itself.</summary>
+    public string? Failure => Array.Find(_failures, each => each is not null);
+
+    private TimeSpan Period => options().Interval / 2;
+
+    /// <summary>Completes once it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        try
+        {
+            while (!await TryAsync(0, LoadAsync, stop))
+                await Task.Delay(Period, time, stop);
+            Func<CancellationToken, Task>[] steps = [ReviewAsync, ListAsync, DownloadAsync];
+            await Waiting.AllAsync(steps.Select(async (step, loop) =>
+            {
+                while (true)
+                {
+                    await TryAsync(loop, step, stop);
+                    await Task.Delay(Period, time, stop);
+                }
+            }));
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The next leader continues from the stored state.
+        }
+    }
+
+    private async Task<bool> TryAsync(int loop, Func<CancellationToken, Task> step, CancellationToken stop)
+    {
+        try
+        {
+            await step(stop);
+            _failures[loop] = null;
+            return true;
+        }
+        catch (Exception failure)
+        {
+            stop.ThrowIfCancellationRequested();
+            if (failure is not StoreException { Status: not (StoreStatus.Denied or StoreStatus.Invalid) })
+                _failures[loop] = failure.Message;
+            return false;
+        }
+    }
+
+    private void Update(Func<ScrubState, ScrubState> change) => ImmutableInterlocked.Update(ref _state, change);
+
+    private async Task LoadAsync(CancellationToken stop)
+    {
+        StoreResult<byte[]> read = await archive.Store.GetAsync(ScrubState.Key, stop);
+        if (read.Status == StoreStatus.NotFound || ScrubState.Decode(read.OrThrow()) is not { } stored)
+            return;
+
+        // A restored or recovered cluster reuses the objects, so it keeps the findings and begins a new pass.
+        _stored = stored;
+        Update(fresh => stored.Cluster == fresh.Cluster ? stored : fresh with { Lost = stored.Lost });
+    }
+
+    private async Task ReviewAsync(CancellationToken stop)
+    {
+        if (State is not { Lost.IsEmpty: true, CorruptPoints.IsEmpty: true } and var before)
+        {
+            long[] points = [.. (await archive.ListPointsAsync(stop)).Select(each => each.Number)];
+            if (points.Length == 0)
+                return;
+
+            List<LostObject> kept = await new LossReview(archive, latest(), points).RunAsync(before.Lost.Values, stop);
+            Update(state => state with
+            {
+                Lost = state.Lost.RemoveRange(before.Lost.Keys).SetItems(
+                    kept.Select(each => KeyValuePair.Create(each.Object.Key, each))
+                        .Where(each => state.Lost.ContainsKey(each.Key))),
+                CorruptPoints = state.CorruptPoints.Except(before.CorruptPoints.Except(points)),
+            });
+            foreach (LostObject lost in kept.Where(each => before.Lost[each.Object.Key].Scope == LossScope.Unknown))
+                LogLost(logger, lost.Object.Partition, archive.NameOf(lost.Object.Key), lost.Point);
+            if (State.LostIn(LossScope.LatestPoint) is [_, ..] current)
+                await repair([.. current.Select(each => each.Object)], stop);
+        }
+
+        if (State is var now && now != _stored && mayStoreState())
+        {
+            (await archive.Store.PutAsync(ScrubState.Key, now.Encode(), stop)).ThrowIfFailed();
+            _stored = now;
+        }
+    }
+
+    private async Task ListAsync(CancellationToken stop)
+    {
+        (BackupPoint point, int requests) = (latest(), 0);
+        LostObject[] known = [.. State.Lost.Values];
+        await PresenceCheck.RunAsync(
+            archive, point, lost => Update(state => state.With(lost, point.Number)), ThrottleAsync, stop);
+
+        // An operator may have put objects back.
+        foreach (LostObject lost in known)
+        {
+            try
+            {
+                await ThrottleAsync();
+                await lost.Object.LookUpAsync(archive, stop);
+                await PauseForAsync(lost.Object.Length, stop);
+                await lost.Object.DownloadAsync(archive, stop);
+                Update(state => state with { Lost = state.Lost.Remove(lost.Object.Key) });
+            }
+            catch (IOException failure) when (NeededObject.IsLoss(failure))
+            {
+                // The finding stands.
+            }
+        }
+
+        TimeSpan usual = (options().Interval * IntervalsPerListing) - Period, rest = RestPerRequest * requests;
+        await Task.Delay(usual > rest ? usual : rest, time, stop);
+
+        Task ThrottleAsync()
+        {
+            requests++;
+            return Task.Delay(RequestPause, time, stop);
+        }
+    }
+
+    private async Task DownloadAsync(CancellationToken stop)
+    {
+        if (State.Point == 0)
+        {
+            if ((time.GetUtcNow() - State.Completed).Duration() < options().VerifyInterval)
+                return;
+            Update(state => state with { Point = ScrubState.Latest, Checked = null, HasOverflowed = false });
+        }
+
+        await new ContentCheck(archive, latest, Update, CheckAsync, () => Task.Delay(RequestPause, time, stop))
+            .RunAsync(State, stop);
+        Update(state =>
+            state with { Point = 0, Completed = state.HasOverflowed ? DateTimeOffset.UnixEpoch : time.GetUtcNow() });
+
+        async Task CheckAsync(NeededObject needed)
+        {
+            await Task.Delay(RequestPause, time, stop);
+            await PauseForAsync(needed.Length, stop);
+            await (options().VerifyBytesPerSecond > 0
+                ? needed.DownloadAsync(archive, stop)
+                : needed.LookUpAsync(archive, stop));
+        }
+    }
+
+    // In steps, so that a raised rate takes effect soon.
+    private async Task PauseForAsync(double bytes, CancellationToken stop)
+    {
+        while (bytes > 0 && options().VerifyBytesPerSecond is > 0 and long rate)
+        {
+            double step = Math.Min(bytes, rate * LongestPause.TotalSeconds);
+            await Task.Delay(TimeSpan.FromSeconds(step / rate), time, stop);
+            bytes -= step;
+        }
+    }
+
+    [LoggerMessage(
+        4602, LogLevel.Error, "{Partition}: {Name} is missing or corrupt, and backup point {Point} needs it")]
+    private static partial void LogLost(ILogger log, PartitionId partition, string name, long point);
+}

@@ -1,0 +1,52 @@
+using Broker.Model;
+using Broker.Server.Partitions.Remote;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Verifying;
+
+/// <summary>An object that a partition's backup needs: one of the backup's own, or a tiered one.</summary>
+internal sealed record NeededObject(PartitionId Partition, BackupObject? Stored, RemoteEntry? Entry)
+{
+    public string Key => Stored?.Key ?? RemoteKeys.Of(Partition, Entry!);
+
+    public int Length => Stored?.Length ?? Entry!.Length;
+
+    /// <summary>Whether a failed read shows that its object is missing or corrupt, and not an outage.</summary>
+    public static bool IsLoss(IOException failure) => failure is CorruptObjectException
+        or BackupException { IsLoss: true } or StoreException { Status: StoreStatus.NotFound };
+
+    public static NeededObject Read(BinaryReader reader)
+    {
+        PartitionId id = reader.ReadPartitionId();
+        return RemoteEntry.ReadAll(reader) is [var entry]
+            ? new(id, null, entry)
+            : new(id, PointCodec.ReadObject(reader), null);
+    }
+
+    public void Write(BinaryWriter writer)
+    {
+        writer.WritePartitionId(Partition);
+        RemoteEntry.WriteAll(writer, Entry is null ? [] : [Entry]);
+        if (Stored is { } stored)
+            PointCodec.Write(writer, stored);
+    }
+
+    /// <summary>Throws unless all its bytes are intact.</summary>
+    public Task DownloadAsync(BackupArchive archive, CancellationToken cancellation) => Entry switch
+    {
+        null => archive.ReadAsync(Stored!.Value, cancellation),
+        { IsPage: true } => new ManifestPages(archive.Store).ReadAsync(Partition, Entry, cancellation),
+        _ => RemoteObjects.VerifyAsync(archive.Store, Partition, Entry, cancellation),
+    };
+
+    /// <summary>Throws unless it exists with its size.</summary>
+    public async Task LookUpAsync(BackupArchive archive, CancellationToken cancellation)
+    {
+        long size = (await archive.Store.HeadAsync(Key, cancellation)).OrThrow().Size;
+        if (size != Length)
+            throw new BackupException($"{archive.NameOf(Key)} has {size} bytes instead of {Length}.") { IsLoss = true };
+    }
+}

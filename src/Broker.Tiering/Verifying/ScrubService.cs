@@ -1,0 +1,96 @@
+using Broker.Metadata;
+using Broker.Replication;
+using Broker.Server.Extensions;
+using Broker.Server.Health;
+using Broker.Tiering.Backups;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Verifying;
+
+/// <summary>Runs the scrub while this broker leads the metadata, reports it, and distributes its repairs.</summary>
+/// <param name="latest">The latest point of this cluster; null unless this broker leads and knows it.</param>
+internal sealed class ScrubService(
+    StorageHost host, BackupArchive archive, RepairRequests repairs, Func<BackupPoint?> latest, ILogger logger)
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
+
+    private volatile BackupScrubber? _scrubber;
+
+    public void Start()
+    {
+        host.Mesh.Serve(RepairRequests.Call, (_, lost) =>
+        {
+            repairs.Replace(lost);
+            return default;
+        });
+        host.Health.Add("backup_incomplete", Severity.Warning, DescribeLatest);
+        host.Health.Add("backup_history_incomplete", Severity.Warning, DescribeHistory);
+        host.Health.Add("backup_unverified", Severity.Warning, () => _scrubber?.Failure is { } failure
+            ? $"The backup cannot be verified: {failure}. Check the permissions and the storage class."
+            : null);
+        host.Meter.Gauges(
+            "broker.backup.verification.age", "s",
+            "The time since all backup points were last verified; only on the metadata leader.",
+            () => _scrubber?.State.Completed is { } at && at > DateTimeOffset.UnixEpoch
+                ? [host.Meter.Measure((long)(host.Time.GetUtcNow() - at).TotalSeconds)]
+                : []);
+        host.Run(RunAsync);
+    }
+
+    private async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(Poll, host.Time, stopping);
+            if (latest() is not { } known)
+                continue;
+
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+            _scrubber = new BackupScrubber(
+                archive, () => known = latest() ?? known, () => host.Options.Backup,
+                () => host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups, RepairAsync, host.Time, logger);
+            Task running = _scrubber.RunAsync(ending.Token);
+            try
+            {
+                while (latest() is not null)
+                    await Task.Delay(Poll, host.Time, stopping);
+            }
+            finally
+            {
+                _scrubber = null;
+                ending.Cancel();
+                await running;
+            }
+        }
+    }
+
+    private Task RepairAsync(NeededObject[] lost, CancellationToken cancellation)
+    {
+        repairs.Replace(lost);
+        ClusterImage image = host.Cluster.Image;
+        return Waiting.AllAsync(image.Brokers.Keys.Where(id => id != host.Options.Id && image.IsAlive(id)).Select(
+            async id => await host.Mesh.SendAsync(id, RepairRequests.Call, lost, CallTimeout, cancellation)));
+    }
+
+    private string? DescribeLatest(Func<string, bool> canSeeTopic)
+    {
+        if (_scrubber?.State.LostIn(LossScope.LatestPoint) is not [{ Object: var first }, ..] lost)
+            return null;
+
+        string partition = host.Cluster.Image.FindTopic(first.Partition.Topic) is { } topic && canSeeTopic(topic.Name)
+            ? $" of {topic.Name}-{first.Partition.Index}"
+            : "";
+        return $"The latest backup point needs {lost.Length} missing or corrupt objects, such as "
+            + $"{archive.NameOf(first.Key)}{partition}. The leaders upload what their disks still have. Put the rest "
+            + "back, or delete their records; 'broker backup verify' lists them.";
+    }
+
+    private string? DescribeHistory() =>
+        _scrubber?.State is { } state
+        && state.CorruptPoints.Union(state.LostIn(LossScope.OlderPoints).Select(each => each.Point))
+            is { IsEmpty: false } points
+            ? $"Older backup points, such as {points.Max}, need missing or corrupt objects; see 'broker backup verify "
+                + $"--point {points.Max}'. Put the objects back, or let these points expire."
+            : null;
+}

@@ -1,0 +1,86 @@
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Routing;
+using Broker.Simulation.Worlds.Clusters;
+using Tiers;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>The store loses and corrupts objects, in simulated time.</summary>
+public sealed class BackupScrubTests
+{
+    private static readonly BackupOptions Backup = new()
+    {
+        Interval = TimeSpan.FromSeconds(2),
+        RetainedPoints = 30,
+        VerifyInterval = TimeSpan.FromSeconds(1),
+    };
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 20 : 2)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void What_the_disks_have_is_uploaded_again_and_health_reports_the_older_points(int seed)
+    {
+        using var world = new RoutedWorld(seed, isTiered: true, backup: Backup);
+        (SimulatedBucket bucket, var checker) = (world.World.Bucket!, new HealthyIsRestorable(world.World));
+        Destination topic = world.Create("events", partitions: 3, isQueue: seed % 2 == 0, localMs: 3_600_000);
+        foreach (string prefix in (string[])["topics/", "backup/"])
+        {
+            Fill(world, topic, 240);
+            foreach (string key in bucket.Objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                if (world.World.Queue.Chance(0.3))
+                    bucket.Corrupt(key);
+            }
+
+            Assert.True(prefix != "topics/" || checker.Check() is not null);
+            world.World.RunFor(TimeSpan.FromSeconds(24));
+            Assert.Empty(checker.ProblemsOf(checker.Points[^1]));
+            Assert.Null(checker.Check());
+        }
+
+        world.World.RunFor(TimeSpan.FromSeconds(35));
+        Assert.Empty(checker.Warnings);
+        Assert.Null(checker.Check());
+    }
+
+    [Fact]
+    public void An_only_copy_is_reported_across_a_failover_until_it_is_back()
+    {
+        using var world = new RoutedWorld(
+            isTiered: true, backup: Backup with { VerifyInterval = TimeSpan.FromSeconds(40) });
+        (SimulatedBucket bucket, var checker) = (world.World.Bucket!, new HealthyIsRestorable(world.World));
+        Fill(world, world.Create("events", isQueue: false), 40);
+        byte[] oldest =
+            bucket.Objects.Find(bucket.Objects.Keys.First(key => key.EndsWith(".log", StringComparison.Ordinal)))!;
+        oldest[100] ^= 1;
+        Assert.NotNull(checker.Check());
+        world.Until(() => checker.Warnings.Contains("backup_incomplete"));
+
+        // The next pass is not due yet, so the new leader knows this from the stored state.
+        world.World.RunFor(TimeSpan.FromSeconds(5));
+        BrokerId former = world.World.MetadataLeader;
+        world.World.Seat(former).Stop();
+        world.World.RunFor(TimeSpan.FromSeconds(12));
+        Assert.NotEqual(former, world.World.MetadataLeader);
+        Assert.Equal(["backup_incomplete"], checker.Warnings);
+
+        oldest[100] ^= 1;
+        world.Until(() => checker.Warnings.Length == 0);
+        Assert.Null(checker.Check());
+    }
+
+    private static void Fill(RoutedWorld world, Destination topic, int records)
+    {
+        BrokerId entry = world.World.Seats[0].Id;
+        for (int i = 0; i < records; i++)
+        {
+            OutgoingRecord[] record = RoutedWorld.Records($"<{i}>".PadRight(1000, '.'));
+            Assert.Null(world.Run(entry, () => world.Open(entry).ProduceAsync(topic, record))[0].Error);
+        }
+
+        world.World.RunFor(TimeSpan.FromSeconds(5));
+    }
+}
