@@ -209,6 +209,14 @@ groups:
           summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
           description: Run broker cluster health for the remedy. See docs/backup.md.
 
+      - alert: CopyDependsOnOriginal
+        expr: broker_health_condition{condition="remote_copy_dependent"} == 1
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} still reads from the original cluster's prefix"
+          description: Run broker cluster health for the cause. See docs/backup.md.
+
       - alert: BackupCleanupFailing
         expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
         for: 30m

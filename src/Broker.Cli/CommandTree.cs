@@ -26,10 +26,13 @@ internal static class CommandTree
         new DevCommand(),
         new RecoverCommand(),
         new RestoreCommand(),
-        new Command("backup", "List and verify the backup points in a bucket")
+        new Command("backup", "List, verify, pin and delete the backup points in a bucket")
         {
             new ListBackupsCommand(),
             new VerifyBackupCommand(),
+            new PinBackupCommand(),
+            new UnpinBackupCommand(),
+            new PruneBackupsCommand(),
         },
         new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
         new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },

@@ -41,10 +41,8 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
         var repairs = new RepairRequests();
         _backups = new BackupService(host, store, repairs);
 
-        var uploads = new UploadService(host, store, new OwnedStore(own, ownership), ownership, repairs)
-        {
-            BackupHorizon = _backups.Horizon,
-        };
+        var uploads =
+            new UploadService(host, store, new OwnedStore(own, ownership), ownership, repairs, _backups.Horizon);
         host.Run(uploads.RunAsync);
 
         RemoteReads.Start(host, store);

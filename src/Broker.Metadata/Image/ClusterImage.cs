@@ -58,6 +58,9 @@ public sealed record ClusterImage
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
     public bool BalancesByDefault { get; init; }
 
+    /// <summary>The cluster was created at a level that keeps hourly and daily backup points.</summary>
+    public bool KeepsBackupHistory { get; init; }
+
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;
 
@@ -245,6 +248,7 @@ public sealed record ClusterImage
             ClusterId = record.Cluster,
             Level = Known(record.Level),
             BalancesByDefault = record.Level >= FeatureLevel.Balancer,
+            KeepsBackupHistory = record.Level >= FeatureLevel.VerifiedBackups,
         };
     }
 

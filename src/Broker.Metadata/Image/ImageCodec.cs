@@ -30,6 +30,7 @@ public static class ImageCodec
             SingleReplicaTopics = [.. image.SingleReplicaByDefault.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new SingleReplicaCreated(pair.Key, pair.Value))],
             BalancesByDefault = image.BalancesByDefault,
+            KeepsBackupHistory = image.KeepsBackupHistory,
             RemoteStorageClaim = image.RemoteStorageClaim,
             QueueDeletions = image.QueueDeletions,
         };
@@ -74,6 +75,7 @@ public static class ImageCodec
             SingleReplicaByDefault =
                 snapshot.SingleReplicaTopics.ToImmutableDictionary(each => each.Topic, each => each.IsDefault),
             BalancesByDefault = snapshot.BalancesByDefault,
+            KeepsBackupHistory = snapshot.KeepsBackupHistory,
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)

@@ -37,4 +37,7 @@ public sealed record ImageSnapshot(
 
     [Key(15)]
     public ImmutableSortedDictionary<string, QueueDeletion>? QueueDeletions { get; init; }
+
+    [Key(16)]
+    public bool KeepsBackupHistory { get; init; }
 }

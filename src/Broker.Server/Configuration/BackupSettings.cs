@@ -5,12 +5,19 @@ namespace Broker.Server.Configuration;
 
 internal sealed record BackupOptions
 {
+    public const int DefaultRetainedPoints = 120;
+
     public bool IsEnabled { get; init; } = true;
 
     /// <summary>The age that the latest backup point should not exceed.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
 
-    public int RetainedPoints { get; init; } = 120;
+    public int RetainedPoints { get; init; } = DefaultRetainedPoints;
+
+    /// <summary>-1 for the cluster's default, as is <see cref="RetainedDays"/>.</summary>
+    public int RetainedHours { get; init; } = -1;
+
+    public int RetainedDays { get; init; } = -1;
 
     public TimeSpan MaxPause { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -34,6 +41,13 @@ internal static class BackupSettings
     private static readonly Setting<int> RetainedPoints = SettingKind.Integer(
         "backup.retained.points", 120, 1, 100_000, "The newest backup points to keep; the default is about an hour.");
 
+    private static readonly Setting<int> RetainedHours = SettingKind.Integer(
+        "backup.retained.hours", -1, -1, 168,
+        "How many hourly backup points to keep; -1: the [default](backup.md#how-long-points-stay), 24 or 0.");
+
+    private static readonly Setting<int> RetainedDays = SettingKind.Integer(
+        "backup.retained.days", -1, -1, 366, "How many daily backup points to keep; -1: the default, 7 or 0.");
+
     private static readonly Setting<TimeSpan> MaxPause = SettingKind.Milliseconds(
         "backup.max.pause.ms", 1000, 10, 10_000, "The longest time that a backup point delays an EndTxn request.");
 
@@ -51,10 +65,15 @@ internal static class BackupSettings
         + "A [restore](backup.md#retention-after-a-restore) may set it.");
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Enable, Interval, RetainedPoints, MaxPause, VerifyInterval, VerifyRate, RetentionExtension];
+    [
+        Enable, Interval, RetainedPoints, RetainedHours, RetainedDays, MaxPause, VerifyInterval, VerifyRate,
+        RetentionExtension,
+    ];
 
     public static IReadOnlyList<DynamicSetting> Dynamic { get; } =
     [
+        OfCluster(RetainedHours, (backup, value) => backup with { RetainedHours = value }),
+        OfCluster(RetainedDays, (backup, value) => backup with { RetainedDays = value }),
         OfCluster(VerifyInterval, (backup, value) => backup with { VerifyInterval = value }),
         OfCluster(VerifyRate, (backup, value) => backup with { VerifyBytesPerSecond = value }),
         OfCluster(RetentionExtension, (backup, value) => backup with { RetentionExtension = value }),
@@ -65,6 +84,8 @@ internal static class BackupSettings
         IsEnabled = values.Get(Enable),
         Interval = values.Get(Interval),
         RetainedPoints = values.Get(RetainedPoints),
+        RetainedHours = values.Get(RetainedHours),
+        RetainedDays = values.Get(RetainedDays),
         MaxPause = values.Get(MaxPause),
         VerifyInterval = values.Get(VerifyInterval),
         VerifyBytesPerSecond = values.Get(VerifyRate),

@@ -16,6 +16,8 @@ internal sealed record RemoteLogOptions
     public int ConcurrentUploads { get; init; } = 4;
 
     public long CopyBytesPerSecond { get; init; } = long.MaxValue;
+
+    public bool CopiesOrigin { get; init; } = true;
 }
 
 /// <summary>The settings behind <see cref="RemoteLogOptions"/>.</summary>
@@ -47,8 +49,12 @@ internal static class RemoteLogSettings
         "remote.log.manager.copy.max.bytes.per.second", Defaults.CopyBytesPerSecond, 1, long.MaxValue,
         "The rate at which a broker uploads the records of tiered topics.");
 
+    private static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
+        "remote.log.origin.copy.enable", Defaults.CopiesOrigin,
+        "Whether a copy of a cluster copies the original's tiered objects into its own prefix.");
+
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate];
+        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate, CopyOrigin];
 
     public static DynamicSetting DynamicCopyRate { get; } = DynamicSetting.Extended(
         CopyRate,
@@ -64,5 +70,6 @@ internal static class RemoteLogSettings
         TaskInterval = values.Get(TaskInterval),
         ConcurrentUploads = values.Get(ConcurrentUploads),
         CopyBytesPerSecond = values.Get(CopyRate),
+        CopiesOrigin = values.Get(CopyOrigin),
     };
 }

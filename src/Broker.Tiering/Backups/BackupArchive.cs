@@ -17,12 +17,16 @@ internal sealed class BackupArchive(IObjectStore store)
     public static string KeyOf(long point) => string.Create(CultureInfo.InvariantCulture, $"{Points}{point:D12}");
 
     /// <summary>Ascending.</summary>
-    public async Task<List<(long Number, DateTimeOffset Written)>> ListPointsAsync(CancellationToken cancellation)
+    public Task<List<(long Number, DateTimeOffset Written)>> ListPointsAsync(CancellationToken cancellation) =>
+        ListNumbersAsync(Points, cancellation);
+
+    public async Task<List<(long Number, DateTimeOffset Written)>> ListNumbersAsync(
+        string prefix, CancellationToken cancellation)
     {
         List<(long, DateTimeOffset)> points = [];
-        foreach (ObjectInfo each in (await store.ListAllAsync(Points, cancellation)).OrThrow())
+        foreach (ObjectInfo each in (await store.ListAllAsync(prefix, cancellation)).OrThrow())
         {
-            if (long.TryParse(each.Key[Points.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out long n))
+            if (long.TryParse(each.Key[prefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out long n))
                 points.Add((n, each.Modified));
         }
 

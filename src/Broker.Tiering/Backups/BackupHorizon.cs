@@ -2,17 +2,21 @@ namespace Broker.Tiering.Backups;
 
 // A round takes the number after the latest point before it cuts. So if a listing ends with point N, every point from
 // N + 2 on is cut after that listing began, on whichever broker, and cannot refer to what was garbage by then.
-// A later point that carries an older cut keeps a point from before that cut in the store.
+// That covers the newest points, whose numbers are consecutive. OlderPoints covers the others, and carried cuts.
 
 /// <summary>
-/// Determines when no backup point, retained or in flight, can need a tiered object. It compares the numbers of the
-/// points in the store, and uses no clock. Thread-safe.
+/// Determines when none of the newest backup points, nor one in flight, can need a tiered object. It compares the
+/// numbers of the points in the store, and uses no clock. Thread-safe.
 /// </summary>
 internal sealed class BackupHorizon(BackupArchive archive)
 {
+    private readonly Lock _gate = new();
     private long _listings;
     private volatile Listing? _last;
     private volatile bool _isAwaited;
+
+    /// <summary>As of the last listing: the first of the newest points, and all before it.</summary>
+    public IReadOnlyList<long> Older => _last?.Older ?? [];
 
     /// <summary>
     /// Call it after the garbage has been observed. The result returns whether it may be deleted. Poll that from the
@@ -28,7 +32,7 @@ internal sealed class BackupHorizon(BackupArchive archive)
             {
                 // The numbers start over if the operator deletes the backups.
                 firstUnaffected = Math.Min(firstUnaffected, listing.Latest + 2);
-                if (listing.Oldest >= firstUnaffected)
+                if (listing.Older[^1] >= firstUnaffected)
                     return true;
             }
 
@@ -44,12 +48,9 @@ internal sealed class BackupHorizon(BackupArchive archive)
             return;
 
         _isAwaited = false;
-        long sequence = Interlocked.Increment(ref _listings);
         try
         {
-            // An empty listing proves nothing: a mount may be missing.
-            if (await archive.ListPointsAsync(cancellation) is { Count: > 0 } points)
-                _last = new Listing(sequence, points[0].Number, points[^1].Number);
+            await ListAsync(cancellation);
         }
         catch (IOException)
         {
@@ -57,5 +58,26 @@ internal sealed class BackupHorizon(BackupArchive archive)
         }
     }
 
-    private sealed record Listing(long Sequence, long Oldest, long Latest);
+    /// <summary>Returns the first of the newest points; 0 if there is none.</summary>
+    public async Task<long> ListAsync(CancellationToken cancellation)
+    {
+        // An empty listing proves nothing: a mount may be missing.
+        long sequence = Interlocked.Increment(ref _listings);
+        long[] points = [.. (await archive.ListPointsAsync(cancellation)).Select(each => each.Number)];
+        if (points.Length == 0)
+            return 0;
+
+        int first = points.Length - 1;
+        while (first > 0 && points[first - 1] == points[first] - 1)
+            first--;
+        lock (_gate)
+        {
+            if (!(_last?.Sequence > sequence))
+                _last = new Listing(sequence, points[..(first + 1)], points[^1]);
+        }
+
+        return points[first];
+    }
+
+    private sealed record Listing(long Sequence, long[] Older, long Latest);
 }

@@ -5,6 +5,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Verifying;
 using Microsoft.Extensions.Logging;
@@ -55,6 +56,8 @@ internal sealed class BackupService : IBackupCluster
 
     /// <summary>How long attempts fail before a point does without its proof. Outlasts a restart.</summary>
     private TimeSpan UnprovenDelay => 3 * (CarryDelay + _options.Interval);
+
+    private PointRetention Retention => PointRetention.Of(_host.Options.Backup, _host.Cluster.Image);
 
     private bool IsLeader => _host.Watch.Leadership.Leader == _host.Context.Options.Id;
 
@@ -159,7 +162,7 @@ internal sealed class BackupService : IBackupCluster
                 }
                 else if (await TryWritePointAsync(stopping) is { } point)
                 {
-                    if (sweep.IsCompleted)
+                    if (sweep.IsCompleted && point.Number % Retention.PointsPerSweep == 0)
                     {
                         await sweep;
                         sweep = SweepAsync(point, stopping);
@@ -253,7 +256,7 @@ internal sealed class BackupService : IBackupCluster
     {
         try
         {
-            await BackupSweep.RunAsync(_archive, latest, _options.RetainedPoints, stopping);
+            await BackupSweep.RunAsync(_archive, latest, Retention, stopping);
             _monitor.Swept(null);
         }
         catch (IOException failure)

@@ -16,6 +16,18 @@ internal static class RemoteObjects
         IObjectStore store, PartitionId id, RemoteEntry entry, CancellationToken cancellation) =>
         DownloadAsync(store, id, entry, cancellation);
 
+    /// <summary>The verified bytes of an object or page.</summary>
+    public static async Task<byte[]> ReadAsync(
+        IObjectStore store, PartitionId id, RemoteEntry entry, CancellationToken cancellation)
+    {
+        if (!entry.IsPage)
+            return (await DownloadAsync(store, id, entry, cancellation)).Bytes;
+
+        string key = RemoteKeys.Of(id, entry);
+        byte[] bytes = (await store.GetAsync(key, cancellation)).OrThrow();
+        return ObjectTrailer.Open(key, bytes, entry.Checksum, _ => bytes);
+    }
+
     /// <summary>Joins consecutive objects into one.</summary>
     public static async Task<SealedObject> MergeAsync(
         IObjectStore store, PartitionId id, IReadOnlyList<RemoteEntry> sources, int objectBytes,
@@ -100,7 +112,7 @@ internal static class RemoteObjects
         return (entry with { MaxTimestamp = index.MaxTimestamp, RetainedSince = index.RetainedSince }, index);
     }
 
-    private static async Task<(ObjectIndex Index, byte[] Bytes)> DownloadAsync(
+    public static async Task<(ObjectIndex Index, byte[] Bytes)> DownloadAsync(
         IObjectStore store, PartitionId id, RemoteEntry entry, CancellationToken cancellation)
     {
         string key = RemoteKeys.Of(id, entry);

@@ -53,7 +53,7 @@ internal sealed class Cleanup(IObjectStore store, string key, GracePeriod grace)
         StoreResult<byte[]> read = await store.GetAsync(key, cancellation);
         _isStored = read.Status != StoreStatus.NotFound;
         if (!_isStored || Record.Read(key, read.OrThrow()) is not { } record || record.Cluster != cluster
-            || await grace.ResumeAsync(record.Began, store, cancellation) is not { } isOver)
+            || await grace.ResumeAsync(record.Began, cancellation) is not { } isOver)
         {
             return false;
         }

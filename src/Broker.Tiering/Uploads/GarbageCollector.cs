@@ -3,6 +3,7 @@ using Broker.Replication;
 using Broker.Server.Partitions.Remote;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Objects;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Uploads;
@@ -13,6 +14,9 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
     private const int ConcurrentDeletes = 8;
 
     private long _deleted;
+
+    /// <summary>Null if backups are off.</summary>
+    public OlderPoints? OlderPoints { get; init; }
 
     public long Deleted => Volatile.Read(ref _deleted);
 
@@ -27,6 +31,7 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
     {
         due = due?.Precedes(manifest) == true ? due : null;
         List<long>? remaining = null;
+        Func<RemoteEntry, Task<bool>>? isInBackup = null;
         await using IAsyncEnumerator<RemoteEntry> live = pages
             .WalkAsync(id, manifest.Entries, entry => entry.Next > manifest.Start, cancellation)
             .GetAsyncEnumerator(cancellation);
@@ -54,7 +59,11 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
                 if (!IsCollectable(found, manifest) || referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
                     continue;
 
-                if (due?.Contains(found) == true)
+
+                bool isDue = due?.Contains(found) == true;
+                if (isDue && OlderPoints is { } older)
+                    isDue = !await (isInBackup ??= await older.NeedsOfAsync(id, cancellation))(found);
+                if (isDue)
                     garbage.Add(info.Key);
                 else if ((remaining ??= []).Count < Garbage.MaxIds && found.Next > manifest.Start)
                     remaining.Add(Garbage.IdOf(found));
@@ -78,12 +87,14 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
         Func<TopicId, bool> isDeleted, Garbage? due, CancellationToken cancellation)
     {
         List<long> remaining = [];
+        HashSet<TopicId> inBackup =
+            due is null || OlderPoints is null ? [] : await OlderPoints.TopicsAsync(cancellation);
         foreach (ObjectInfo marker in (await store.ListAllAsync(RemoteKeys.Markers, cancellation)).OrThrow())
         {
             if (RemoteKeys.ParseMarker(marker.Key) is not { } topic || !isDeleted(topic))
                 continue;
 
-            if (due?.Contains(topic) != true)
+            if (due?.Contains(topic) != true || inBackup.Contains(topic))
             {
                 remaining.Add(Garbage.IdOf(topic));
                 continue;

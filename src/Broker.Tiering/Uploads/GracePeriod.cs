@@ -26,7 +26,7 @@ internal sealed class GracePeriod(TimeSpan delay, TimeProvider time)
     /// Like <see cref="Begin()"/>, for the rest of an earlier period. Null if the mark says nothing about backups. A
     /// wrong clock affects only the delay, and a read that meets a deleted object is repeated.
     /// </summary>
-    public async Task<Func<bool>?> ResumeAsync(GraceMark mark, IObjectStore store, CancellationToken cancellation)
+    public async Task<Func<bool>?> ResumeAsync(GraceMark mark, CancellationToken cancellation)
     {
         Func<bool>? isUnneeded = null;
         if (BackupHorizon is { } horizon)
@@ -35,11 +35,8 @@ internal sealed class GracePeriod(TimeSpan delay, TimeProvider time)
                 return null;
 
             // As in the horizon, the point after the latest may already have been in flight.
-            if (await new BackupArchive(store).ListPointsAsync(cancellation) is not [var oldest, ..]
-                || oldest.Number < mark.LatestPoint + 2)
-            {
+            if (await horizon.ListAsync(cancellation) < mark.LatestPoint + 2)
                 isUnneeded = horizon.Begin();
-            }
         }
 
         long elapsed = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - mark.Time);

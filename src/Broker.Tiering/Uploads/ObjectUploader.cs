@@ -74,6 +74,21 @@ internal sealed class ObjectUploader(IObjectStore store, int concurrency, Func<l
         return (entry, built.Index, UploadAsync(built, entry, cancellation));
     }
 
+    /// <summary>Reads an object or page through the origin, and stores it under the same key.</summary>
+    public async Task CopyAsync(PartitionId id, RemoteEntry entry, CancellationToken cancellation)
+    {
+        await _turns.EnterAsync(cancellation);
+        try
+        {
+            await ThrottleAsync(entry.Length, cancellation);
+            await PutAsync(id, entry, await RemoteObjects.ReadAsync(store, id, entry, cancellation), cancellation);
+        }
+        finally
+        {
+            _turns.Leave();
+        }
+    }
+
     /// <summary>Returns whether the store may still read the bytes, for an attempt that it abandoned.</summary>
     /// <exception cref="IOException">The upload failed, or could not be verified.</exception>
     public async Task<bool> PutAsync(

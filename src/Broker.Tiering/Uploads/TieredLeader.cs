@@ -55,7 +55,10 @@ internal sealed class TieredLeader : IDisposable
         _retention = shared.NewTask(replica.Id, "applying retention to remote storage");
         _sweeps = shared.NewTask(replica.Id, "deleting unused remote objects");
         _cleanup = new Cleanup(shared.OwnStore, RemoteKeys.CleanupOf(replica.Id), shared.Grace);
+        OriginCopy = new OriginCopy(replica.Id, partition, shared);
     }
+
+    public OriginCopy OriginCopy { get; }
 
     /// <summary>The stable bytes that are not uploaded.</summary>
     public long LagBytes => Uploads ? _writer.BytesFrom(_writer.NextOffset) : 0;
@@ -85,6 +88,7 @@ internal sealed class TieredLeader : IDisposable
     public void Tick(MissingRange? missing)
     {
         TrackWait();
+        OriginCopy.Tick(_ended.Token);
         if (_changes.IsReady() && _merges.Running.IsCompleted && _reuploads.Running.IsCompleted)
             StartChange(missing);
         if (_retention.IsReady(_shared.Options.TaskInterval) && _partition.HasEvicted)
@@ -99,6 +103,7 @@ internal sealed class TieredLeader : IDisposable
         _ended.Cancel();
         await Waiting.AllAsync(
             [_changes.Running, _merges.Running, _reuploads.Running, _retention.Running, _sweeps.Running]);
+        await OriginCopy.Running;
         Dispose();
     }
 

@@ -55,6 +55,11 @@ internal sealed class UploadResources
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>
+    /// The prefix of the cluster that this one is a copy of; null if there is none, or it is not known yet.
+    /// </summary>
+    public string? Origin { get; set; }
+
     public Turns Sweeps { get; } = new(ConcurrentCleanups);
 
     public Turns Checks { get; } = new(ConcurrentChecks);

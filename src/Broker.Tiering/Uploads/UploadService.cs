@@ -10,6 +10,7 @@ using Broker.Server.Timing;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Verifying;
 
@@ -40,15 +41,19 @@ internal sealed class UploadService
     private readonly UploadResources _shared;
     private readonly DeletedTopicCleaner _deletedTopics;
     private readonly Random _random;
+    private readonly RetriedTask _originLookups;
     private readonly List<Task> _ending = [];
     private readonly ConditionalWeakTable<Partition, Evictor> _evictors = [];
     private SortedDictionary<PartitionId, TieredLeader> _leaders = [];
     private (long Versions, long At) _lastChange;
     private volatile UploadStatus _status = UploadStatus.Empty;
+    private volatile bool _knowsOrigin;
 
     /// <param name="ownStore">The same store without its origin.</param>
+    /// <param name="horizon">Null if backups are off.</param>
     public UploadService(
-        StorageHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership, RepairRequests repairs)
+        StorageHost host, IObjectStore store, IObjectStore ownStore, StoreOwnership ownership, RepairRequests repairs,
+        BackupHorizon? horizon)
     {
         (RemoteLogOptions options, TimeProvider time) = (host.Context.Options.RemoteLog, host.Time);
         (_replicas, _partitions) = (host.Replicas, host.Partitions);
@@ -70,8 +75,11 @@ internal sealed class UploadService
                 time),
             Pages = pages,
             Check = new UploadCheck(store, pages, ownership.RequireAsync),
-            Collector = new GarbageCollector(store, pages),
-            Grace = new GracePeriod(options.DeleteDelay, time),
+            Collector = new GarbageCollector(store, pages)
+            {
+                OlderPoints = horizon is null ? null : new OlderPoints(new BackupArchive(store), horizon, pages),
+            },
+            Grace = new GracePeriod(options.DeleteDelay, time) { BackupHorizon = horizon },
             Disk = new DiskReads(host.Context.Scheduler, DiskLoops, "upload"),
             KeepFrom = host.KeepFrom,
             RetentionNow = host.RetentionNow,
@@ -79,15 +87,11 @@ internal sealed class UploadService
             Time = time,
             Logger = host.Context.Loggers.CreateLogger("Broker.Tiering"),
         };
+
+        // The store reports its own failures.
+        _originLookups = new RetriedTask(time, (_, _) => { });
         _deletedTopics = new DeletedTopicCleaner(_shared);
         UploadStatus.Register(host.Health, host.Meter, _shared, () => _status);
-    }
-
-    /// <inheritdoc cref="GracePeriod.BackupHorizon"/>
-    public BackupHorizon? BackupHorizon
-    {
-        get => _shared.Grace.BackupHorizon;
-        set => _shared.Grace.BackupHorizon = value;
     }
 
     private bool IsBusy => _lastChange.Versions != 0 && _shared.Time.GetElapsedTime(_lastChange.At) < BusyPeriod;
@@ -107,6 +111,7 @@ internal sealed class UploadService
                 if (_shared.Cluster.Image.Level < FeatureLevel.TieredStorage)
                     continue;
 
+                FindOrigin(cancellation);
                 Tick(replicas = _replicas.Replicas, cancellation);
                 if (_leadsMetadata())
                     _deletedTopics.Tick(cancellation);
@@ -119,6 +124,24 @@ internal sealed class UploadService
             if (cancellation.IsCancellationRequested)
                 await _deletedTopics.Running;
             _shared.Disk.Dispose();
+        }
+    }
+
+    // Only a transfer of the prefix can give it an origin.
+    private void FindOrigin(CancellationToken cancellation)
+    {
+        _knowsOrigin &= _shared.Ownership.IsOwner;
+        if (_knowsOrigin || !_shared.Ownership.IsOwner || !_originLookups.IsReady())
+            return;
+
+        _originLookups.Start(LookUpAsync, cancellation);
+        _ending.Add(_originLookups.Running);
+
+        async Task LookUpAsync(CancellationToken token)
+        {
+            StoreResult<string> url = await OwnerObjects.ReadAsync(_shared.OwnStore, OwnerObjects.Origin, token);
+            _shared.Origin = url.Status == StoreStatus.NotFound ? null : url.OrThrow();
+            _knowsOrigin = true;
         }
     }
 

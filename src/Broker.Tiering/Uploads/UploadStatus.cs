@@ -14,6 +14,11 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
     /// <summary>The problem of the first blocked replica.</summary>
     public string? BlockedBy { get; init; }
 
+    /// <summary>The partitions that may still need the prefix of the original cluster.</summary>
+    public int Dependent { get; init; }
+
+    public string? CopyProblem { get; init; }
+
     public static void Register(
         HealthConditions health, BrokerMeter meter, UploadResources shared, Func<UploadStatus> status)
     {
@@ -24,6 +29,10 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
         health.Add("remote_manifest_incomplete", Severity.Warning, () => status() is { Incomplete: > 0 } now
             ? $"{now.Incomplete} tiered partitions lost their manifest, and not all their records were found in the "
                 + "bucket. The broker's log has the offsets. Delete the records below them to clear this warning."
+            : null);
+        health.Add("remote_copy_dependent", Severity.Warning, () => status() is { Dependent: > 0 } now
+            ? $"{now.Dependent} tiered partitions of this copy still read from {shared.Origin}. Keep the backup point "
+                + $"pinned there until this warning ends. Copying: {now.CopyProblem ?? "in progress"}"
             : null);
         health.Add("remote_eviction_blocked", Severity.Warning, () => status() is { Blocked: > 0 } now
             ? $"{now.Blocked} tiered replicas keep segments whose upload they cannot confirm, so the disk will fill. "
@@ -55,6 +64,8 @@ internal sealed record UploadStatus(long LagBytes, TimeSpan LongestWait, long Re
         RemoteBytes = RemoteBytes + leader.RemoteBytes,
         Stuck = Stuck + (leader.IsStuck ? 1 : 0),
         Incomplete = Incomplete + (leader.IsIncomplete ? 1 : 0),
+        Dependent = Dependent + (leader.OriginCopy.IsDependent ? 1 : 0),
+        CopyProblem = CopyProblem ?? leader.OriginCopy.Problem,
     };
 
     public UploadStatus Add(Evictor evictor) =>

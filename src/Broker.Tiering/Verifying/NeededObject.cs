@@ -1,7 +1,6 @@
 using Broker.Model;
 using Broker.Server.Partitions.Remote;
 using Broker.Tiering.Backups;
-using Broker.Tiering.Manifests;
 using Broker.Tiering.Objects;
 using Broker.Tiering.Stores;
 
@@ -35,12 +34,9 @@ internal sealed record NeededObject(PartitionId Partition, BackupObject? Stored,
     }
 
     /// <summary>Throws unless all its bytes are intact.</summary>
-    public Task DownloadAsync(BackupArchive archive, CancellationToken cancellation) => Entry switch
-    {
-        null => archive.ReadAsync(Stored!.Value, cancellation),
-        { IsPage: true } => new ManifestPages(archive.Store).ReadAsync(Partition, Entry, cancellation),
-        _ => RemoteObjects.VerifyAsync(archive.Store, Partition, Entry, cancellation),
-    };
+    public Task DownloadAsync(BackupArchive archive, CancellationToken cancellation) => Entry is null
+        ? archive.ReadAsync(Stored!.Value, cancellation)
+        : RemoteObjects.ReadAsync(archive.Store, Partition, Entry, cancellation);
 
     /// <summary>Throws unless it exists with its size.</summary>
     public async Task LookUpAsync(BackupArchive archive, CancellationToken cancellation)

@@ -91,6 +91,6 @@ internal sealed class ScrubService(
         && state.CorruptPoints.Union(state.LostIn(LossScope.OlderPoints).Select(each => each.Point))
             is { IsEmpty: false } points
             ? $"Older backup points, such as {points.Max}, need missing or corrupt objects; see 'broker backup verify "
-                + $"--point {points.Max}'. Put the objects back, or let these points expire."
+                + $"--point {points.Max}'. Put the objects back, let these points expire, or run 'broker backup prune'."
             : null;
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
 
 namespace Broker.Cli.Commands.Backups;
 
@@ -11,12 +12,15 @@ internal sealed class ListBackupsCommand() : BucketCommand("list", "List the bac
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
     {
         List<(long Number, DateTimeOffset Written)> points = await bucket.Archive.ListPointsAsync(token);
+        HashSet<long> pins = await new PointPins(bucket.Archive).ListAsync(token);
 
         // The list comes first, because it is needed most when the latest point is corrupt.
         if (!bucket.IsJson && points.Count > 0)
         {
             TextTable.Print(
-                ["POINT", "WRITTEN"], points.Select(string[] (each) => [$"{each.Number}", Text(each.Written)]));
+                ["POINT", "WRITTEN", "PINNED"],
+                points.Select(string[] (each) =>
+                    [$"{each.Number}", Text(each.Written), pins.Contains(each.Number) ? "yes" : ""]));
             Console.WriteLine();
         }
 
@@ -26,8 +30,12 @@ internal sealed class ListBackupsCommand() : BucketCommand("list", "List the bac
             Json.Print(new JsonObject
             {
                 ["point"] = ToJson(point, point.DecodeImage()),
-                ["points"] = points
-                    .Select(each => new JsonObject { ["number"] = each.Number, ["written"] = each.Written }).ToJson(),
+                ["points"] = points.Select(each => new JsonObject
+                {
+                    ["number"] = each.Number,
+                    ["written"] = each.Written,
+                    ["isPinned"] = pins.Contains(each.Number),
+                }).ToJson(),
             });
         }
         else

@@ -136,7 +136,7 @@ internal sealed class RestoreCommand : BucketCommand
         Console.WriteLine($"    tiered topics:   {ByteText.Of(restore.Bytes - untiered)}, only what is not tiered yet");
         Console.WriteLine(plan.Record.Source.Length == 0
             ? $"  store:             takes over {url}; the old cluster can no longer write there"
-            : $"  store:             writes to {url}; reads tiered history from {plan.Record.Source}");
+            : $"  store:             writes to {url}; copies tiered history from {plan.Record.Source}");
         if (plan.RetentionExtension is { } extension)
         {
             Console.WriteLine(

@@ -1,0 +1,22 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
+
+namespace Broker.Cli.Commands.Backups;
+
+/// <summary><c>broker backup pin</c>.</summary>
+internal sealed class PinBackupCommand() : BucketCommand("pin", "Keep a backup point until it is unpinned")
+{
+    protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
+    {
+        BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
+        await new PointPins(bucket.Archive).PinAsync(point, token);
+        if (bucket.IsJson)
+            Json.Print(new JsonObject { ["number"] = point.Number, ["time"] = point.Time });
+        else
+            Console.WriteLine($"Pinned backup point {point.Number}, taken at {Text(point.Time)}.");
+        return 0;
+    }
+}

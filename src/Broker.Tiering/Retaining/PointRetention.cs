@@ -1,0 +1,43 @@
+using Broker.Metadata;
+using Broker.Server.Configuration;
+
+namespace Broker.Tiering.Retaining;
+
+/// <summary>Chooses the points to keep: the newest ones, and the first of each recent hour and day. Pure.</summary>
+internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
+{
+    /// <summary>A sweep lists all objects, so it runs only a dozen times while the newest points turn over.</summary>
+    public int PointsPerSweep => Math.Clamp(Newest / 12, 1, 10);
+
+    // An operator who has chosen the number of points relies on that bound.
+    public static PointRetention Of(BackupOptions options, ClusterImage image)
+    {
+        if (image.Level < FeatureLevel.VerifiedBackups)
+            return new(options.RetainedPoints);
+
+        (int hours, int days) =
+            image.KeepsBackupHistory
+                && options.RetainedPoints == BackupOptions.DefaultRetainedPoints ? (24, 7) : (0, 0);
+        return new(
+            options.RetainedPoints,
+            options.RetainedHours < 0 ? hours : options.RetainedHours,
+            options.RetainedDays < 0 ? days : options.RetainedDays);
+    }
+
+    /// <param name="points">Ascending, with the store's times. Ages count from the last.</param>
+    public HashSet<long> Select(IReadOnlyList<(long Number, DateTimeOffset Written)> points, long latest)
+    {
+        return
+        [
+            .. points.Select(each => each.Number).Where(number => number > latest - Newest),
+            .. FirstOfEach(TimeSpan.TicksPerHour, Hours),
+            .. FirstOfEach(TimeSpan.TicksPerDay, Days),
+        ];
+
+        IEnumerable<long> FirstOfEach(long period, int count) =>
+            from point in points
+            group point.Number by point.Written.UtcTicks / period into same
+            where count > 0 && same.Key >= (points[^1].Written.UtcTicks / period) - count
+            select same.First();
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
+using Broker.Tiering.Stores;
+using Broker.Tiering.Tests.Restoring;
+using Broker.Tiering.Tests.Stores;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace Broker.Tiering.Tests.Retaining;
+
+public sealed class BackupSweepTests
+{
+    private static readonly ClusterImage Image = ClaimingCluster.NewImage(FeatureLevel.Newest);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly MemoryBucket _bucket;
+    private readonly BackupArchive _archive;
+    private PointRetention _retention = new(2);
+
+    public BackupSweepTests() => _archive = new BackupArchive(new MemoryStore(_bucket = new(_time)));
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_last_complete_point_stays_as_long_as_a_retained_point_carries_a_partition()
+    {
+        await WriteAsync(1, lastComplete: null);
+        await WriteAsync(2, lastComplete: null);
+        for (int number = 3; number <= 6; number++)
+            await WriteAsync(number, lastComplete: 2);
+        AssertHolds(2, 5, 6);
+
+        await WriteAsync(7, lastComplete: null);
+        AssertHolds(2, 6, 7);
+
+        await WriteAsync(8, lastComplete: null);
+        AssertHolds(7, 8);
+    }
+
+    [Fact]
+    public async Task Points_thin_out_with_age_and_the_bucket_holds_exactly_their_objects()
+    {
+        (_retention, var random) = (new(2, Hours: 3, Days: 2), new Random(1));
+        List<BackupObject> shared = [];
+        for (int number = 1; number <= 4 * 48; number++, _time.Advance(TimeSpan.FromMinutes(30)))
+        {
+            shared.RemoveAll(_ => random.Next(20) == 0);
+            shared.Add(await _archive.WriteAsync(number, Guid.NewGuid(), new byte[1], Token));
+            await WriteAsync(number, null, [.. shared]);
+            if (number == 10)
+                await new PointPins(_archive).PinAsync(await _archive.ReadPointAsync(10, Token), Token);
+        }
+
+        await AssertOnlyAsync(10, 49, 97, 145, 185, 187, 189, 191, 192);
+        BackupPoint oldest = await _archive.ReadPointAsync(189, Token);
+        await BackupErasure.RunAsync(
+            _archive, oldest, (await BackupErasure.PlanAsync(_archive, oldest, Token)).Deleted, Token);
+        await AssertOnlyAsync(10, 189, 191, 192);
+
+        async Task AssertOnlyAsync(params long[] numbers)
+        {
+            Assert.Equal(numbers, (await _archive.ListPointsAsync(Token)).Select(each => each.Number));
+            BackupPoint[] points = await Task.WhenAll(numbers.Select(each => _archive.ReadPointAsync(each, Token)));
+            Assert.Equal(
+                points.SelectMany(point => point.Objects).Select(each => each.Key).ToHashSet(),
+                _bucket.Keys.Where(key => BackupObject.PointOf(key) is not null).ToHashSet());
+        }
+    }
+
+    [Fact]
+    public async Task A_pin_that_races_with_a_sweep_either_fails_or_keeps_the_whole_point()
+    {
+        HashSet<bool> outcomes = [];
+        for (int request = 1; request <= 7; request++)
+        {
+            await WriteAsync(2 * request, null);
+            BackupPoint point = await _archive.ReadPointAsync(null, Token);
+            await WriteAsync(point.Number + 1, null);
+            Exception? refusal = null;
+            var store = new InterruptedStore(_archive.Store, request, async () =>
+                refusal = await Record.ExceptionAsync(() => new PointPins(_archive).PinAsync(point, Token)));
+
+            await BackupSweep.RunAsync(new(store), await _archive.ReadPointAsync(null, Token), new(1), Token);
+            outcomes.Add(refusal is null);
+            Assert.Equal(refusal is null, _bucket.Find(BackupArchive.KeyOf(point.Number)) is not null);
+            Assert.Equal(refusal is null, _bucket.Find(point.Objects.Single().Key) is not null);
+        }
+
+        Assert.Equal(2, outcomes.Count);
+    }
+
+    [Fact]
+    public void Only_a_new_cluster_keeps_history_by_default()
+    {
+        ClusterImage old = ClaimingCluster.NewImage(9), upgraded = old with { Level = FeatureLevel.Newest };
+        Assert.Equal(new(120, 24, 7), PointRetention.Of(new(), ImageCodec.Decode(new(ImageCodec.Encode(Image)))));
+        Assert.Equal(new(5), PointRetention.Of(new() { RetainedPoints = 5 }, Image));
+        Assert.Equal(new(120), PointRetention.Of(new(), upgraded));
+        Assert.Equal(new(120, 0, 3), PointRetention.Of(new() { RetainedDays = 3 }, upgraded));
+        Assert.Equal(new(120), PointRetention.Of(new() { RetainedDays = 3 }, old));
+    }
+
+    private void AssertHolds(params long[] points) => Assert.Equal(
+        points.Select(each => new BackupObject(each, Guid.Empty, 0, 0).Key).Concat(points.Select(BackupArchive.KeyOf)),
+        _bucket.Keys);
+
+    // Each point has one object of its own.
+    private async Task WriteAsync(long number, long? lastComplete, params BackupObject[] shared)
+    {
+        var partition = new PartitionBackup
+        {
+            Id = default,
+            First = new(1),
+            Last = new(0),
+            LastTerm = Term.Zero,
+            EndOffset = Offset.Zero,
+            Segments = [new SegmentCopy(default, [.. shared])],
+            SnapshotObject = await _archive.WriteAsync(number, Guid.Empty, new byte[1], Token),
+        };
+        var partitions = ImmutableSortedDictionary<PartitionId, PartitionBackup>.Empty.Add(partition.Id, partition);
+        var point = new BackupPoint(number, default, default, ImageCodec.Encode(Image), partitions)
+        {
+            LastComplete = lastComplete,
+        };
+        await _archive.WritePointAsync(point, Token);
+        await BackupSweep.RunAsync(_archive, point, _retention, Token);
+    }
+}
