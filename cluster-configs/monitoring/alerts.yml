@@ -217,6 +217,14 @@ groups:
           summary: "Broker {{ $labels.broker }} still reads from the original cluster's prefix"
           description: Run broker cluster health for the cause. See docs/backup.md.
 
+      - alert: TopicRestoreStuck
+        expr: broker_health_condition{condition="topic_restore_stuck"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The restore of a topic makes no progress"
+          description: Run broker topic restores for the cause. See docs/backup.md.
+
       - alert: BackupCleanupFailing
         expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
         for: 30m

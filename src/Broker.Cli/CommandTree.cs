@@ -46,6 +46,8 @@ internal static class CommandTree
             new SetReplicationFactorCommand(),
             new DeleteTopicCommand(),
             new DeleteRecordsCommand(),
+            new RestoreTopicCommand(),
+            new ListRestoresCommand(),
             new AcceptStateLossCommand(),
         },
         new ProduceCommand(),

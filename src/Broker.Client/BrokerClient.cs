@@ -10,6 +10,7 @@ using Broker.Client.Moving;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
 using Broker.Client.Replicas;
+using Broker.Client.Restoring;
 using Broker.Client.Typed;
 using Broker.Client.Voters;
 
@@ -41,6 +42,7 @@ public sealed class BrokerClient : IBrokerClient
         Features = new FeatureClient(options, _pool, Admin);
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
         Draining = new DrainMarks(this);
+        Restores = new RestoreClient(this);
         Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
@@ -75,6 +77,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Drains brokers, so that they can be removed.</summary>
     public DrainMarks Draining { get; }
 
+    /// <summary>Restores topics and queues from the cluster's backup.</summary>
+    public RestoreClient Restores { get; }
+
     /// <summary>The balancer and maintenance mode.</summary>
     public BalancerClient Balancer { get; }
 
@@ -107,6 +112,8 @@ public sealed class BrokerClient : IBrokerClient
     IQuotaClient IBrokerClient.Quotas => Quotas;
     IBrokerConfigClient IBrokerClient.BrokerConfigs => BrokerConfigs;
     IDrainMarks IBrokerClient.Draining => Draining;
+
+    IRestoreClient IBrokerClient.Restores => Restores;
     IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;
     IDiskClient IBrokerClient.Disks => Disks;

@@ -7,6 +7,7 @@ using Broker.Client.Groups;
 using Broker.Client.Moving;
 using Broker.Client.Queues;
 using Broker.Client.Replicas;
+using Broker.Client.Restoring;
 using Broker.Client.Voters;
 
 namespace Broker.Client;
@@ -37,6 +38,10 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="BrokerClient.Draining"/>
     IDrainMarks Draining { get; }
+
+    /// <inheritdoc cref="BrokerClient.Restores"/>
+    IRestoreClient Restores =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Restores)}.");
 
     /// <inheritdoc cref="BrokerClient.Balancer"/>
     IBalancerClient Balancer { get; }

@@ -8,6 +8,7 @@ using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
+using Broker.Protocol.Admin.Restoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,6 +33,9 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(HealthInfo))]
 [JsonSerializable(typeof(CanStopInfo))]
 [JsonSerializable(typeof(DrainInfo))]
+[JsonSerializable(typeof(TopicRestoreRequest))]
+[JsonSerializable(typeof(TopicRestorePlan))]
+[JsonSerializable(typeof(ListRestoresResponse))]
 [JsonSerializable(typeof(LinkList))]
 [JsonSerializable(typeof(Page<TopicInfo>))]
 [JsonSerializable(typeof(Page<PartitionInfo>))]

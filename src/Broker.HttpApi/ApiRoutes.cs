@@ -46,6 +46,7 @@ internal static class ApiRoutes
         ReassignmentEndpoints.Map(api);
         BalancerEndpoints.Map(api);
         DrainEndpoints.Map(api);
+        RestoreEndpoints.Map(api);
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);
         QuotaEndpoints.Map(api);

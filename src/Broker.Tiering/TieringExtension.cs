@@ -1,8 +1,10 @@
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
+using Broker.Server.Services.Admin.Restoring;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;
+using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Uploads;
 using Broker.Tiering.Verifying;
 using Microsoft.Extensions.Logging;
@@ -11,9 +13,11 @@ namespace Broker.Tiering;
 
 /// <summary>Builds and starts everything that uses remote storage, for one run of a broker.</summary>
 /// <param name="open">Opens the store at a URL.</param>
-internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBrokerExtension
+internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBrokerExtension, IBackups
 {
     private BackupService? _backups;
+
+    public IBackupCatalog? Catalog { get; private set; }
 
     public void Attach(StorageHost host)
     {
@@ -46,6 +50,12 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
         host.Run(uploads.RunAsync);
 
         RemoteReads.Start(host, store);
+        if (context.Options.Backup.IsEnabled)
+        {
+            var catalog = new BackupCatalog(host, new BackupArchive(store));
+            host.Run(catalog.Refills.RunAsync);
+            Catalog = catalog;
+        }
     }
 
     public void Start(ExtensionHost host) => _backups!.Start();

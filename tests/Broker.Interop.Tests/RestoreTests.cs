@@ -72,6 +72,55 @@ public sealed class RestoreTests : IDisposable
                 == (string?)results[0]["cluster"]);
     }
 
+    [Fact]
+    public async Task A_topic_that_is_deleted_under_load_is_restored_byte_for_byte_through_a_leader_kill()
+    {
+        const string Dump = """kcat -CE -eq -b $1 -t orders -c 60000 -f '%o %T %k %h %s\n' | sha256sum""";
+        Requires.Programs("kcat");
+        await using ProcessCluster cluster = await ProcessCluster.StartAsync(count: 3, configure: settings =>
+        {
+            Configure(settings);
+            settings["auto.create.topics.enable"] = false;
+        });
+        await cluster.RunAsync("topic", "create", "orders", "-p", "1", "-r", "3");
+        await cluster.RunAsync("topic", "create", "other", "-p", "3", "-r", "3");
+        await ShellAsync(
+            "seq -f key:%0500g 60000 | kcat -P -b $1 -t orders -K: -H h=v -X enable.idempotence=true",
+            cluster.Bootstrap);
+        string before = await ShellAsync(Dump, cluster.Bootstrap), stop = Path.Combine(_folder, "stop");
+        Task load = ShellAsync(
+            """
+            for topic in orders other; do
+                while [ -d "$2" ] && [ ! -e "$2/stop" ]; do seq 1000; sleep 0.1; done |
+                    kcat -PE -b $1 -t $topic -X message.timeout.ms=5000 2>/dev/null &
+            done
+            wait
+            """,
+            cluster.Bootstrap, _folder);
+        DateTimeOffset written = DateTimeOffset.UtcNow;
+        await Deadline.UntilAsync("a backup point", Limit, async () =>
+            (DateTimeOffset)(await BrokerAsync(cluster, 1, "backup", "list"))["point"]!["time"]! > written);
+        await cluster.RunAsync("topic", "delete", "orders");
+
+        // Without the objects of one record, the restore stops halfway until its leader is dead.
+        string[] hidden = (await ShellAsync("""grep -rl 0000040000 "$1/bucket/backup/data";""", _folder))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Array.ForEach(hidden, file => File.Move(file, Path.Combine(_folder, Path.GetFileName(file))));
+        Assert.Contains("Nothing was changed", await cluster.RunAsync("topic", "restore", "orders"));
+        Task<string> restore = cluster.RunAsync("topic", "restore", "orders", "--time", "0s", "--yes");
+        await Deadline.UntilAsync("half of the restore", Limit, async () =>
+            restore.IsCompleted || (await cluster.RunAsync("topic", "restores")).Contains("is missing"));
+        JsonNode metadata = JsonNode.Parse(await ShellAsync("kcat -LJ -b $1 -t orders", cluster.Bootstrap))!;
+        await cluster.Broker((int)metadata["topics"]![0]!["partitions"]![0]!["leader"]!).KillAsync();
+        Assert.False(restore.IsCompletedSuccessfully);
+        Array.ForEach(hidden, file => File.Move(Path.Combine(_folder, Path.GetFileName(file)), file));
+
+        Assert.Contains("Restored orders.", await restore);
+        Assert.Equal(before, await ShellAsync(Dump, cluster.Bootstrap));
+        File.WriteAllText(stop, "");
+        await load;
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static async Task AssertGroupReadsAsync(ProcessCluster cluster, string input, int first) => Assert.Equal(

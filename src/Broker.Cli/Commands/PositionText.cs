@@ -7,8 +7,10 @@ namespace Broker.Cli.Commands;
 /// <summary>A position in a partition, as all commands accept it.</summary>
 internal static class PositionText
 {
-    public const string Forms = "earliest (beginning), latest (end), an offset, a time (2026-01-31T12:00:00Z or "
-        + "ms:UNIX_MILLISECONDS) or an age (90s, 15m, 2h, 7d)";
+    public const string TimeForms =
+        "a time (2026-01-31T12:00:00Z or ms:UNIX_MILLISECONDS) or an age (90s, 15m, 2h, 7d)";
+
+    public const string Forms = $"earliest (beginning), latest (end), an offset, {TimeForms}";
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
@@ -28,6 +30,19 @@ internal static class PositionText
         catch (Exception e) when (e is FormatException or ArgumentOutOfRangeException)
         {
             throw new UsageException($"{option} {text}: use {Forms}");
+        }
+    }
+
+    /// <summary>Accepts only a time or an age.</summary>
+    public static DateTimeOffset ParseTime(string option, string text)
+    {
+        try
+        {
+            return Time(text, allowsAnyDate: false);
+        }
+        catch (Exception e) when (e is FormatException or ArgumentOutOfRangeException)
+        {
+            throw new UsageException($"{option} {text}: use {TimeForms}");
         }
     }
 

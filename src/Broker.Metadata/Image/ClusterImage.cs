@@ -27,6 +27,7 @@ namespace Broker.Metadata;
 //   AccessChanged         always
 //   RemoteStorageClaimed  directly after the last claim
 //   QueueDeletionChanged  always
+//   TopicRestoreChanged   of a topic that is there
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -103,6 +104,10 @@ public sealed record ClusterImage
     /// <summary>The queue deletions in progress, by the queue's name.</summary>
     public ImmutableSortedDictionary<string, QueueDeletion> QueueDeletions { get; init; } =
         ImmutableSortedDictionary.Create<string, QueueDeletion>(StringComparer.Ordinal);
+
+    /// <summary>The topics that are being restored from a backup. For look-ups only: its order is a hash's.</summary>
+    public ImmutableDictionary<TopicId, TopicRestore> TopicRestores { get; init; } =
+        ImmutableDictionary<TopicId, TopicRestore>.Empty;
 
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
@@ -231,6 +236,7 @@ public sealed record ClusterImage
             AccessChanged changed => this with { Access = Access.Apply(changed) },
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
+            TopicRestoreChanged changed => Restore(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             QueueDeletionChanged { Deletion: { } begun } changed =>
                 this with { QueueDeletions = QueueDeletions.SetItem(changed.Queue, begun with { Index = index }) },
@@ -331,6 +337,7 @@ public sealed record ClusterImage
             Topics = Topics.Remove(topic!.Name),
             NamesById = NamesById.Remove(record.Topic),
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
+            TopicRestores = TopicRestores.Remove(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
         };
     }
@@ -387,6 +394,17 @@ public sealed record ClusterImage
         bool next = record.First == NextProducerId && record.Count > 0;
         Require(next, record, $"the next producer id is {NextProducerId}");
         return this with { NextProducerId = checked(record.First + record.Count) };
+    }
+
+    private ClusterImage Restore(TopicRestoreChanged record)
+    {
+        Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
+        return this with
+        {
+            TopicRestores = record.Restore is { } begun
+                ? TopicRestores.SetItem(record.Topic, begun)
+                : TopicRestores.Remove(record.Topic),
+        };
     }
 
     private ClusterImage Claim(RemoteStorageClaimed record)

@@ -40,4 +40,11 @@ public sealed record ImageSnapshot(
 
     [Key(16)]
     public bool KeepsBackupHistory { get; init; }
+
+    [Key(17)]
+    public ImmutableArray<TopicRestoreChanged> TopicRestores
+    {
+        get;
+        init => field = value.IsDefault ? [] : value;
+    } = [];
 }

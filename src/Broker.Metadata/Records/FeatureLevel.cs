@@ -93,6 +93,9 @@ public static class FeatureLevel
     /// <summary>Backups are repaired object by object, and points may be thinned, pinned or unproven.</summary>
     public const int VerifiedBackups = 10;
 
+    /// <summary>A topic can be restored into the running cluster, and serves no clients meanwhile.</summary>
+    public const int TopicRestores = 10;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

@@ -29,6 +29,7 @@ namespace Broker.Metadata;
 [Union(29, typeof(ReplicationDefaultSet))]
 [Union(30, typeof(SingleReplicaCreated))]
 [Union(32, typeof(QueueDeletionChanged))]
+[Union(33, typeof(TopicRestoreChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

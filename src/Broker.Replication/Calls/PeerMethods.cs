@@ -48,6 +48,7 @@ public static class PeerMethods
     public static readonly PeerMethod FormerLeader = new(195);
     public static readonly PeerMethod Backup = new(196);
     public static readonly PeerMethod RepairBackup = new(175);
+    public static readonly PeerMethod RestoreProgress = new(176);
     public static readonly PeerMethod UnreportedLeader = new(197);
     public static readonly PeerMethod ClusterTime = new(200);
     public static readonly PeerMethod TopicReaders = new(205);

@@ -124,6 +124,9 @@ internal sealed class ControllerService
         CreatePartitions grow => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image), _budget),
         AlterTopicConfigs alter => TopicDecisions.Alter(image, alter, _defaults(image), _budget),
         AlterGroupConfigs alter => Alter(image, alter),
+        BeginTopicRestore begin =>
+            TopicDecisions.BeginRestore(Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false)), begin),
+        EndTopicRestore end => TopicDecisions.EndRestore(image, end),
         AtomicChange change => Decision.OfAll(image, change.Steps, Decide),
         BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
         CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),

@@ -39,6 +39,15 @@ internal static class TopicDecisions
         return draft.Decide(request.ValidateOnly);
     }
 
+    /// <summary>A retry creates nothing, and so cannot begin a restore again that has ended.</summary>
+    public static Decision BeginRestore(Decision creation, BeginTopicRestore request) => creation.Records.Count == 0
+        ? creation
+        : creation with { Records = [.. creation.Records, new TopicRestoreChanged(request.Topic.Id, request.Restore)] };
+
+    public static Decision EndRestore(ClusterImage image, EndTopicRestore request) => new(
+        image.TopicRestores.ContainsKey(request.Topic) ? [new TopicRestoreChanged(request.Topic, null)] : [],
+        new ControllerReply(ControllerStatus.Done));
+
     public static Decision Delete(ClusterImage image, DeleteTopics request)
     {
         var draft = new Draft(image);

@@ -1,6 +1,7 @@
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -9,21 +10,24 @@ using Broker.Server.Services;
 using Broker.Server.Services.Admin;
 using Broker.Server.Services.Admin.Checks;
 using Broker.Server.Services.Admin.Queues;
+using Broker.Server.Services.Admin.Restoring;
 
 namespace Broker.Server.Node;
 
 /// <summary>The list of all admin operations. One that is not listed here is not served.</summary>
 internal static class AdminTable
 {
-    public static void Start(NodeServices services, NodeControl control, Router router, NodeWork work)
+    public static void Start(
+        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, NodeWork work)
     {
-        AddQueues(services, control, router, work);
+        QueueDeleter deleter = AddQueues(services, control, router, work);
+        AddRestores(services, control, router, backups, deleter, work);
         AddChecks(services, control, router);
         AddDrains(services, control);
         services.Admin.Open();
     }
 
-    private static void AddQueues(NodeServices services, NodeControl control, Router router, NodeWork work)
+    private static QueueDeleter AddQueues(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
@@ -49,6 +53,34 @@ internal static class AdminTable
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
         abandoned.Register(services.Health);
         work.Add(abandoned.RunAsync);
+        return deleter;
+    }
+
+    private static void AddRestores(
+        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, QueueDeleter deleter,
+        NodeWork work)
+    {
+        (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
+        QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
+        TopicRestorer restorer = new(
+            cluster, backups, changes, PrepareQueueAsync, services.TopicService, services.LiveOptions, services.Ids,
+            authorizer, services.Time);
+        RunningRestores running = new(
+            cluster, control.Watch, backups, changes, new(router.Requests, router.Leaders), authorizer, services.Time);
+        services.Admin.Add(RestoreOperations.Plan, restorer.PlanAsync);
+        services.Admin.Add(RestoreOperations.Start, restorer.StartAsync);
+        services.Admin.Add(RestoreOperations.List, running.ListAsync);
+        if (backups is not null || !cluster.Image.TopicRestores.IsEmpty)
+        {
+            running.Register(services.Health);
+            work.Add(running.RunAsync);
+        }
+
+        async Task PrepareQueueAsync(CallContext call, string name)
+        {
+            await deleter.FinishAsync(call, name);
+            await new QueueRequests(router.Requests).CreateShareGroupAsync(call, name);
+        }
     }
 
     private static void AddDrains(NodeServices services, NodeControl control)

@@ -26,8 +26,8 @@ internal sealed class HostedPartitions(
     /// <summary>Sorted by partition id.</summary>
     public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
 
-    public Partition Make(PartitionId id, TopicSettings settings, string topic = "") =>
-        new(id, settings, resources, leadershipChanged) { Topic = topic };
+    public Partition Make(PartitionId id, TopicSettings settings, string topic = "", bool isRestoring = false) =>
+        new(id, settings, resources, leadershipChanged) { Topic = topic, IsRestoring = isRestoring };
 
     public void ReadRemotelyWith(IRemoteReads reads) => resources.RemoteReads = reads;
 

@@ -54,6 +54,9 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public string Topic { get; init; } = "";
 
+    /// <summary>It is being filled from a backup, and serves no clients. It is reopened afterwards.</summary>
+    public bool IsRestoring { get; init; }
+
     /// <summary>The topic's settings, replaced as a whole when they change.</summary>
     public TopicSettings Settings => _settings;
 
@@ -194,7 +197,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public ValueTask<ProduceOutcome> ProduceAsync(in ProduceBatch batch, short acks, long deadline)
     {
-        if (_replica is null || _status is not { IsLeader: true })
+        if (_replica is null || _status is not { IsLeader: true } || IsRestoring)
             return ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader));
 
         CountClientBytes(batch.Length);
@@ -243,7 +246,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
             : Task.FromResult(EndOutcome.NotLeader);
 
     public ValueTask<FetchOutcome> ReadAsync(FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into) =>
-        _replica is { } replica
+        _replica is { } replica && !IsRestoring
             ? _reads.ReadAsync(replica, position, maxBytes, atLeastOne, into)
             : ValueTask.FromResult(PartitionReads.Refuse(PartitionFault.NotLeader));
 
@@ -255,14 +258,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     public void WakeReaders() => _waiters.WakeAll();
 
     public ValueTask<OffsetOutcome> LookUpAsync(long timestamp, Term expectedEpoch, bool readCommitted) =>
-        _replica is { } replica
+        _replica is { } replica && !IsRestoring
             ? _reads.LookUpAsync(replica, timestamp, expectedEpoch, readCommitted)
             : ValueTask.FromResult(PartitionReads.RefuseLookUp(PartitionFault.NotLeader));
 
     public async Task<DeleteOutcome> DeleteRecordsAsync(
         Offset? before, TimeSpan patience, CancellationToken cancellation)
     {
-        if (_replica is not { } replica || _status is not { IsLeader: true })
+        if (_replica is not { } replica || _status is not { IsLeader: true } || IsRestoring)
             return DeleteOutcome.Refused(PartitionFault.NotLeader);
         if (!_settings.Deletes)
             return DeleteOutcome.Refused(PartitionFault.Policy);

@@ -206,7 +206,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     void IReplicaStateMachine.LeaderReady(Term term)
     {
-        if (term != _term)
+        if (term != _term && !partition.IsRestoring)
         {
             StepDown();
             Dictionary<string, SharePartition>? led = _committed?.ToDictionary(

@@ -24,4 +24,6 @@ internal sealed record ReplicaAssignment(
 {
     /// <summary>No other broker has a replica of the partition or is about to get one.</summary>
     public bool IsOnlyReplica { get; init; }
+
+    public bool IsRestoring { get; init; }
 }

@@ -47,6 +47,7 @@ internal sealed record ReplicaPlan(
                     image.IsPredecessors(partition, self))
                 {
                     IsOnlyReplica = partition.Replicas.Length == 1,
+                    IsRestoring = image.TopicRestores.ContainsKey(topic.Id),
                 });
             }
         }

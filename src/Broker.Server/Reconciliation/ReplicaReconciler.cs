@@ -76,7 +76,7 @@ internal sealed class ReplicaReconciler(
 
     private async Task<bool> ReconcileAsync(ClusterImage image, CancellationToken cancellation)
     {
-        bool closed = await CloseDamagedAsync();
+        bool closed = await CloseForReopeningAsync(image);
         IReadOnlySet<PartitionId> running = partitions.Ids();
         ReplicaPlan plan = ReplicaPlan.Make(
             image, self, defaults(image), running, replicas.OnDisk().Concat(running));
@@ -88,7 +88,7 @@ internal sealed class ReplicaReconciler(
     }
 
     // A closed replica is assigned but not running, so the same pass starts it again.
-    private async Task<bool> CloseDamagedAsync()
+    private async Task<bool> CloseForReopeningAsync(ClusterImage image)
     {
         PartitionId[] damaged;
         lock (_gate)
@@ -97,10 +97,14 @@ internal sealed class ReplicaReconciler(
             _damaged.Clear();
         }
 
-        bool done = true;
         foreach (PartitionId id in damaged)
-        {
             ReconciliationLog.Reopening(logger, id);
+
+        IEnumerable<PartitionId> restored = partitions.All()
+            .Where(each => each.IsRestoring && !image.TopicRestores.ContainsKey(each.Id.Topic)).Select(each => each.Id);
+        bool done = true;
+        foreach (PartitionId id in damaged.Union(restored))
+        {
             partitions.Remove(id);
             try
             {
@@ -187,7 +191,8 @@ internal sealed class ReplicaReconciler(
     private async Task<bool> StartOneAsync(
         ReplicaAssignment assignment, Turns room, CancellationToken cancellation)
     {
-        Partition partition = partitions.Make(assignment.Id, assignment.Settings, assignment.Topic);
+        Partition partition =
+            partitions.Make(assignment.Id, assignment.Settings, assignment.Topic, assignment.IsRestoring);
         try
         {
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
@@ -66,24 +65,11 @@ internal static class LogEntries
             new TransactionMarker(IsCommit: false, CoordinatorEpoch: term.Value)
                 .ToBatch(producer, short.MaxValue, timestamp));
 
-    /// <summary>Skips to an offset with batches without records, like those that compaction leaves.</summary>
+    /// <summary>Skips to an offset with empty batches.</summary>
     public static void AppendGap(this PartitionLog log, Term term, Offset next, long timestamp)
     {
         while (log.NextOffset < next)
-        {
-            Span<byte> batch = new byte[RecordBatchLayout.HeaderSize];
-            int offsets = (int)Math.Min(next - log.NextOffset, int.MaxValue);
-            BinaryPrimitives.WriteInt32BigEndian(
-                batch[RecordBatchLayout.BatchLength..], batch.Length - RecordBatchLayout.LogOverhead);
-            batch[RecordBatchLayout.Magic] = RecordBatchLayout.CurrentMagic;
-            BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.LastOffsetDelta..], offsets - 1);
-            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.BaseTimestamp..], timestamp);
-            BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.MaxTimestamp..], timestamp);
-            batch[RecordBatchLayout.ProducerId..RecordBatchLayout.RecordCount].Fill(0xFF);
-            BinaryPrimitives.WriteUInt32BigEndian(
-                batch[RecordBatchLayout.Crc..], Crc32C.Compute(batch[RecordBatchLayout.Attributes..]));
-            log.AppendBatch(term, batch);
-        }
+            log.AppendBatch(term, RestoredBatches.Empty(next - log.NextOffset, timestamp));
     }
 
     public static void WriteAll(this PartitionLog log)
@@ -95,7 +81,8 @@ internal static class LogEntries
         }
     }
 
-    private static SharedBuffer Frame(ReadOnlySpan<byte> payload)
+    /// <summary>A pooled buffer with space for a header before the payload.</summary>
+    public static SharedBuffer Frame(ReadOnlySpan<byte> payload)
     {
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + payload.Length);
         payload.CopyTo(buffer.Span[EntryFrame.HeaderSize..]);

@@ -1,11 +1,5 @@
 using System.Collections.Immutable;
-using Broker.Metadata;
 using Broker.Model;
-using Broker.Replication;
-using Broker.Server.Coordination;
-using Broker.Server.Partitions.Fencing;
-using Broker.Server.Partitions.Producers;
-using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
 using Broker.Tiering.Backups;
@@ -22,10 +16,6 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
 {
     private const int NoOpsPerWrite = 1 << 12;
 
-    private IEnumerable<Piece> Pieces => backup.Segments
-        .SelectMany(copy => copy.Objects.Select((stored, i) => new Piece(stored, IsCompacted: true, HasHeader: i == 0)))
-        .Concat(backup.Chunks.Select(chunk => new Piece(chunk.Object, IsCompacted: false, HasHeader: false)));
-
     /// <summary>Downloads the whole backup, and returns what it lacks.</summary>
     public async Task<ImmutableArray<RestoreLoss>> SurveyAsync(CancellationToken cancellation)
     {
@@ -36,7 +26,7 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
             losses.Add(new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Key]));
 
         Offset next = snapshot is null ? Offset.Zero : StartOf(snapshot);
-        foreach (Piece piece in Pieces)
+        foreach (LogPiece piece in LogPiece.Of(backup))
         {
             if (await UnlessLostAsync(archive.ReadAsync(piece.Object, cancellation)) is not { } bytes)
             {
@@ -44,7 +34,7 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
                 continue;
             }
 
-            foreach (LogEntry entry in EntriesOf(piece, bytes))
+            foreach (LogEntry entry in piece.EntriesIn(bytes))
             {
                 EndGap(entry.Offset);
                 next = entry.NextOffset;
@@ -71,11 +61,12 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         PartitionSnapshot? snapshot = losses.Any(loss => loss.Kind == LossKind.State)
             ? null
             : await archive.ReadSnapshotAsync(backup, cancellation);
-        Queue<AbortedTransaction> aborted = new(snapshot is null ? [] : AbortedIn(snapshot.Base.Checkpoint));
+        Queue<AbortedTransaction> aborted =
+            new(snapshot is null ? [] : StoredState.Read(backup.Id, snapshot.Base.Checkpoint).Aborted);
         (LogIndex first, bool isInstalled, bool hasSkipped) = (FirstIndex(), false, false);
         long? timestamp = null;
         target.Delete();
-        foreach (Piece piece in Pieces)
+        foreach (LogPiece piece in LogPiece.Of(backup))
         {
             if (lost.Contains(piece.Object.Key))
             {
@@ -83,7 +74,7 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
                 continue;
             }
 
-            foreach (LogEntry entry in EntriesOf(piece, await archive.ReadAsync(piece.Object, cancellation)))
+            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, cancellation)))
             {
                 if (piece.IsCompacted ? entry.Kind != EntryKind.Data : entry.Index < first)
                     continue;
@@ -144,25 +135,6 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         }
     }
 
-    // The state of a queue or coordinator encloses that of its partition.
-    private List<AbortedTransaction> AbortedIn(LogCheckpoint checkpoint)
-    {
-        ReadOnlySpan<byte> state = CheckpointHead.StateOf(checkpoint.State.Span), enclosing = state[1..];
-        return Parse(state) ?? Parse(CoordinatorCheckpoint.TakePiece(ref enclosing))
-            ?? throw new BackupException($"The snapshot of {backup.Id} has an unsupported format: upgrade.");
-
-        List<AbortedTransaction>? Parse(ReadOnlySpan<byte> bytes)
-        {
-            bytes = new WriteFence(backup.Id.Topic, () => ClusterImage.Empty).Restore(new RemoteLog().Restore(bytes));
-            bytes = ProducerCheckpoint.ReadOmittedBelow(bytes, out _);
-            return ProducerCheckpoint.TryDecode(bytes, out _, out _, out List<AbortedTransaction> all) ? all : null;
-        }
-    }
-
-    private IEnumerable<LogEntry> EntriesOf(Piece piece, byte[] bytes) =>
-        LogEntries.In(bytes.AsMemory(piece.HasHeader ? BaseSegment.FramesStartIn(bytes) : 0))
-            .Where(entry => piece.IsCompacted || entry.Index >= backup.First);
-
     private Offset StartOf(PartitionSnapshot snapshot) =>
         !backup.Segments.IsEmpty ? snapshot.Base.LogStartOffset
         : Offset.Max(
@@ -185,6 +157,4 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         first,
         snapshot?.Base.LogStartOffset ?? Offset.Zero,
         snapshot?.Base.Checkpoint ?? new LogCheckpoint(backup.Last + int.MaxValue, backup.LastTerm, new byte[8]));
-
-    private readonly record struct Piece(BackupObject Object, bool IsCompacted, bool HasHeader);
 }

@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Replication;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.State;
 using Broker.Storage;
@@ -23,10 +22,8 @@ internal static class OffsetLimits
         Dictionary<TopicPartition, Offset> ends = point.Carried.Keys.ToDictionary(
             id => CarriedCuts.NameOf(plan.Original, id),
             id => point.Partitions.GetValueOrDefault(id)?.EndOffset ?? Offset.Zero);
-        var table = new GroupTable();
-        GroupCheckpoint.Read(CheckpointHead.StateOf(checkpoint.State.Span), table);
         List<GroupRecord> lowered = [];
-        foreach (OffsetRecord record in table.Records().OfType<OffsetRecord>())
+        foreach (OffsetRecord record in StoredState.OffsetsIn(checkpoint))
         {
             if (ends.TryGetValue(record.Partition, out Offset end) && record.Offset!.Offset > end.Value)
                 lowered.Add(record with { Offset = record.Offset with { Offset = end.Value, LeaderEpoch = -1 } });

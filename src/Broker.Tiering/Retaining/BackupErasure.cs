@@ -22,11 +22,13 @@ internal static class BackupErasure
         }
 
         // A restore in progress needs its point, and its cluster has not written one yet.
+        BackupPoint latest = await archive.ReadPointAsync(null, cancellation);
         StoreClaim? owner = (await StoreOwnership.ReadAsync(archive.Store, cancellation)).OrThrow();
-        if (owner is not null && owner.Cluster != (await archive.ReadPointAsync(null, cancellation)).Cluster)
+        if (owner is not null && owner.Cluster != latest.Cluster)
             throw new BackupException($"Cluster {owner.Cluster} has taken the prefix. Wait for its first point.");
 
         HashSet<long> pins = await new PointPins(archive).ListAsync(cancellation);
+        pins.UnionWith(latest.DecodeImage().TopicRestores.Values.Select(restore => restore.Point));
         ILookup<bool, long> earlier = (await archive.ListPointsAsync(cancellation)).Select(each => each.Number)
             .Where(number => number < oldest.Number).ToLookup(pins.Contains);
         return ([.. earlier[false]], [.. earlier[true]]);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Server.Configuration;
 
@@ -8,6 +9,9 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
 {
     /// <summary>A sweep lists all objects, so it runs only a dozen times while the newest points turn over.</summary>
     public int PointsPerSweep => Math.Clamp(Newest / 12, 1, 10);
+
+    /// <summary>The points from which topics are being restored.</summary>
+    public ImmutableArray<long> InUse { get; init; } = [];
 
     // An operator who has chosen the number of points relies on that bound.
     public static PointRetention Of(BackupOptions options, ClusterImage image)
@@ -21,7 +25,10 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
         return new(
             options.RetainedPoints,
             options.RetainedHours < 0 ? hours : options.RetainedHours,
-            options.RetainedDays < 0 ? days : options.RetainedDays);
+            options.RetainedDays < 0 ? days : options.RetainedDays)
+        {
+            InUse = [.. image.TopicRestores.Values.Select(restore => restore.Point)],
+        };
     }
 
     /// <param name="points">Ascending, with the store's times. Ages count from the last.</param>
@@ -32,6 +39,7 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
             .. points.Select(each => each.Number).Where(number => number > latest - Newest),
             .. FirstOfEach(TimeSpan.TicksPerHour, Hours),
             .. FirstOfEach(TimeSpan.TicksPerDay, Days),
+            .. InUse,
         ];
 
         IEnumerable<long> FirstOfEach(long period, int count) =>

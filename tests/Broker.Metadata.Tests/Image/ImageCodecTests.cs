@@ -62,6 +62,18 @@ public sealed class ImageCodecTests
     }
 
     [Fact]
+    public void A_topic_restore_is_in_a_snapshot_until_its_topic_is_deleted()
+    {
+        (TopicId topic, TopicRestore restore) = (Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true));
+        ClusterImage image = Cluster.OfSize(1)
+            .Then(new TopicCreated(topic, "t", [Cluster.Ids(1)], ImmutableSortedDictionary<string, string>.Empty))
+            .Then(new TopicRestoreChanged(topic, restore));
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+        Assert.Equal(restore, read.TopicRestores[topic]);
+        Assert.Empty(read.Then(new TopicDeleted(topic)).TopicRestores);
+    }
+
+    [Fact]
     public void What_is_set_on_brokers_is_in_a_snapshot()
     {
         ImmutableSortedDictionary<string, string> configs =
@@ -79,7 +91,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(16, snapshot.Length);
+        Assert.Equal(18, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

@@ -17,6 +17,7 @@ public sealed class RecordCodecTests
             new ClusterCreated(Cluster.Id, 1),
             new ReplicationDefaultSet(3),
             new SingleReplicaCreated(Cluster.Topic(1), true),
+            new TopicRestoreChanged(Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true)),
             new QueueDeletionChanged("jobs", new(Cluster.Topic(1), new(1), new(Guid.NewGuid()))),
             Cluster.Broker(1, "rack"),
             new BrokerFenced(new(1), new(Guid.NewGuid())),

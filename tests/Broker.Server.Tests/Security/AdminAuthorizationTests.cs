@@ -37,6 +37,11 @@ public sealed class AdminAuthorizationTests
             [OnGroup(Delete), OnGroup(AlterConfigs), OnTopic(Delete), OnTopic(Delete, DeadLetters)]),
         new("ApplySafeDefaults", "{'Group':'orders'}", Audits: "CreateTopic", Acls:
             [OnGroup(AlterConfigs), OnTopic(Create, DeadLetters), OnTopic(Write, DeadLetters)]),
+        new("PlanTopicRestore", "{'Topic':'orders','NewName':'copy'}", Result: ErrorCode.ResourceNotFound, Acls:
+            [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
+        new("StartTopicRestore", "{'Topic':'orders','NewName':'copy'}", Result: ErrorCode.ResourceNotFound, Acls:
+            [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
+        new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

@@ -1,5 +1,7 @@
 using Broker.Model;
+using Broker.Server.Services.Admin.Restoring;
 using Broker.Tiering.Backups;
+using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Verifying;
 using Xunit;
 
@@ -10,6 +12,16 @@ public sealed class BackupRequestTests
     private const string Uuid = "030201000504070608090A0B0C0D0E0F";
     private const string Request = $"{Uuid}02000000000000000100000000000000E803000000000000020101";
     private const string Response = $"01650101{Uuid}070200000000030401010174050000000001{Uuid}07";
+
+    [Fact]
+    public void The_bytes_of_a_restores_progress_never_change()
+    {
+        const string Progress = $"01{Uuid}070200000000000000010165";
+        PartitionProgress[] reports = [new(new(new(new Guid(Convert.FromHexString(Uuid))), 7), 2, true, "e")];
+        Assert.Equal(176, Refills.ProgressCall.Method.Number);
+        Assert.Equal(Progress, Convert.ToHexString(Refills.ProgressCall.Response.Encode(reports).Span));
+        Assert.Equal(reports, Refills.ProgressCall.Response.Decode(Convert.FromHexString(Progress)));
+    }
 
     [Fact]
     public void The_bytes_of_a_repair_request_never_change()

@@ -43,7 +43,7 @@ public sealed class IncompleteRestoreTests
             }
 
             await UntilAsync("a compacted backup", async () =>
-                BackupOf(point = await site.NextPointAsync(), "compacted").Segments.Length > 2);
+                BackupOf(point = await site.NextPointAsync(), "compacted").Segments.Length > 4);
             foreach (string topic in topics)
                 written[topic] = await ReadAsync(client, topic);
         }
@@ -55,7 +55,8 @@ public sealed class IncompleteRestoreTests
             BackupOf(point, "last").Chunks[^1].Object,
             BackupOf(point, "middle").Chunks[2].Object, BackupOf(point, "middle").Chunks[5].Object,
             .. BackupOf(point, "all").Chunks.Select(chunk => chunk.Object), BackupOf(point, "jobs").Chunks[1].Object,
-            BackupOf(point, "state").SnapshotObject!.Value, BackupOf(point, "compacted").Segments[1].Objects[0],
+            BackupOf(point, "state").SnapshotObject!.Value,
+            .. BackupOf(point, "compacted").Segments[1..4].Select(copy => copy.Objects[0]),
         ];
         foreach (BackupObject stored in lost)
             await site.Archive.Store.PutAsync(stored.Key, new byte[stored.Length], Token);

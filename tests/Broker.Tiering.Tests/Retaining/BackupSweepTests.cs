@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
@@ -96,11 +97,14 @@ public sealed class BackupSweepTests
     public void Only_a_new_cluster_keeps_history_by_default()
     {
         ClusterImage old = ClaimingCluster.NewImage(9), upgraded = old with { Level = FeatureLevel.Newest };
-        Assert.Equal(new(120, 24, 7), PointRetention.Of(new(), ImageCodec.Decode(new(ImageCodec.Encode(Image)))));
-        Assert.Equal(new(5), PointRetention.Of(new() { RetainedPoints = 5 }, Image));
-        Assert.Equal(new(120), PointRetention.Of(new(), upgraded));
-        Assert.Equal(new(120, 0, 3), PointRetention.Of(new() { RetainedDays = 3 }, upgraded));
-        Assert.Equal(new(120), PointRetention.Of(new() { RetainedDays = 3 }, old));
+        Assert.Equal(new(120, 24, 7), Of(new(), ImageCodec.Decode(new(ImageCodec.Encode(Image)))));
+        Assert.Equal(new(5), Of(new() { RetainedPoints = 5 }, Image));
+        Assert.Equal(new(120), Of(new(), upgraded));
+        Assert.Equal(new(120, 0, 3), Of(new() { RetainedDays = 3 }, upgraded));
+        Assert.Equal(new(120), Of(new() { RetainedDays = 3 }, old));
+
+        static PointRetention Of(BackupOptions options, ClusterImage image) =>
+            PointRetention.Of(options, image) with { InUse = [] };
     }
 
     private void AssertHolds(params long[] points) => Assert.Equal(

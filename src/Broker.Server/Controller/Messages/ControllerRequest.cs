@@ -18,6 +18,8 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(BeginQueueDeletion), "begin-queue-deletion")]
 [JsonDerivedType(typeof(CommitQueueDeletion), "commit-queue-deletion")]
 [JsonDerivedType(typeof(EndQueueDeletion), "end-queue-deletion")]
+[JsonDerivedType(typeof(BeginTopicRestore), "begin-topic-restore")]
+[JsonDerivedType(typeof(EndTopicRestore), "end-topic-restore")]
 [JsonDerivedType(typeof(CreatePartitions), "create-partitions")]
 [JsonDerivedType(typeof(AllocateProducerIds), "producer-ids")]
 [JsonDerivedType(typeof(ReassignPartitions), "reassign")]
@@ -78,6 +80,11 @@ internal sealed record CommitQueueDeletion(string Queue, long Index, ImmutableAr
 
 /// <param name="IsRollback">Applies only before the commit; otherwise the request applies only after it.</param>
 internal sealed record EndQueueDeletion(string Queue, long Index, bool IsRollback) : ControllerRequest;
+
+/// <summary>Creates a topic that serves no clients until its restore has ended.</summary>
+internal sealed record BeginTopicRestore(TopicWish Topic, TopicRestore Restore) : ControllerRequest;
+
+internal sealed record EndTopicRestore(TopicId Topic) : ControllerRequest;
 
 internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, bool ValidateOnly) : ControllerRequest
 {

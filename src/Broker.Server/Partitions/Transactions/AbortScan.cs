@@ -12,6 +12,9 @@ internal sealed class AbortScan
     private readonly Dictionary<ProducerId, Offset> _open = [];
     private readonly List<AbortedTransaction> _aborted = [];
 
+    /// <summary>The aborted transactions whose markers were among the batches.</summary>
+    public IReadOnlyList<AbortedTransaction> Ended => _aborted;
+
     public static IEnumerable<ReadOnlyMemory<byte>> BatchesIn(ReadOnlyMemory<byte> batches)
     {
         while (!batches.IsEmpty)

@@ -72,7 +72,7 @@ public sealed class BackupScrubTests
         Assert.Null(checker.Check());
     }
 
-    private static void Fill(RoutedWorld world, Destination topic, int records)
+    internal static void Fill(RoutedWorld world, Destination topic, int records)
     {
         BrokerId entry = world.World.Seats[0].Id;
         for (int i = 0; i < records; i++)

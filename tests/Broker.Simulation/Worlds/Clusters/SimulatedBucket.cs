@@ -4,6 +4,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
+using Broker.Server.Services.Admin.Restoring;
 using Broker.Simulation.Invariants;
 using Broker.Simulation.Time;
 using Broker.Tiering;
@@ -193,8 +194,10 @@ internal sealed class SimulatedBucket
         Observe();
     });
 
-    private sealed class Observed(IBrokerExtension inner, Action<StorageHost> attached) : IBrokerExtension
+    private sealed class Observed(IBrokerExtension inner, Action<StorageHost> attached) : IBrokerExtension, IBackups
     {
+        public IBackupCatalog? Catalog => ((IBackups)inner).Catalog;
+
         public void Attach(StorageHost host)
         {
             attached(host);

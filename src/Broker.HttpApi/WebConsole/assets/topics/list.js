@@ -10,6 +10,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, button, heading, link, needs } from "../ui/widgets.js";
+import { restoreList, restoreTopic } from "./restore.js";
 import { topicStatus } from "./topic.js";
 
 /**
@@ -39,8 +40,9 @@ const createTopic = () => openForm({
     },
 });
 
-export const createTopicButton = () => button("Create topic", createTopic,
-    { class: "primary", ...needs(session.data?.canCreateTopics ? ["Create"] : [], "Create") });
+const needsCreate = () => needs(session.data?.canCreateTopics ? ["Create"] : [], "Create");
+
+export const createTopicButton = () => button("Create topic", createTopic, { class: "primary", ...needsCreate() });
 
 /** @param {AbortSignal} lifetime @param {Content} whenEmpty */
 export function topicList(lifetime, whenEmpty) {
@@ -65,8 +67,10 @@ export function topicList(lifetime, whenEmpty) {
 /** @param {AbortSignal} lifetime */
 export function topicListPage(lifetime) {
     const { list, view } = topicList(lifetime, empty("No topics yet", "Create a topic to start producing."));
+    const restores = restoreList(lifetime);
     return () => [
-        heading("Topics", createTopicButton()),
+        heading("Topics", [button("Restore from backup", restoreTopic, needsCreate()), createTopicButton()]),
+        restores(),
         h("div.row", {}, list.search("Search topics"), list.toggle("Internal topics", "internal")),
         view(),
     ];

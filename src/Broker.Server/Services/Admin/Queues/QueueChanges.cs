@@ -58,6 +58,8 @@ internal sealed class QueueChanges(
             CreateTopics { Wishes: [var topic] } => [("CreateTopic", Resource.Topic(topic.Name), "")],
             AlterTopicConfigs { Wishes: [var spec] } => [Altered(Resource.Topic(spec.Topic), spec.Changes)],
             AlterGroupConfigs { Spec: var spec } => [Altered(Resource.Group(spec.Group), spec.Changes)],
+            BeginTopicRestore { Topic: var topic, Restore: var restore } =>
+                [("RestoreTopic", Resource.Topic(topic.Name), $"point={restore.Point} source={restore.Source}")],
             DeleteTopics delete => Deleted(delete.Topics),
             CommitQueueDeletion delete => Deleted(delete.Topics),
             _ => [],

@@ -1,0 +1,75 @@
+/** @import { Values } from "../ui/forms.js" */
+import { get, send } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { bytes, dateTime } from "../core/format.js";
+import { Poll } from "../core/poll.js";
+import { openForm } from "../ui/dialog.js";
+import { input, option } from "../ui/forms.js";
+import { numeric, table } from "../ui/table.js";
+import { card } from "../ui/widgets.js";
+
+/**
+ * @typedef {{ point: number, time: string, notes: string[],
+ *     topics: { name: string, partitions: number, bytes: number, groups: string[] }[] }} Plan
+ * @typedef {{ topic: string, partitions: number, finishedPartitions: number, remainingOffsets: number,
+ *     problem: ?string }} Restore
+ */
+
+const WITH_GROUPS = "Restore group offsets";
+
+/** @param {Plan} plan */
+const planView = plan => h("div.stack", {},
+    h("p", {}, `Backup point ${plan.point}, taken at ${dateTime(Date.parse(plan.time))}. ${plan.notes.join(" ")}`),
+    table(plan.topics, topic => topic.name, [
+        ["Topic", topic => topic.name],
+        numeric("Partitions", topic => topic.partitions),
+        ["Size", topic => bytes(topic.bytes), "number"],
+        ["Groups", topic => topic.groups.join(", ")],
+    ]));
+
+/** Shows the plan first, and then restores exactly that point. */
+export function restoreTopic() {
+    /** @type {{ input: string, plan: Plan } | undefined} */
+    let preview;
+    /** @param {Values} values */
+    const planFor = values => preview?.input === JSON.stringify(values) ? preview.plan : undefined;
+
+    openForm({
+        title: "Restore from backup",
+        fields: values => {
+            const plan = planFor(values);
+            return [
+                input("Topic or queue", "topic", { required: true }),
+                input("Local time, or empty for its last backup", "time", { type: "datetime-local", step: 1 }),
+                input("New name", "newName", { placeholder: "The original name" }),
+                option(WITH_GROUPS),
+                plan ? planView(plan) : null,
+            ];
+        },
+        action: values => planFor(values) ? "Restore" : "Preview",
+        submit: async values => {
+            const planned = planFor(values);
+            const plan = await send("POST", `/restores?dryRun=${!planned}`, {
+                topic: values.topic.trim(),
+                newName: values.newName.trim() || undefined,
+                withGroups: WITH_GROUPS in values,
+                point: planned?.point,
+                time: !planned && values.time ? new Date(values.time).toISOString() : undefined,
+            });
+            preview = { input: JSON.stringify(values), plan };
+            return planned ? undefined : "keep open";
+        },
+    });
+}
+
+/** Shows nothing unless a restore is in progress. @param {AbortSignal} lifetime */
+export function restoreList(lifetime) {
+    /** @type {Poll<{ restores: Restore[] }>} */
+    const poll = new Poll(lifetime, 3000, signal => get("/restores", signal));
+    return () => !poll.data?.restores.length ? null : card("Restores", table(poll.data.restores, each => each.topic, [
+        ["Topic", each => each.topic],
+        ["Partitions", each => `${each.finishedPartitions} of ${each.partitions}`],
+        numeric("Offsets left", each => each.remainingOffsets),
+        ["Problem", each => each.problem],
+    ]));
+}

@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization;
+
+namespace Broker.Protocol.Admin.Restoring;
+
+/// <summary>The admin operations that restore a topic from the cluster's backup. They need feature level 10.</summary>
+public static class RestoreOperations
+{
+    /// <summary>Validates a restore, and changes nothing.</summary>
+    public static AdminOperation<TopicRestoreRequest, TopicRestorePlan> Plan { get; } =
+        new("PlanTopicRestore", RestoreJson.Default.TopicRestoreRequest, RestoreJson.Default.TopicRestorePlan)
+        {
+            IsIdempotent = true,
+        };
+
+    /// <summary>Returns when the topics are created. Their leaders then fill them.</summary>
+    public static AdminOperation<TopicRestoreRequest, TopicRestorePlan> Start { get; } =
+        new("StartTopicRestore", RestoreJson.Default.TopicRestoreRequest, RestoreJson.Default.TopicRestorePlan);
+
+    public static AdminOperation<ListRestoresRequest, ListRestoresResponse> List { get; } =
+        new("ListTopicRestores", RestoreJson.Default.ListRestoresRequest, RestoreJson.Default.ListRestoresResponse)
+        {
+            IsIdempotent = true,
+        };
+}
+
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(TopicRestoreRequest))]
+[JsonSerializable(typeof(TopicRestorePlan))]
+[JsonSerializable(typeof(ListRestoresRequest))]
+[JsonSerializable(typeof(ListRestoresResponse))]
+internal sealed partial class RestoreJson : JsonSerializerContext;

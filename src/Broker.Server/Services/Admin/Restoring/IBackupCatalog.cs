@@ -1,0 +1,36 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Routing;
+
+namespace Broker.Server.Services.Admin.Restoring;
+
+/// <summary>
+/// What a topic restore needs from the backups. Thread-safe. Failures are <see cref="IOException"/>s.
+/// </summary>
+internal interface IBackupCatalog
+{
+    /// <summary>The latest point that has a topic of this name, among those up to a time or with a number.</summary>
+    Task<FoundPoint?> FindAsync(string topic, DateTimeOffset? time, long? number, CancellationToken cancellation);
+
+    Task<long> BytesOfAsync(TopicRestore restore, CancellationToken cancellation);
+
+    /// <summary>The offsets of consumer groups, by group; none is beyond the restored records.</summary>
+    Task<ILookup<string, ReadPosition>> OffsetsOfAsync(TopicRestore restore, CancellationToken cancellation);
+
+    /// <summary>Asks all live brokers. A partition may be reported twice, or not at all.</summary>
+    Task<IReadOnlyList<PartitionProgress>> ProgressAsync(CancellationToken cancellation);
+}
+
+/// <summary>The extension that has the backups.</summary>
+internal interface IBackups
+{
+    /// <summary>Null if backups are off.</summary>
+    IBackupCatalog? Catalog { get; }
+}
+
+/// <param name="Carried">The partitions whose backup is older than the point, each with its time.</param>
+internal sealed record FoundPoint(
+    long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, DateTimeOffset> Carried);
+
+/// <param name="IsDone">Everything is committed.</param>
+internal sealed record PartitionProgress(PartitionId Id, long RemainingOffsets, bool IsDone, string? Error);

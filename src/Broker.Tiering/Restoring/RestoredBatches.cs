@@ -1,0 +1,33 @@
+using System.Buffers.Binary;
+using Broker.Model;
+using Broker.Protocol.Records;
+using static Broker.Protocol.Records.RecordBatchLayout;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>The record batches that a restore makes up or changes.</summary>
+internal static class RestoredBatches
+{
+    /// <summary>Takes offsets, as many as a batch can, and has no records, like one that compaction leaves.</summary>
+    public static byte[] Empty(long offsets, long timestamp)
+    {
+        byte[] batch = new byte[HeaderSize];
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(BatchLength), HeaderSize - LogOverhead);
+        batch[Magic] = CurrentMagic;
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(LastOffsetDelta), (int)Math.Min(offsets, int.MaxValue) - 1);
+        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(BaseTimestamp), timestamp);
+        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(MaxTimestamp), timestamp);
+        RemoveProducer(batch);
+        return batch;
+    }
+
+    /// <summary>Makes a batch neither idempotent nor transactional, and leaves its records as they are.</summary>
+    public static void RemoveProducer(Span<byte> batch)
+    {
+        short transactional = RecordBatchAttributes.Of(default, isTransactional: true).Bits;
+        BinaryPrimitives.WriteInt16BigEndian(
+            batch[Attributes..], (short)(RecordBatchHeader.Read(batch).Attributes.Bits & ~transactional));
+        batch[RecordBatchLayout.ProducerId..RecordCount].Fill(0xFF);
+        BinaryPrimitives.WriteUInt32BigEndian(batch[Crc..], Crc32C.Compute(batch[Attributes..]));
+    }
+}

@@ -1,0 +1,108 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Extensions;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Routing;
+using Broker.Server.Services.Admin.Restoring;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+
+namespace Broker.Tiering.TopicRestores;
+
+/// <inheritdoc cref="IBackupCatalog"/>
+internal sealed class BackupCatalog : IBackupCatalog
+{
+    private const int Width = 8;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly StorageHost _host;
+    private readonly BackupArchive _archive;
+    private readonly PointCache _points;
+
+    public BackupCatalog(StorageHost host, BackupArchive archive)
+    {
+        (_host, _archive, _points) = (host, archive, new PointCache(archive));
+        Refills = new Refills(host, archive, _points);
+    }
+
+    public Refills Refills { get; }
+
+    public async Task<FoundPoint?> FindAsync(
+        string topic, DateTimeOffset? time, long? number, CancellationToken cancellation)
+    {
+        long[] numbers = [.. (await _archive.ListPointsAsync(cancellation)).Select(each => each.Number)
+            .Where(each => each == (number ?? each))];
+        (int low, int end) = (0, numbers.Length);
+        while (time is not null && low < end)
+        {
+            int middle = (low + end) / 2;
+            bool isLater = (await _archive.FindPointAsync(numbers[middle], cancellation))?.Time > time;
+            (low, end) = isLater ? (low, middle) : (middle + 1, end);
+        }
+
+        // A topic that was itself being restored is incomplete.
+        foreach (long candidate in numbers.Take(end).Reverse())
+        {
+            if (await _archive.FindPointAsync(candidate, cancellation) is { } point && !(point.Time > time)
+                && point.DecodeImage() is var image && image.FindTopic(topic) is { } found
+                && !image.TopicRestores.ContainsKey(found.Id))
+            {
+                return new FoundPoint(point.Number, point.Time, image, point.Carried);
+            }
+        }
+
+        return null;
+    }
+
+    public async Task<long> BytesOfAsync(TopicRestore restore, CancellationToken cancellation)
+    {
+        (BackupPoint point, _) = await _points.ReadAsync(restore.Point, cancellation);
+        long bytes = 0;
+        await Concurrently.ForEachAsync(PartitionsOf(point, restore.Source), Width, async backup =>
+        {
+            RemoteManifest? manifest = (await _archive.ReadSnapshotAsync(backup, cancellation)).Manifest;
+            Interlocked.Add(ref bytes, backup.Bytes + (manifest?.BytesBetween(manifest.Start, manifest.End) ?? 0));
+        });
+        return bytes;
+    }
+
+    public async Task<ILookup<string, ReadPosition>> OffsetsOfAsync(
+        TopicRestore restore, CancellationToken cancellation)
+    {
+        (BackupPoint point, ClusterImage image) = await _points.ReadAsync(restore.Point, cancellation);
+        string? topic = image.FindTopic(restore.Source)?.Name;
+        List<(string Group, ReadPosition Position)> offsets = [];
+        foreach (PartitionBackup backup in PartitionsOf(point, image.FindTopic(InternalTopics.ConsumerOffsets)?.Id))
+        {
+            LogCheckpoint checkpoint = (await _archive.ReadSnapshotAsync(backup, cancellation)).Base.Checkpoint;
+            offsets.AddRange(
+                from record in StoredState.OffsetsIn(checkpoint)
+                let id = new PartitionId(restore.Source, record.Partition.Partition)
+                where record.Partition.Topic == topic && point.Partitions.ContainsKey(id)
+                let offset = Math.Min(record.Offset!.Offset, point.Partitions[id].EndOffset.Value)
+                select (record.Group, new ReadPosition(id.Index, offset)));
+        }
+
+        return offsets.ToLookup(each => each.Group, each => each.Position);
+    }
+
+    public async Task<IReadOnlyList<PartitionProgress>> ProgressAsync(CancellationToken cancellation)
+    {
+        ClusterImage image = _host.Cluster.Image;
+        List<PartitionProgress> all = [.. Refills.Progress];
+        IEnumerable<BrokerId> peers = image.Brokers.Keys.Where(id => id != _host.Cluster.Self && image.IsAlive(id));
+        await Waiting.AllAsync(peers.Select(async peer =>
+        {
+            var reply = await _host.Mesh.SendAsync(peer, Refills.ProgressCall, default, CallTimeout, cancellation);
+            lock (all)
+                all.AddRange(reply.Value ?? []);
+        }));
+        return all;
+    }
+
+    private static PartitionBackup[] PartitionsOf(BackupPoint point, TopicId? topic) =>
+        [.. point.Partitions.Values.Where(each => each.Id.Topic == topic)];
+}

@@ -1,0 +1,111 @@
+using System.Runtime.CompilerServices;
+using Broker.Model;
+using Broker.Protocol.Records;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Transactions;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
+using Broker.Tiering.Restoring;
+
+namespace Broker.Tiering.TopicRestores;
+
+/// <summary>Reads what a <c>read_committed</c> consumer would get from a partition's backup, from both tiers.</summary>
+internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup backup, PartitionSnapshot snapshot)
+{
+    private readonly LogPiece[] _pieces = LogPiece.Of(backup);
+
+    public StoredState State { get; } = StoredState.Read(backup.Id, snapshot.Base.Checkpoint);
+
+    public Offset Start =>
+        Offset.Min(backup.EndOffset, Offset.Max(snapshot.Base.LogStartOffset, Tiered?.Start ?? Offset.Zero));
+
+    private RemoteManifest? Tiered =>
+        snapshot.Manifest is { IsRetired: false, Entries.IsEmpty: false } manifest ? manifest : null;
+
+    /// <summary>The batches that end after an offset. Each entry is valid until the next is requested.</summary>
+    public async IAsyncEnumerable<LogEntry> ReadAsync(Offset from, [EnumeratorCancellation] CancellationToken token)
+    {
+        from = Offset.Max(from, Start);
+        var pages = new ManifestPages(archive.Store);
+        await foreach (RemoteEntry tiered in
+            pages.WalkAsync(backup.Id, Tiered?.Entries ?? [], each => each.Next > from, token))
+        {
+            if (tiered.IsPage)
+                continue;
+            (ObjectIndex index, byte[] bytes) =
+                await RemoteObjects.DownloadAsync(archive.Store, backup.Id, tiered, token);
+            foreach (LogEntry entry in LogEntries.In(bytes.AsMemory(0, (int)tiered.Bytes)).Where(Filter(index.Aborted)))
+                yield return entry;
+            from = tiered.Next;
+        }
+
+        LogPiece[] rest = _pieces[await FindPieceAsync(from, token)..];
+        Func<LogEntry, bool> isWanted =
+            Filter([.. await ScanOmittedAsync(rest, from, token), .. State.Aborted, .. State.Open]);
+        foreach (LogPiece piece in rest)
+        {
+            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, token)).Where(isWanted))
+                yield return entry;
+        }
+
+        // It takes the entries in their order.
+        Func<LogEntry, bool> Filter(IEnumerable<AbortedTransaction> aborted)
+        {
+            var byProducer = aborted.OrderBy(each => each.Last).GroupBy(each => each.Producer)
+                .ToDictionary(each => each.Key, each => new Queue<AbortedTransaction>(each));
+            return entry => entry.Kind == EntryKind.Data && entry.NextOffset > from && IsCommitted(entry, byProducer);
+        }
+    }
+
+    private bool IsCommitted(in LogEntry entry, Dictionary<ProducerId, Queue<AbortedTransaction>> aborted)
+    {
+        RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
+        if (header.Attributes.IsControl || header.RecordCount == 0)
+            return false;
+        if (!header.Attributes.IsTransactional)
+            return true;
+
+        // No transaction commits between a queue's checkpoint and the end of its cut.
+        if (entry.Index > snapshot.Base.Checkpoint.Index)
+            return false;
+        Queue<AbortedTransaction>? own = aborted.GetValueOrDefault(header.ProducerId);
+        while (own?.Count > 0 && own.Peek().Last < entry.Offset)
+            own.Dequeue();
+        return own is not { Count: > 0 } || entry.Offset < own.Peek().First;
+    }
+
+    // A point does not list the offsets of its objects, so a new leader searches for where its predecessor stopped.
+    private async Task<int> FindPieceAsync(Offset from, CancellationToken token)
+    {
+        (int low, int high) = (0, from > Offset.Max(Start, Tiered?.End ?? Offset.Zero) ? _pieces.Length - 1 : 0);
+        while (low < high)
+        {
+            int middle = (low + high + 1) / 2;
+            byte[] bytes = await archive.ReadAsync(_pieces[middle].Object, token);
+            bool startsBefore = _pieces[middle].EntriesIn(bytes).Take(1).Any(entry => entry.Offset <= from);
+            (low, high) = startsBefore ? (middle, high) : (low, middle - 1);
+        }
+
+        return low;
+    }
+
+    /// <summary>Finds the aborted transactions that the checkpoint omits, by their markers.</summary>
+    private async Task<IReadOnlyList<AbortedTransaction>> ScanOmittedAsync(
+        LogPiece[] pieces, Offset from, CancellationToken token)
+    {
+        var scan = new AbortScan();
+        foreach (LogPiece piece in pieces.TakeWhile(_ => from < State.OmittedBelow))
+        {
+            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, token)))
+            {
+                from = entry.NextOffset;
+                if (entry.Kind == EntryKind.Data && entry.Offset < State.OmittedBelow)
+                    scan.Add(entry.Payload);
+            }
+        }
+
+        return scan.Ended;
+    }
+}

@@ -1,0 +1,40 @@
+using Broker.Server.Http;
+using Broker.Testing;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace Broker.Browser.Tests;
+
+[Trait("Tier", "Full")]
+public sealed class RestoreTests(ConsoleFixture fixture) : ConsoleTest(fixture)
+{
+    [Fact]
+    public async Task A_topic_is_restored_after_a_preview()
+    {
+        TestClusterOptions options = new()
+        {
+            Brokers = 1,
+            RemoteStorage = true,
+            Settings = { ["backup.interval.ms"] = "400" },
+        };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using HttpServer server = await ServeAsync(cluster);
+        await CreateTopicAsync("orders");
+        await OpenAsync("/topics");
+        await Button("Restore from backup").ClickAsync();
+        await Field("Topic or queue").FillAsync("orders");
+        await UntilAsync(async () =>
+        {
+            await Button("Preview").ClickAsync();
+            return (await Dialog.GetByRole(AriaRole.Alert).InnerTextAsync()).Contains("never overwrites");
+        });
+
+        await Field("New name").FillAsync("orders-old");
+        await Button("Preview").ClickAsync();
+        await Expect(Dialog).ToContainTextAsync("Backup point");
+        await ScreenshotAsync("plan");
+        await Button("Restore").ClickAsync();
+        await Expect(Link("orders-old")).ToBeVisibleAsync();
+        await UntilAsync(async () => (await SendAsync(HttpMethod.Get, "restores"))["restores"]!.AsArray().Count == 0);
+    }
+}

@@ -1,0 +1,57 @@
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol.Admin.Restoring;
+using Broker.Server.Routing;
+using Broker.Simulation.Worlds.Clusters;
+using Tiers;
+using Xunit;
+using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>A restore is held up halfway by a missing object, and its leaders are killed there.</summary>
+public sealed class TopicRestoreTests
+{
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 8 : 1)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_restore_serves_no_client_keeps_its_point_and_survives_a_failover(int seed)
+    {
+        using var world = new RoutedWorld(
+            seed, isTiered: true, backup: new() { Interval = TimeSpan.FromSeconds(2), RetainedPoints = 4 });
+        (ClusterWorld cluster, SimulatedBucket bucket) = (world.World, world.World.Bucket!);
+        Destination original = world.Create("events", isQueue: false);
+        BackupScrubTests.Fill(world, original, 120);
+        BrokerId entry = cluster.Seats[0].Id;
+        var written = Read(original);
+        string[] keys = [.. bucket.KeysWith("<60>"u8.ToArray())];
+        byte[][] objects = [.. keys.Select(key => bucket.Objects.Find(key)!)];
+        Array.ForEach(keys, key => bucket.Objects.Remove(key));
+
+        var services = cluster.Seat(entry).Node!.Services!;
+        world.Run(entry, () => services.TopicService.DeleteAsync(Caller, [new("events", default)]));
+        world.Run(entry, () => services.Admin.RunAsync(Caller, RestoreOperations.Start, new("events")));
+        Destination restored =
+            world.Run(entry, async () => await world.Open(entry).ResolveAsync("events", AclOperation.Describe)).Value!;
+        Assert.NotNull(world.Run(entry, () => world.Open(entry).ProduceAsync(restored, Records("x")))[0].Error);
+        Assert.NotNull(world.Run(entry, () => world.Open(entry).FindOffsetsAsync(restored, -1)).Error);
+        world.Until(() => bucket.HealthOf(cluster.MetadataLeader).Any(each => each.Kind == "topic_restore_stuck"));
+        TopicRestoreStatus status = Assert.Single(
+            world.Run(entry, () => services.Admin.RunAsync(Caller, RestoreOperations.List, new())).Restores);
+        Assert.InRange(status.RemainingOffsets, 60, 119);
+        Assert.Contains("no such object", status.Problem);
+
+        BrokerId killed = seed % 2 == 1 ? world.LeaderOf(restored) : cluster.MetadataLeader;
+        cluster.Seat(killed).Kill();
+        foreach ((string key, byte[] bytes) in keys.Zip(objects))
+            bucket.Objects.Set(key, bytes);
+        world.Until(() => cluster.Metadata.Image.TopicRestores.IsEmpty);
+        entry = cluster.Seats.First(seat => seat.Id != killed).Id;
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Equal(written, Read(restored));
+
+        (long, long, string)[] Read(Destination topic) =>
+            [.. world.ReadAll(entry, topic).Select(each => (each.Offset, each.Timestamp, ValueOf(each)))];
+    }
+}

@@ -1,0 +1,113 @@
+using Broker.Client;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Restoring;
+using Broker.Testing;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Tests.Backups;
+using Broker.Tiering.Tests.Restoring;
+using Xunit;
+using static Broker.Tiering.Tests.Backups.BackupSite;
+
+namespace Broker.Tiering.Tests.TopicRestores;
+
+[Trait("Tier", "Default")]
+public sealed class TopicRestoreTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Each_kind_of_topic_returns_with_its_committed_records_configs_and_offsets()
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        string[] topics = ["plain", "tiered", "compacted"];
+        await ClusterRestoreTests.CreateAsync(cluster, "plain", ("retention.ms", "1"));
+        await ClusterRestoreTests.CreateAsync(
+            cluster, "tiered", ("remote.storage.enable", "true"), ("local.retention.bytes", "0"),
+            ("segment.bytes", "1024"));
+        await ClusterRestoreTests.CreateAsync(
+            cluster, "compacted", ("cleanup.policy", "compact"), ("segment.bytes", "1024"));
+        await using var producer = client.CreateProducer<string, string>(
+            new() { TransactionalId = "writer", TransactionTimeout = TimeSpan.FromMinutes(10) });
+        for (int i = 0; i < 12; i++)
+        {
+            await using var transaction = await producer.BeginTransactionAsync(Token);
+            await SendAsync(i);
+            await (i % 3 == 1 ? transaction.AbortAsync() : transaction.CommitAsync(Token));
+        }
+
+        await using var open = await producer.BeginTransactionAsync(Token);
+        await SendAsync(12);
+        await client.Admin.DeleteRecordsAsync(new("plain", 0), new Offset(3), Token);
+        await client.Groups.ResetAsync("billing", [new(new("plain", 0), null, new Offset(7))], Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.Topics["tiered"].Id, 0);
+        var tiered = (Server.Partitions.Partition)cluster[1].Node.Services!.Partitions.Find(id)!;
+        BackupPoint point = null!;
+        await UntilAsync("an eviction and a compaction", async () => tiered.HasEvicted
+            && (point = await site.NextPointAsync()).Partitions.Values.Any(each => !each.Segments.IsEmpty));
+        List<Stored>[] written = await Task.WhenAll(topics.Select(topic => ReadAsync(client, topic)));
+        await open.CommitAsync(Token);
+        await site.NextPointAsync();
+
+        await AssertRefusedAsync(ErrorCode.TopicAlreadyExists, new("plain"));
+        await AssertRefusedAsync(ErrorCode.ResourceNotFound, new("other"));
+        await AssertRefusedAsync(ErrorCode.ResourceNotFound, new("plain") { Time = point.Time.AddDays(-1) });
+        await AssertRefusedAsync(ErrorCode.InvalidTopicException, new("plain") { NewName = "a b" });
+        await AssertRefusedAsync(ErrorCode.InvalidTopicException, new("__consumer_offsets") { NewName = "leak" });
+        await Task.WhenAll(topics.Select(async (topic, i) =>
+        {
+            var request = new TopicRestoreRequest(topic) { NewName = topic + 2, Time = point.Time, WithGroups = true };
+            Assert.Equal(point.Number, (await client.Restores.PlanAsync(request, Token)).Point);
+            await client.Restores.StartAsync(request, Token);
+            await client.Restores.WaitAsync(topic + 2, null, Token);
+            Assert.Equal(written[i], await ReadAsync(client, topic + 2));
+        }));
+
+        var (restored, plain) = (cluster[1].Node.Cluster!.Image.Topics, new TopicPartition("plain2", 0));
+        Assert.Equal(restored["tiered"].Configs, restored["tiered2"].Configs);
+        Assert.InRange(restored["plain2"].Settings.RetentionMs, 3_600_001, long.MaxValue);
+        Assert.Equal(new Offset(7), (await client.Groups.ListOffsetsAsync("billing", Token))[plain]);
+        var starts = await client.Partitions.ListOffsetsAsync([plain], StartPosition.Earliest, token: Token);
+        Assert.Equal(new Offset(3), starts[plain]);
+
+        // The producer of the restored records starts its sequence over.
+        await using var next = await producer.BeginTransactionAsync(Token);
+        Assert.Equal(new Offset(25), (await producer.SendAsync("plain2", "k", "new", Token)).Offset);
+        await next.CommitAsync(Token);
+
+        async Task SendAsync(int key)
+        {
+            foreach (string topic in topics)
+                await producer.SendAsync(topic, $"{key}", new Random(key).GetHexString(400), Token);
+        }
+
+        async Task AssertRefusedAsync(ErrorCode code, TopicRestoreRequest request) => Assert.Equal(
+            code, (await Assert.ThrowsAsync<RequestException>(() => client.Restores.StartAsync(request, Token))).Code);
+    }
+
+    [Fact]
+    public async Task A_deleted_queue_returns_with_its_unfinished_jobs_and_dead_letters()
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        await client.Queues.CreateAsync("jobs", new() { Partitions = 1 }, Token);
+        await producer.SendAsync("jobs", "k", "finished", Token);
+        await ClusterRestoreTests.ReceiveAsync(client, 1);
+        await producer.SendAsync("jobs", "k", "waiting", Token);
+        await producer.SendAsync("jobs.dlq", "k", "dead", Token);
+        BackupPoint point = await site.NextPointAsync();
+        await client.Queues.DeleteAsync("jobs", force: true, Token);
+        await site.NextPointAsync();
+
+        TopicRestorePlan plan = await client.Restores.StartAsync(new("jobs"), Token);
+        Assert.Equal(["jobs", "jobs.dlq"], plan.Topics.Select(each => each.Name));
+        Assert.Equal(["waiting"], await ClusterRestoreTests.ReceiveAsync(client, 1));
+        await client.Restores.WaitAsync("jobs.dlq", null, Token);
+        Assert.Equal("dead", Assert.Single(await ReadAsync(client, "jobs.dlq")).Value);
+        Assert.Equal(point.DecodeImage().ConfigsOfGroup("jobs"), cluster[1].Node.Cluster!.Image.ConfigsOfGroup("jobs"));
+    }
+}
