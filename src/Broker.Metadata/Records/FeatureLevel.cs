@@ -96,6 +96,9 @@ public static class FeatureLevel
     /// <summary>A topic can be restored into the running cluster, and serves no clients meanwhile.</summary>
     public const int TopicRestores = 10;
 
+    /// <summary>Small backup objects share packs, and small tiered uploads take turns.</summary>
+    public const int PackedBackups = 10;
+
     /// <summary>The balancer, its configs, pinned partitions and maintenance mode.</summary>
     public const int Balancer = 9;
 

@@ -17,6 +17,8 @@ internal sealed record RemoteLogOptions
 
     public long CopyBytesPerSecond { get; init; } = long.MaxValue;
 
+    public int SmallUploadsPerMinute { get; init; } = 10;
+
     public bool CopiesOrigin { get; init; } = true;
 }
 
@@ -53,8 +55,13 @@ internal static class RemoteLogSettings
         "remote.log.origin.copy.enable", Defaults.CopiesOrigin,
         "Whether a copy of a cluster copies the original's tiered objects into its own prefix.");
 
+    private static readonly Setting<int> SmallUploads = SettingKind.Integer(
+        "remote.log.small.uploads.per.minute", Defaults.SmallUploadsPerMinute, 0, 1_000_000,
+        "How many small objects a broker uploads a minute, if "
+        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit.");
+
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate, CopyOrigin];
+        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate, CopyOrigin, SmallUploads];
 
     public static DynamicSetting DynamicCopyRate { get; } = DynamicSetting.Extended(
         CopyRate,
@@ -71,5 +78,6 @@ internal static class RemoteLogSettings
         ConcurrentUploads = values.Get(ConcurrentUploads),
         CopyBytesPerSecond = values.Get(CopyRate),
         CopiesOrigin = values.Get(CopyOrigin),
+        SmallUploadsPerMinute = values.Get(SmallUploads),
     };
 }

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Extensions;
 using Broker.Server.Queues;
@@ -27,6 +29,7 @@ internal sealed class BackupAgent(
     private PointUploader? _uploader;
     private Round? _round;
     private long _calledAt;
+    private ImmutableDictionary<TopicId, long>? _deletedTopics;
 
     /// <param name="stopping">The broker's; an upload outlasts the call that starts it.</param>
     public async Task<BackupResponse> HandleAsync(BackupRequest request, CancellationToken stopping)
@@ -91,7 +94,7 @@ internal sealed class BackupAgent(
         {
             BackupPoint? previous =
                 request.Previous == 0 ? null : await resources.Archive.ReadPointAsync(request.Previous, stopping);
-            _uploader = new PointUploader(resources, request.Number, previous);
+            _uploader = NewUploader(request.Number, previous);
         }
 
         var round = _round = new Round(
@@ -101,6 +104,23 @@ internal sealed class BackupAgent(
             report => report is not null && coordinators.TryGetValue(report.Id, out var coordinator)
                 ? report with { Committed = CommittedBy(coordinator, round) }
                 : report));
+    }
+
+    // Garbage stays in a pack for a while, but that of a deleted topic leaves at once, so that it can be erased.
+    private PointUploader NewUploader(long number, BackupPoint? previous)
+    {
+        ClusterImage image = cluster.Image;
+        int age = image.DeletedTopics == _deletedTopics
+            ? Math.Min(host.Options.Backup.RetainedPoints, BackupOptions.DefaultRetainedPoints)
+            : 0;
+        _deletedTopics = image.DeletedTopics;
+        IEnumerable<PartitionBackup> live =
+            previous?.Partitions.Values.Where(each => image.FindTopic(each.Id.Topic) is not null) ?? [];
+        return new PointUploader(resources, number, previous)
+        {
+            Packs = image.Level >= FeatureLevel.PackedBackups,
+            Repacked = Packer.WithGarbage(live, number - age),
+        };
     }
 
     private static TopicPartition[]? CommittedBy(TransactionCoordinator coordinator, Round round) =>
@@ -200,7 +220,7 @@ internal sealed class BackupAgent(
 
     private PartitionBackup? ReusableOf(Round round, PartitionId id) =>
         round.Uploader.Previous?.Partitions.GetValueOrDefault(id) is { } previous && !_extended.ContainsKey(id)
-        && !previous.Objects.Any(resources.IsLost) ? previous : null;
+        && !previous.Objects.Any(round.Uploader.NeedsUpload) ? previous : null;
 
     private async Task ExtendQueuesAsync(Round round)
     {
@@ -256,7 +276,7 @@ internal sealed class BackupAgent(
         });
         return new BackupResponse
         {
-            Uploaded = [.. uploaded],
+            Uploaded = await round.Uploader.FinishAsync(uploaded, round.Ending.Token),
             Unchanged = [.. round.Cuts.Where(each => each.Value.Snapshot is null).Select(each => each.Key)],
         };
     }

@@ -75,14 +75,16 @@ internal sealed class BackupArchive(IObjectStore store)
 
     public async Task<byte[]> ReadAsync(BackupObject stored, CancellationToken cancellation)
     {
-        StoreResult<byte[]> read = await store.GetAsync(stored.Key, cancellation);
+        StoreResult<byte[]> read = stored.Position is { } position
+            ? await store.GetRangeAsync(stored.Key, position, stored.Length, cancellation)
+            : await store.GetAsync(stored.Key, cancellation);
         if (read.Status == StoreStatus.NotFound)
             throw new BackupException($"Backup object {NameOf(stored.Key)} is missing.") { IsLoss = true };
 
         byte[] bytes = read.OrThrow();
         return bytes.Length == stored.Length && Crc32C.Compute(bytes) == stored.Checksum
             ? bytes
-            : throw new BackupException($"Backup object {NameOf(stored.Key)} is corrupt.") { IsLoss = true };
+            : throw new BackupException($"Backup object {NameOf(stored.Name)} is corrupt.") { IsLoss = true };
     }
 
     public async Task<PartitionSnapshot> ReadSnapshotAsync(PartitionBackup partition, CancellationToken cancellation) =>

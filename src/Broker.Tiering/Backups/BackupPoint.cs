@@ -91,6 +91,13 @@ internal sealed record PartitionBackup
         .Concat(SnapshotObject is { } snapshot ? [snapshot] : []);
 
     public long Bytes => Objects.Sum(each => (long)each.Length);
+
+    public PartitionBackup WithObjects(Func<BackupObject, BackupObject> change) => this with
+    {
+        SnapshotObject = SnapshotObject is { } snapshot ? change(snapshot) : null,
+        Segments = [.. Segments.Select(copy => copy with { Objects = [.. copy.Objects.Select(change)] })],
+        Chunks = [.. Chunks.Select(chunk => chunk with { Object = change(chunk.Object) })],
+    };
 }
 
 /// <summary>Consecutive entry frames, exactly as they were replicated.</summary>
@@ -101,12 +108,24 @@ internal sealed record LogChunk(
 /// <summary>A segment file, split at frame boundaries.</summary>
 internal sealed record SegmentCopy(BaseSegment Segment, ImmutableArray<BackupObject> Objects);
 
-/// <summary>An immutable object of a backup.</summary>
+/// <summary>An immutable object of a backup, or a range of a pack; see <see cref="Packer"/>.</summary>
 /// <param name="Point">The first backup point that can refer to it.</param>
-/// <param name="Checksum">CRC-32C of the whole object.</param>
+/// <param name="Checksum">CRC-32C of its bytes.</param>
 internal readonly record struct BackupObject(long Point, Guid Id, int Length, uint Checksum)
 {
     public const string Prefix = "backup/data/";
+
+    /// <summary>Where it starts in its pack; null if it has a key of its own.</summary>
+    public int? Position { get; init; }
+
+    /// <summary>0 if it is not in a pack, or that is not uploaded yet.</summary>
+    public int PackLength { get; init; }
+
+    /// <summary>The size of what is stored under <see cref="Key"/>.</summary>
+    public int StoredLength => Position is null ? Length : PackLength;
+
+    /// <summary>Unique also within a pack.</summary>
+    public string Name => Position is { } at ? string.Create(CultureInfo.InvariantCulture, $"{Key}#{at}") : Key;
 
     public string Key => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Point:D12}/{Id:N}");
 

@@ -7,10 +7,12 @@ namespace Broker.Tiering.Backups;
 /// <summary>The little-endian fields and the envelope that backup objects and peer calls are made of.</summary>
 internal static class BinaryFields
 {
+    /// <summary>A point with packed objects. All else has version 1.</summary>
+    public const int NewestVersion = 2;
+
     // Magic, the CRC-32C of all that follows, and the format version.
     private const int EnvelopeSize = 12;
     private const uint Magic = 0x4B414242; // "BBAK"
-    private const int Version = 1;
 
     public static byte[] Encode(Action<BinaryWriter> write)
     {
@@ -22,13 +24,15 @@ internal static class BinaryFields
 
     public static BinaryReader Reader(ReadOnlyMemory<byte> bytes) => new(new MemoryStream(bytes.ToArray()));
 
-    public static byte[] Seal(Action<BinaryWriter> write)
+    public static byte[] Seal(Action<BinaryWriter> write) => Seal(1, write);
+
+    public static byte[] Seal(int version, Action<BinaryWriter> write)
     {
         byte[] bytes = Encode(writer =>
         {
             writer.Write(Magic);
             writer.Write(0u);
-            writer.Write(Version);
+            writer.Write(version);
             write(writer);
         });
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(4), Crc32C.Compute(bytes.AsSpan(8)));
@@ -46,9 +50,10 @@ internal static class BinaryFields
         }
 
         int version = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(8));
-        return version == Version
+        return version is >= 1 and <= NewestVersion
             ? new BinaryReader(new MemoryStream(bytes, EnvelopeSize, bytes.Length - EnvelopeSize))
-            : throw new BackupException($"{name} has format {version}, but {Version} is supported: upgrade.");
+            : throw new BackupException(
+                $"{name} has format {version}, but up to {NewestVersion} is supported: upgrade.");
     }
 
     public static void WriteGuid(this BinaryWriter writer, Guid value) => writer.Write(value.ToByteArray());

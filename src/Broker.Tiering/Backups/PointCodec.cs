@@ -7,7 +7,7 @@ namespace Broker.Tiering.Backups;
 /// <summary>The stored form of a <see cref="BackupPoint"/>: its fields in the order of their declaration.</summary>
 internal static class PointCodec
 {
-    public static byte[] Encode(BackupPoint point) => BinaryFields.Seal(writer =>
+    public static byte[] Encode(BackupPoint point) => BinaryFields.Seal(VersionOf(point), writer =>
     {
         writer.Write(point.Number);
         writer.WriteTime(point.Time);
@@ -106,10 +106,28 @@ internal static class PointCodec
     {
         writer.Write7BitEncodedInt64(stored.Point);
         writer.WriteGuid(stored.Id);
-        writer.Write(stored.Length);
+        writer.Write(stored.Position is null ? stored.Length : ~stored.Length);
         writer.Write(stored.Checksum);
+        if (stored.Position is { } position)
+        {
+            writer.Write7BitEncodedInt(position);
+            writer.Write7BitEncodedInt(stored.PackLength);
+        }
     }
 
-    public static BackupObject ReadObject(BinaryReader reader) =>
-        new(reader.Read7BitEncodedInt64(), reader.ReadGuid(), reader.ReadInt32(), reader.ReadUInt32());
+    // A complemented length marks a range of a pack.
+    public static BackupObject ReadObject(BinaryReader reader)
+    {
+        BackupObject read =
+            new(reader.Read7BitEncodedInt64(), reader.ReadGuid(), reader.ReadInt32(), reader.ReadUInt32());
+        return read.Length >= 0 ? read : read with
+        {
+            Length = ~read.Length,
+            Position = reader.Read7BitEncodedInt(),
+            PackLength = reader.Read7BitEncodedInt(),
+        };
+    }
+
+    private static int VersionOf(BackupPoint point) =>
+        point.Objects.Any(each => each.Position is not null) ? BinaryFields.NewestVersion : 1;
 }

@@ -30,6 +30,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     private readonly ConcurrentDictionary<PartitionId, Uploaded> _uploaded = new();
     private readonly Turns _turns = new(resources.Width);
+    private readonly Packer _packer = new(resources, number);
 
     public long Number => number;
 
@@ -37,14 +38,30 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     public int Width => resources.Width;
 
+    /// <summary>Small objects share packs, and a backup is complete only after <see cref="FinishAsync"/>.</summary>
+    public bool Packs { get; init; }
+
+    /// <summary>The packs of the previous point whose objects move to new ones, so that their garbage goes.</summary>
+    public HashSet<Guid> Repacked { get; init; } = [];
+
+    public bool NeedsUpload(BackupObject stored) =>
+        resources.IsLost(stored) || Repacked.Contains(stored.Id) || !_packer.IsStored(stored);
+
+    public async Task<ImmutableArray<PartitionBackup>> FinishAsync(
+        IEnumerable<PartitionBackup> uploaded, CancellationToken cancellation)
+    {
+        await _packer.FlushAsync(cancellation);
+        return [.. uploaded.Select(backup => backup.WithObjects(_packer.Seal))];
+    }
+
     /// <exception cref="StorageException">Neither tier has the entries of the cut any more.</exception>
     public async Task<PartitionBackup> UploadAsync(PartitionCut cut, LogBase snapshot, CancellationToken cancellation)
     {
         PartitionBackup outline = cut.Outline;
         Uploaded known = _uploaded.GetOrAdd(outline.Id, id => new Uploaded(previous?.Partitions.GetValueOrDefault(id)));
         known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
-        known.Segments.RemoveAll(copy => copy.Objects.Any(resources.IsLost));
-        known.Chunks.RemoveAll(chunk => resources.IsLost(chunk.Object));
+        known.Segments.RemoveAll(copy => copy.Objects.Any(NeedsUpload));
+        known.Chunks.RemoveAll(chunk => NeedsUpload(chunk.Object));
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
 
         // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.
@@ -197,6 +214,9 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     private async Task<BackupObject> PutAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
+        if (Packs && bytes.Length <= Packer.MaxObjectBytes)
+            return await _packer.AddAsync(bytes, cancellation);
+
         BackupObject stored = await resources.Archive.WriteAsync(number, resources.NewId(), bytes, cancellation);
         resources.Uploaded(bytes.Length);
         return stored;

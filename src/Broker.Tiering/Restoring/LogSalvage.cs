@@ -23,14 +23,14 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         List<string> lost = [];
         PartitionSnapshot? snapshot = await UnlessLostAsync(archive.ReadSnapshotAsync(backup, cancellation));
         if (snapshot is null)
-            losses.Add(new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Key]));
+            losses.Add(new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Name]));
 
         Offset next = snapshot is null ? Offset.Zero : StartOf(snapshot);
         foreach (LogPiece piece in LogPiece.Of(backup))
         {
             if (await UnlessLostAsync(archive.ReadAsync(piece.Object, cancellation)) is not { } bytes)
             {
-                lost.Add(piece.Object.Key);
+                lost.Add(piece.Object.Name);
                 continue;
             }
 
@@ -68,7 +68,7 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         target.Delete();
         foreach (LogPiece piece in LogPiece.Of(backup))
         {
-            if (lost.Contains(piece.Object.Key))
+            if (lost.Contains(piece.Object.Name))
             {
                 hasSkipped = true;
                 continue;

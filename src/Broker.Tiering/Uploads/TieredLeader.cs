@@ -40,6 +40,9 @@ internal sealed class TieredLeader : IDisposable
     private long _mergedVersion;
     private bool _isFirstTick = true;
 
+    // Its last upload had to wait for a turn.
+    private bool _isQuiet;
+
     // Records below it are uploaded without waiting for a full object.
     private Offset _flushTo;
     private MissingRange? _reuploaded;
@@ -66,7 +69,11 @@ internal sealed class TieredLeader : IDisposable
     /// <summary>How long records have waited without any being uploaded.</summary>
     public TimeSpan Wait => _waiting is { } waiting ? _shared.Time.GetElapsedTime(waiting.Since) : TimeSpan.Zero;
 
-    public bool IsStuck => Wait > _shared.Options.UploadInterval + (_changes.IsFailing ? TimeSpan.Zero : MaxOverdue);
+    /// <summary>An upload is due, but so small that it waits for <see cref="TakeTurn"/>.</summary>
+    public bool AwaitsTurn { get; private set; }
+
+    public bool IsStuck =>
+        !AwaitsTurn && Wait > _shared.Options.UploadInterval + (_changes.IsFailing ? TimeSpan.Zero : MaxOverdue);
 
     /// <summary>Whether a lost manifest was rebuilt without some records, which have not been deleted since.</summary>
     public bool IsIncomplete => Manifest is { IsRetired: false } manifest && manifest.Floor > _replica.Log.DeletedBelow;
@@ -93,9 +100,15 @@ internal sealed class TieredLeader : IDisposable
             StartChange(missing);
         if (_retention.IsReady(_shared.Options.TaskInterval) && _partition.HasEvicted)
             _retention.Start(ExpireAsync, _ended.Token);
-        if (_sweeps.IsReady(_sweepPause) && Manifest is not null && !NeedsRepair)
+        if (_sweeps.IsReady(_sweepPause + (_isQuiet ? _shared.Quiet.SweepPause : TimeSpan.Zero))
+            && Manifest is not null && !NeedsRepair)
+        {
             StartSweep();
+        }
     }
+
+    /// <summary>The wait for the turn does not count towards being stuck.</summary>
+    public void TakeTurn() => (AwaitsTurn, _flushTo, _waiting) = (false, _partition.LastStable, null);
 
     /// <summary>Cancels what is running, and completes when it has ended.</summary>
     public async Task EndAsync()
@@ -121,8 +134,14 @@ internal sealed class TieredLeader : IDisposable
     private void StartChange(MissingRange? missing)
     {
         // A new leader does not know how long records have waited, and must not restart their timer.
-        if (_isFirstTick || Wait >= _shared.Options.UploadInterval)
-            (_flushTo, _isFirstTick) = (_partition.LastStable, false);
+        if (_isFirstTick || AwaitsTurn || Wait >= _shared.Options.UploadInterval)
+        {
+            _isFirstTick = false;
+            AwaitsTurn = !MustFlush() && !_changes.IsFailing && LagBytes is > 0 and long lag
+                && _shared.Quiet.MustWait(lag);
+            if (!AwaitsTurn)
+                _flushTo = _partition.LastStable;
+        }
 
         (TopicSettings settings, RemoteManifest? manifest) = (_partition.Settings, Manifest);
         bool isReady = manifest is { IsRetired: false } && manifest.Cluster == _shared.Cluster.Image.ClusterId;
@@ -149,6 +168,7 @@ internal sealed class TieredLeader : IDisposable
         }
         else if (isReady && IsUploadDue())
         {
+            _isQuiet = _shared.Quiet.MustWait(LagBytes);
             _changes.Start(UploadAsync, _ended.Token);
         }
         else if (HasDeletedEntries(manifest) && _changes.IsReady(_shared.Options.TaskInterval))

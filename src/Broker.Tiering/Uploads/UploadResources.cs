@@ -49,6 +49,8 @@ internal sealed class UploadResources
     /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
     public required Func<long> RetentionNow { get; init; }
 
+    public required QuietPartitions Quiet { get; init; }
+
     public required RepairRequests Repairs { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -84,6 +84,7 @@ internal sealed class UploadService
             KeepFrom = host.KeepFrom,
             RetentionNow = host.RetentionNow,
             Repairs = repairs,
+            Quiet = new QuietPartitions(options, horizon is not null, time),
             Time = time,
             Logger = host.Context.Loggers.CreateLogger("Broker.Tiering"),
         };
@@ -163,8 +164,10 @@ internal sealed class UploadService
             }
 
             versions += partition.Remote.Manifest?.Version ?? 0;
+            if (pressure is null)
+                _shared.Quiet.Update(_shared.Cluster.Image, (pressure = PressureOf(replicas)).Value);
             Evictor evictor = EvictorOf(replica, partition);
-            if (evictor.Tick(pressure ??= PressureOf(replicas), now, cancellation) is { } check)
+            if (evictor.Tick(pressure.Value, now, cancellation) is { } check)
                 _ending.Add(check);
             status = status.Add(evictor);
             if (partition.Status is not { IsLeaderReady: true } leading)
@@ -175,6 +178,7 @@ internal sealed class UploadService
             status = status.Add(leader);
         }
 
+        _shared.Quiet.Grant(led.Values);
         if (versions != _lastChange.Versions)
             _lastChange = (versions, _shared.Time.GetTimestamp());
         _ending.RemoveAll(task => task.IsCompleted);

@@ -108,12 +108,12 @@ internal sealed partial class BackupScrubber(
             Update(state => state with
             {
                 Lost = state.Lost.RemoveRange(before.Lost.Keys).SetItems(
-                    kept.Select(each => KeyValuePair.Create(each.Object.Key, each))
+                    kept.Select(each => KeyValuePair.Create(each.Object.Name, each))
                         .Where(each => state.Lost.ContainsKey(each.Key))),
                 CorruptPoints = state.CorruptPoints.Except(before.CorruptPoints.Except(points)),
             });
-            foreach (LostObject lost in kept.Where(each => before.Lost[each.Object.Key].Scope == LossScope.Unknown))
-                LogLost(logger, lost.Object.Partition, archive.NameOf(lost.Object.Key), lost.Point);
+            foreach (LostObject lost in kept.Where(each => before.Lost[each.Object.Name].Scope == LossScope.Unknown))
+                LogLost(logger, lost.Object.Partition, archive.NameOf(lost.Object.Name), lost.Point);
             if (State.LostIn(LossScope.LatestPoint) is [_, ..] current)
                 await repair([.. current.Select(each => each.Object)], stop);
         }
@@ -141,7 +141,7 @@ internal sealed partial class BackupScrubber(
                 await lost.Object.LookUpAsync(archive, stop);
                 await PauseForAsync(lost.Object.Length, stop);
                 await lost.Object.DownloadAsync(archive, stop);
-                Update(state => state with { Lost = state.Lost.Remove(lost.Object.Key) });
+                Update(state => state with { Lost = state.Lost.Remove(lost.Object.Name) });
             }
             catch (IOException failure) when (NeededObject.IsLoss(failure))
             {

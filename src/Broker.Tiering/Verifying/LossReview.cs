@@ -52,12 +52,12 @@ internal sealed class LossReview(BackupArchive archive, BackupPoint latest, long
     {
         // An unreadable snapshot or page counts as listing them.
         HashSet<LostObject> needed = [];
-        var byKey = losses.ToDictionary(each => each.Object.Key);
+        var byName = losses.ToDictionary(each => each.Object.Name);
         var walk = new ObjectWalk(archive, (parent, _) => needed.UnionWith(losses.Where(each => MayList(parent, each))))
         {
             IsWanted = met =>
             {
-                if (byKey.TryGetValue(met.Key, out LostObject? lost))
+                if (byName.TryGetValue(met.Name, out LostObject? lost))
                     needed.Add(lost);
                 return losses.Any(each => MayList(met, each));
             },

@@ -11,6 +11,9 @@ internal sealed record NeededObject(PartitionId Partition, BackupObject? Stored,
 {
     public string Key => Stored?.Key ?? RemoteKeys.Of(Partition, Entry!);
 
+    /// <summary>Unique also within a pack.</summary>
+    public string Name => Stored?.Name ?? Key;
+
     public int Length => Stored?.Length ?? Entry!.Length;
 
     /// <summary>Whether a failed read shows that its object is missing or corrupt, and not an outage.</summary>
@@ -42,7 +45,8 @@ internal sealed record NeededObject(PartitionId Partition, BackupObject? Stored,
     public async Task LookUpAsync(BackupArchive archive, CancellationToken cancellation)
     {
         long size = (await archive.Store.HeadAsync(Key, cancellation)).OrThrow().Size;
-        if (size != Length)
-            throw new BackupException($"{archive.NameOf(Key)} has {size} bytes instead of {Length}.") { IsLoss = true };
+        int wanted = Stored?.StoredLength ?? Length;
+        if (size != wanted)
+            throw new BackupException($"{archive.NameOf(Key)} has {size} bytes instead of {wanted}.") { IsLoss = true };
     }
 }

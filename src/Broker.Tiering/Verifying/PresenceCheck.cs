@@ -16,7 +16,7 @@ internal static class PresenceCheck
         HashSet<BackupObject> unlisted = [];
         foreach (BackupObject stored in point.Objects.OrderBy(each => each.Key, StringComparer.Ordinal))
         {
-            if (await own.SizeOfAsync(stored.Key, cancellation) != stored.Length)
+            if (await own.SizeOfAsync(stored.Key, cancellation) != stored.StoredLength)
                 unlisted.Add(stored);
         }
 

@@ -38,7 +38,7 @@ internal sealed record ScrubState(ClusterId Cluster)
     /// <summary>A finding was dropped during this pass.</summary>
     public bool HasOverflowed { get; init; }
 
-    /// <summary>By key.</summary>
+    /// <summary>By name.</summary>
     public ImmutableSortedDictionary<string, LostObject> Lost { get; init; } =
         ImmutableSortedDictionary.Create<string, LostObject>(StringComparer.Ordinal);
 
@@ -57,7 +57,7 @@ internal sealed record ScrubState(ClusterId Cluster)
             Lost = reader
                 .ReadList(() =>
                     new LostObject(NeededObject.Read(reader), reader.ReadInt64(), (LossScope)reader.ReadByte()))
-                .ToImmutableSortedDictionary(each => each.Object.Key, each => each, StringComparer.Ordinal),
+                .ToImmutableSortedDictionary(each => each.Object.Name, each => each, StringComparer.Ordinal),
             CorruptPoints = [.. reader.ReadList(reader.ReadInt64)],
         };
     }
@@ -84,20 +84,20 @@ internal sealed record ScrubState(ClusterId Cluster)
 
     public ScrubState With(NeededObject lost, long point)
     {
-        if (Lost.TryGetValue(lost.Key, out LostObject? known)
+        if (Lost.TryGetValue(lost.Name, out LostObject? known)
             && (known.Scope != LossScope.OlderPoints || known.Point >= point))
         {
             return this;
         }
 
-        var all = Lost.SetItem(lost.Key, new LostObject(lost, point, LossScope.Unknown));
+        var all = Lost.SetItem(lost.Name, new LostObject(lost, point, LossScope.Unknown));
         LostObject[] alike = [.. all.Values.Where(each => (each.Object.Entry is null) == (lost.Entry is null))];
         if (alike.Length <= MaxLost)
             return this with { Lost = all };
 
         // What only older points need cannot be repaired, so it gives way.
         return Array.Find(alike, each => each.Scope == LossScope.OlderPoints) is { } older
-            ? this with { Lost = all.Remove(older.Object.Key) }
+            ? this with { Lost = all.Remove(older.Object.Name) }
             : this with { HasOverflowed = true };
     }
 }

@@ -148,9 +148,10 @@ public sealed class ClusterRestoreTests
         // A corrupt object interrupts the restore, and verify names it too.
         BackupPoint point = await site.Archive.ReadPointAsync(null, Token);
         BackupObject stored = point.Objects.Last();
-        byte[] intact = await site.Archive.ReadAsync(stored, Token);
-        await site.Archive.Store.PutAsync(stored.Key, new byte[intact.Length], Token);
-        await AssertRefusedAsync($"{stored.Key} is corrupt", () => RunAsync(1, 1, forced));
+        byte[] intact = (await site.Archive.Store.GetAsync(stored.Key, Token)).OrThrow(), corrupt = [.. intact];
+        corrupt[stored.Position ?? 0] ^= 1;
+        await site.Archive.Store.PutAsync(stored.Key, corrupt, Token);
+        await AssertRefusedAsync($"{stored.Name} is corrupt", () => RunAsync(1, 1, forced));
         BackupReport report = await new BackupVerifier(site.Archive, isQuick: false).VerifyAsync(point, Token);
         Assert.Contains(stored.Key, Assert.Single(report.Problems));
         Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => site.StartAsync("new", 1));

@@ -59,14 +59,18 @@ public sealed class IncompleteRestoreTests
             .. BackupOf(point, "compacted").Segments[1..4].Select(copy => copy.Objects[0]),
         ];
         foreach (BackupObject stored in lost)
-            await site.Archive.Store.PutAsync(stored.Key, new byte[stored.Length], Token);
+        {
+            byte[] bytes = (await site.Archive.Store.GetAsync(stored.Key, Token)).OrThrow();
+            bytes[stored.Position ?? 0] ^= 1;
+            await site.Archive.Store.PutAsync(stored.Key, bytes, Token);
+        }
 
         ClusterRestore refused = await site.PlanAsync("new", 1, 1, new() { Force = true });
         string listed =
             (await Assert.ThrowsAsync<BackupException>(() => refused.RunAsync(_ => { }, null, Token))).Message;
         ClusterRestore restore = await site.PlanAsync("new", 1, 1, new() { AcceptsLoss = true });
         await restore.RunAsync(_ => { }, null, Token);
-        Assert.Equal(lost.Select(each => each.Key).Order(), restore.Losses.SelectMany(each => each.Keys).Order());
+        Assert.Equal(lost.Select(each => each.Name).Order(), restore.Losses.SelectMany(each => each.Keys).Order());
         Assert.All(restore.Losses, loss => Assert.Contains(loss.Describe(restore.Plan.Original), listed));
         Assert.Contains("all-0 lacks offsets 0 to 39:", listed);
 
