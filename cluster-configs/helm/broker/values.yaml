@@ -39,6 +39,20 @@ remoteStorage:
   # Azure workload identity needs azure.workload.identity/use: "true".
   podLabels: {}
 
+# Fills empty volumes from the backup before the brokers start. Turn it off once the cluster is healthy.
+restore:
+  enabled: false
+  # 0: the latest backup point.
+  point: 0
+  # For a copy: the original's remote.storage.url. Empty: take over the prefix in config.
+  from: ""
+  acceptDataLoss: false
+
+# For the broker and its restore, in Kubernetes' own syntax: a private CA or a directory store, for example.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
 # Where broker.rack comes from.
 rack:
   # pod: a label that Kubernetes 1.35 and later copy from the node; without it, there is no rack.

@@ -109,6 +109,45 @@ public sealed class HelmChartTests
             "kubectl get pods -o 'jsonpath={..lastState.terminated.exitCode}'"));
     }
 
+    [Fact]
+    public async Task A_release_with_empty_volumes_is_restored_and_its_pods_restart()
+    {
+        await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
+        var release = new HelmRelease(cluster);
+        await cluster.ShellAsync("install -d -o 1654 -g 1654 bucket");
+        await release.InstallAsync(
+            "config.remote.storage.url=file:///bucket",
+            "extraEnv[0].name=BROKER__BACKUP_INTERVAL_MS,extraEnv[0].value=01000",
+            $"extraVolumes[0].name=bucket,extraVolumes[0].hostPath.path={cluster.Folder}/bucket",
+            "extraVolumeMounts[0].name=bucket,extraVolumeMounts[0].mountPath=/bucket");
+        await release.Admin.RunAsync(HelmRelease.Bootstrap, """
+            "$1" topic create kept -b $2 --command-config "$3"
+            echo hello | kcat -P -F "$3" -b $2 -t kept
+            """);
+
+        // Another data.dir stands for new volumes, and the claims are aged to skip the wait for the old cluster.
+        await cluster.ShellAsync("""
+            latest() { echo $((10#0$(ls bucket/backup/points | tail -n 1))); }
+            wanted=$(($(latest) + 2))
+            until [ "$(latest)" -ge $wanted ]; do sleep 0.2; done
+            helm get values broker -o json >values.json
+            helm uninstall broker
+            kubectl delete pods --all --grace-period=1
+            touch -d '1 hour ago' bucket/owner/claims/*
+            helm install broker ./chart -f values.json --set restore.enabled=true,config.data.dir=/var/lib/broker/new
+            kubectl rollout status statefulset/broker --timeout 5m
+            """);
+        Assert.Equal("hello\n", await release.Admin.RunAsync(
+            HelmRelease.Bootstrap, """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
+
+        Assert.Contains("Nothing to restore", await cluster.ShellAsync("""
+            kubectl delete pod broker-0
+            kubectl wait --for create pod/broker-0 --timeout 5m
+            kubectl wait --for condition=Ready pod/broker-0 --timeout 5m
+            kubectl logs broker-0 -c restore
+            """));
+    }
+
     /// <summary>The zone of each pod's node, by broker id.</summary>
     private static async Task<string[]> ZonesAsync(KubernetesCluster cluster)
     {

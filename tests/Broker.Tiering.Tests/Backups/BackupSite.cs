@@ -125,7 +125,7 @@ internal sealed class BackupSite : IDisposable
     private string UrlOf(string bucket) => new Uri(Directory.CreateDirectory(PathOf(bucket)).FullName).AbsoluteUri;
 
     // A restore opens no port, so the addresses are never used.
-    private BrokerOptions OptionsOf(string name, int broker, int brokers, string bucket) => BrokerOptionsLoader.Load(
+    public BrokerOptions OptionsOf(string name, int broker, int brokers, string bucket) => BrokerOptionsLoader.Load(
         "the test",
         "{}",
         [],

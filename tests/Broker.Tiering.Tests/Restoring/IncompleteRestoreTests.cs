@@ -113,6 +113,8 @@ public sealed class IncompleteRestoreTests
             BackupOf(await SplitAsync(site, await site.Archive.ReadPointAsync(null, Token)), "orders");
         ClusterRestore interrupted = await site.PlanAsync("new", 1, 1, new() { Force = true });
         await Assert.ThrowsAsync<TimeoutException>(() => interrupted.RunAsync(InterruptHalfway, null, Token));
+        Assert.Null(await WhyNotAsync("new"));
+        Assert.Null(await WhyNotAsync("empty"));
         await site.Archive.Store.DeleteAsync(backup.Chunks[0].Object.Key, Token);
 
         site.Settings["log.retention.check.interval.ms"] = "100";
@@ -122,6 +124,11 @@ public sealed class IncompleteRestoreTests
         Assert.Equal(30, written.Count);
         Assert.Equal(written, await ReadAsync(reader, "orders"));
         Assert.Contains(restored[1].Node.Services!.Health.Current(), each => each.Kind == "retention_extended");
+        Assert.Contains("belongs to cluster", await WhyNotAsync("old"));
+        Assert.Contains("is running", await WhyNotAsync("empty"));
+
+        Task<string?> WhyNotAsync(string name) => RestoreNeed.WhyNotAsync(
+            site.OptionsOf(name, 1, 1, Bucket), site.NewEnvironment(), site.Archive.Store, null, Token);
 
         static void InterruptHalfway(RestoreProgress progress)
         {

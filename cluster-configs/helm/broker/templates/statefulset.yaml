@@ -7,6 +7,11 @@
 {{- $zone := (.Values.rack).label | default "topology.kubernetes.io/zone" }}
 {{- $external := "" }}
 {{- if (.Values.external).enabled }}{{ $external = .Values.external.type }}{{ end }}
+{{- $process := include "broker.process" (list . $rack $zone $external) }}
+{{- $restore := .Values.restore | default dict }}
+{{- if and $restore.enabled (not (get $settings "remote.storage.url")) }}
+{{- fail "restore.enabled needs config.remote.storage.url" }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -56,8 +61,10 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "broker.labels" . | nindent 14 }}
-      {{- if eq $rack "node" }}
+      {{- if or (eq $rack "node") $restore.enabled }}
       initContainers:
+      {{- end }}
+      {{- if eq $rack "node" }}
         - name: rack
           {{- include "broker.container" . | nindent 10 }}
           {{- include "broker.script" (list . "api" "rack") | nindent 10 }}
@@ -69,38 +76,29 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
       {{- end }}
+      {{- if $restore.enabled }}
+        - name: restore
+          {{- $process | nindent 10 }}
+          args:
+            - restore
+            - --config=/etc/broker/broker.json
+            - --yes
+            - --if-needed
+            - --brokers={{ until (int .Values.replicas) | join "," }}
+            {{- with $restore.point }}
+            - --point={{ int64 . }}
+            {{- end }}
+            {{- with $restore.from }}
+            - {{ printf "--from=%s" . | quote }}
+            {{- end }}
+            {{- if $restore.acceptDataLoss }}
+            - --accept-data-loss
+            {{- end }}
+      {{- end }}
       containers:
         - name: broker
-          {{- include "broker.container" . | nindent 10 }}
-          {{- if or (eq $rack "node") (eq $external "NodePort") }}
-          {{- include "broker.script" (list . "start") | nindent 10 }}
-          {{- end }}
+          {{- $process | nindent 10 }}
           args: [serve, --config, /etc/broker/broker.json]
-          {{- with (.Values.remoteStorage).secret }}
-          envFrom: [{ secretRef: { name: {{ quote . }} } }]
-          {{- end }}
-          env:
-            - name: BROKER__BROKER_ID
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-            - name: BROKER__PEER_ADVERTISED
-              value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ include "broker.domain" . }}:9192
-            {{- if eq $rack "pod" }}
-            - name: BROKER__BROKER_RACK
-              valueFrom:
-                fieldRef:
-                  fieldPath: metadata.labels['{{ $zone }}']
-            {{- end }}
-            {{- if eq $external "NodePort" }}
-            - name: EXTERNAL_HOST
-              value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ .Values.external.domain }}
-            - name: NODE_PORT
-              value: {{ int .Values.external.nodePort | quote }}
-            {{- else if $external }}
-            - name: BROKER__LISTENERS_EXTERNAL_ADVERTISED
-              value: {{ .Release.Name }}-$(BROKER__BROKER_ID).{{ .Values.external.domain }}:9094
-            {{- end }}
           ports:
             - { name: client, containerPort: 9092 }
             - { name: peer, containerPort: 9192 }
@@ -121,13 +119,11 @@ spec:
             httpGet: { path: /health/ready, {{ $probe }} }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources: {{ toJson .Values.resources }}
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/broker }
-            - { name: config, mountPath: /etc/broker, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
         {{- if eq $rack "node" }}
         # Only the init container gets the token.
         - name: account

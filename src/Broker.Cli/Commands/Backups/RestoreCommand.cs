@@ -36,12 +36,18 @@ internal sealed class RestoreCommand : BucketCommand
         Description = "Restore all that is intact of a point that has lost objects, or may split a transaction",
     };
 
+    private readonly Option<bool> _ifNeeded = new("--if-needed")
+    {
+        Description = "Succeed without a restore if the data directory has a cluster, or the restored cluster runs",
+    };
+
     public RestoreCommand()
         : base("restore", "Restore a lost cluster from its bucket; run it on each new broker before the first start")
     {
         Options.Add(_brokers);
         Options.Add(_yes);
         Options.Add(_force);
+        Options.Add(_ifNeeded);
         Options.Add(_acceptLoss);
     }
 
@@ -56,6 +62,17 @@ internal sealed class RestoreCommand : BucketCommand
         };
         BrokerId self = bucket.Options.Id;
         using IObjectStore store = Open(bucket.Options, null);
+        if (parsed.GetValue(_ifNeeded)
+            && await RestoreNeed.WhyNotAsync(bucket.Options, bucket.Environment, store, WaitPrinter(), token)
+                is { } why)
+        {
+            if (bucket.IsJson)
+                Json.Print(new JsonObject { ["broker"] = self.Value, ["skippedBecause"] = why });
+            else
+                Console.WriteLine($"Nothing to restore: {why}.");
+            return 0;
+        }
+
         ClusterRestore restore = await ClusterRestore.PlanAsync(
             bucket.Options, bucket.Environment, store, bucket.Archive.Store, request, token);
         if (!bucket.IsJson)

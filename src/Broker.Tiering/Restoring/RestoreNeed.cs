@@ -1,0 +1,35 @@
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Recovery;
+using Broker.Storage;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Restoring;
+
+/// <summary>Decides whether a restore that runs before every start of a broker has anything to do.</summary>
+internal static class RestoreNeed
+{
+    /// <summary>Returns why the broker can start as it is; null if it needs the restore.</summary>
+    /// <param name="store">The new cluster's own. It is contacted only for an unused data directory.</param>
+    public static async Task<string?> WhyNotAsync(
+        BrokerOptions options, BrokerEnvironment environment, IObjectStore store, Action<TimeSpan>? waiting,
+        CancellationToken cancellation)
+    {
+        string root = Path.GetFullPath(options.DataDirectory);
+        if (new RecoveryFiles(environment.Files, root).Exists(RecoveryFiles.Restoring))
+            return null;
+        if (environment.Files.FileExists(Path.Combine(root, "meta.json")))
+        {
+            using var directory = DataDirectory.Open(environment.Files, root, options.Id, environment.Random);
+            if (!directory.Cluster.IsEmpty)
+                return $"{root} belongs to cluster {directory.Cluster}";
+        }
+
+        return (await StoreOwnership.ReadAsync(store, cancellation)).OrThrow() is { IsTransfer: false } owner
+            && (await new RestoreLog(store).LatestAsync(cancellation))?.Cluster == owner.Cluster
+            && await OwnerWatch.WatchAsync(store, owner, environment.Time, environment.Random, waiting, cancellation)
+                == OwnerState.Running
+            ? $"the restored cluster {owner.Cluster} is running, and this broker gets its replicas from it"
+            : null;
+    }
+}
