@@ -45,6 +45,9 @@ internal sealed class ClusterRestore
     /// <summary>The heap for each replica that is restored at a time, with room for the garbage collector.</summary>
     private const long HeapPerReplica = 128 << 20;
 
+    /// <summary>A long history must not delay the start. The restored cluster checks all of it.</summary>
+    private static readonly TimeSpan TieredCheckTimeout = TimeSpan.FromSeconds(30);
+
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly IObjectStore _store;
@@ -86,6 +89,9 @@ internal sealed class ClusterRestore
 
     /// <summary>What the restored cluster lacks, as far as the last run has found.</summary>
     public IReadOnlyList<RestoreLoss> Losses { get; private set; } = [];
+
+    /// <summary><see cref="Losses"/> may omit tiered objects.</summary>
+    public bool IsHistoryUnchecked { get; private set; }
 
     /// <summary>What this broker downloads.</summary>
     public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
@@ -290,8 +296,19 @@ internal sealed class ClusterRestore
         List<RestoreLoss> losses = [.. Losses];
         var tiered = Plan.Point.Partitions.RemoveRange(
             Plan.Point.Partitions.Keys.Where(id => !Plan.Original.FindTopic(id.Topic)!.Settings.IsTiered));
-        await PresenceCheck.RunAsync(
-            _source, Plan.Point with { Partitions = tiered }, Add, () => Task.CompletedTask, cancellation);
+        using var expiry = new CancellationTokenSource(TieredCheckTimeout, _environment.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, cancellation);
+        try
+        {
+            await PresenceCheck.RunAsync(
+                _source, Plan.Point with { Partitions = tiered }, Add, () => Task.CompletedTask, either.Token);
+        }
+        catch (Exception failure) when (
+            failure is OperationCanceledException or StoreException && !cancellation.IsCancellationRequested)
+        {
+            IsHistoryUnchecked = true;
+        }
+
         Losses = losses;
 
         void Add(NeededObject lost)

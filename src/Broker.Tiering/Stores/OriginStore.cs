@@ -86,7 +86,11 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
                 return failed.As<T>();
         }
 
-        return await read(_origin!);
+        // The operator deletes the reference once the copy is independent, and may then delete the origin.
+        StoreResult<T> found = await read(_origin!);
+        return !found.IsOk && (await inner.HeadAsync(OwnerObjects.Origin, cancellation)).Status == StoreStatus.NotFound
+            ? own
+            : found;
     }
 
     private StoreResult Open(string url)

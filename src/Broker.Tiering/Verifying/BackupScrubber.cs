@@ -23,6 +23,7 @@ internal sealed partial class BackupScrubber(
     ILogger logger)
 {
     private const int IntervalsPerListing = 5;
+    private const int WritingLoop = 0;
 
     /// <summary>The least time between two requests of a loop.</summary>
     private static readonly TimeSpan RequestPause = TimeSpan.FromMilliseconds(10);
@@ -48,7 +49,7 @@ internal sealed partial class BackupScrubber(
     {
         try
         {
-            while (!await TryAsync(0, LoadAsync, stop))
+            while (!await TryAsync(WritingLoop, LoadAsync, stop))
                 await Task.Delay(Period, time, stop);
             Func<CancellationToken, Task>[] steps = [ReviewAsync, ListAsync, DownloadAsync];
             await Waiting.AllAsync(steps.Select(async (step, loop) =>
@@ -77,7 +78,12 @@ internal sealed partial class BackupScrubber(
         catch (Exception failure)
         {
             stop.ThrowIfCancellationRequested();
-            if (failure is not StoreException { Status: not (StoreStatus.Denied or StoreStatus.Invalid) })
+
+            // The store reports outages and refused writes, but not that the origin of a copy is gone.
+            StoreStatus? status = (failure as StoreException)?.Status;
+            bool isReported = status is StoreStatus.Unavailable or StoreStatus.TimedOut
+                || (status == StoreStatus.NotOwner && loop == WritingLoop);
+            if (!isReported)
                 _failures[loop] = failure.Message;
             return false;
         }

@@ -270,7 +270,6 @@ public sealed class PartitionCutTests
             (var image, NodeReplicas replicas) = (cluster[1].Node.Cluster!.Image, ReplicasOf(cluster));
             var id = new PartitionId(image.FindTopic("jobs")!.Id, 0);
             var partition = replicas.Partitions.Find(id)!;
-            await BackupSite.UntilAsync("the first job", () => Task.FromResult(partition.BacklogStart.Value == 1));
             using PartitionCut cut = (await PartitionCut.TakeAsync(
                 replicas.Host.Find(id)!, partition, replicas.Queues.Replicas.Find(id), null, TimeProvider.System,
                 Token))!;

@@ -156,6 +156,12 @@ public sealed class StoreOwnershipTests
         Assert.Equal([1], (await clone.GetAsync("old", Token)).OrThrow());
         Assert.Equal(["old"], _bucket.Keys);
         Assert.Equal(StoreStatus.NotFound, (await clone.HeadAsync("neither", Token)).Status);
+
+        // This origin has no claims, like one that was deleted.
+        (await StoreOwnership.TransferAsync(own, ClusterId.New(new Random(1)), Token)).ThrowIfFailed();
+        Assert.Equal(StoreStatus.NotOwner, (await clone.HeadAsync("topics/lost", Token)).Status);
+        (await own.DeleteAsync(OwnerObjects.Origin, Token)).ThrowIfFailed();
+        Assert.Equal(StoreStatus.NotFound, (await clone.HeadAsync("topics/lost", Token)).Status);
     }
 
     [Fact]

@@ -98,6 +98,8 @@ internal sealed class RestoreCommand : BucketCommand
         {
             foreach (RestoreLoss loss in restore.Losses)
                 Console.WriteLine($"Warning: {loss.Describe(restore.Plan.Original)}.");
+            if (restore.IsHistoryUnchecked)
+                Console.WriteLine("Not all tiered objects were checked. Health will report those that are lost.");
             Console.WriteLine(
                 $"Broker {self} is restored from point {restore.Plan.Point.Number} as a part of cluster "
                 + $"{restore.Plan.Record.Cluster}. Start the brokers once all of them are restored.");
@@ -205,6 +207,7 @@ internal sealed class RestoreCommand : BucketCommand
         ["ownerLastSeen"] = restore.Owner?.Renewed,
         ["needsForce"] = restore.IsComplete ? null : restore.Objection,
         ["retentionExtensionMs"] = (long?)restore.Plan.RetentionExtension?.TotalMilliseconds,
+        ["isHistoryUnchecked"] = restore.IsHistoryUnchecked,
         ["losses"] = restore.Losses.Select(loss => new JsonObject
         {
             ["topic"] = CarriedCuts.NameOf(restore.Plan.Original, loss.Partition).Topic,
