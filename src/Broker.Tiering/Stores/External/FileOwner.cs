@@ -13,9 +13,14 @@ internal sealed partial record FileOwner(uint User, uint Group)
     {
         if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
             return null;
-        while (!Directory.Exists(directory) && Path.GetDirectoryName(directory) is { } parent)
-            directory = parent;
-        return Of(directory) is { User: not 0 } owner ? owner : null;
+
+        for (string? path = directory; path is not null; path = Path.GetDirectoryName(path))
+        {
+            if (Of(path) is { } owner)
+                return owner.User == 0 ? null : owner;
+        }
+
+        return null;
     }
 
     /// <summary>Linux only. Null if it cannot be read.</summary>
