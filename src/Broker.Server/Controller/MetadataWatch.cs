@@ -95,7 +95,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
         ClusterImage before = _image;
         Publish(image, records.Any(record =>
             record is TopicCreated or TopicDeleted or PartitionsAdded or PartitionsReassigned
-                or ReassignmentsFinished or TopicConfigsChanged or BrokerConfigsChanged or TopicRestoreChanged));
+                or TopicRestoreChanged or ReassignmentsFinished or TopicConfigsChanged or BrokerConfigsChanged));
         foreach (TopicDeleted deleted in records.OfType<TopicDeleted>())
         {
             if (before.FindTopic(deleted.Topic) is { } topic)
