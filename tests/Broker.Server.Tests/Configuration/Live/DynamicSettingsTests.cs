@@ -51,6 +51,7 @@ public sealed class DynamicSettingsTests
                 "1" => "7",
                 "0.5" => "0.1",
                 _ when setting.Key.EndsWith(".level", StringComparison.Ordinal) => "5",
+                _ when setting.Key.StartsWith("backup.retained.", StringComparison.Ordinal) => "5",
                 _ => "1048577",
             };
             if (setting.Definition == Settings.RebalanceRate)
@@ -68,7 +69,7 @@ public sealed class DynamicSettingsTests
             string.Join(',', options.Topics.OtherDefaults),
             options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
             options.RemoteLog, options.Offsets, options.Transactions, options.Groups.Share.MaxSessions,
-            options.SchemaRegistry, string.Join(',', options.BudgetBytes!),
+            options.Backup, options.SchemaRegistry, string.Join(',', options.BudgetBytes!),
         ];
     }
 }
