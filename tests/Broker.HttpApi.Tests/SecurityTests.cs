@@ -11,6 +11,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
     /// <summary>A valid body for each operation that takes one.</summary>
     private static readonly Dictionary<string, string> Bodies = new()
     {
+        ["restoreTopic"] = "{'topic':'walk'}",
         ["createTopic"] = "{'name':'another'}",
         ["addPartitions"] = "{'partitions':9}",
         ["produce"] = "{'records':[{'value':1}]}",
