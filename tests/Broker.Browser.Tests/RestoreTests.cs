@@ -19,7 +19,7 @@ public sealed class RestoreTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         };
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
         await using HttpServer server = await ServeAsync(cluster);
-        await CreateTopicAsync("orders");
+        await cluster.CreateTopicAsync("orders", 1, Token);
         await OpenAsync("/topics");
         await Button("Restore from backup").ClickAsync();
         await Field("Topic or queue").FillAsync("orders");
@@ -35,6 +35,7 @@ public sealed class RestoreTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await ScreenshotAsync("plan");
         await Button("Restore").ClickAsync();
         await Expect(Link("orders-old")).ToBeVisibleAsync();
-        await UntilAsync(async () => (await SendAsync(HttpMethod.Get, "restores"))["restores"]!.AsArray().Count == 0);
+        await UntilAsync(async () =>
+            await (await Page.APIRequest.GetAsync($"{Address}api/v1/restores")).TextAsync() == """{"restores":[]}""");
     }
 }
