@@ -70,7 +70,10 @@ public sealed class LeaderlessBackupTests
 
         // One point may have been cut before the outage.
         Assert.InRange(await site.Archive.LatestNumberAsync(Token), last, last + 1);
-        await CommitAsync(client, "later", "orders");
+
+        // Not in a transaction: a new coordinator may still be waiting to repeat the last one's marker.
+        await using (var producer = client.CreateProducer<string, string>())
+            await producer.SendAsync("orders", "k", "later", Token);
         BackupPoint unproven = await site.NextPointAsync(carried: 1);
         Assert.True(unproven.IsUnproven);
         await UntilReportedAsync(old, "may hold a part of a transaction");
