@@ -99,6 +99,10 @@ public sealed class PackageTests : IDisposable
             </Project>
             """);
 
+        (string launch, int port) =
+            ($"{_folder}/Orders.AppHost/Properties/launchSettings.json", DevCommandTests.FirstFreePort());
+        File.WriteAllText(launch, Regex.Replace(File.ReadAllText(launch), @":\d{5}", _ => $":{port++}"));
+
         // Naming another container runtime keeps the orchestrator from probing Docker.
         string output = await RunAsync(
             $"NUGET_PACKAGES={_folder}/packages", "ASPIRE_CONTAINER_RUNTIME=podman", "DOTNET_CLI_TELEMETRY_OPTOUT=1",
