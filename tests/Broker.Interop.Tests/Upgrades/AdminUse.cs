@@ -18,10 +18,17 @@ internal sealed class AdminUse(string oldExecutable) : IFeatureUse
 
     public Task CreateAsync(Round round) => Task.CompletedTask;
 
-    public Task RunAsync(Round round) => Task.WhenAll(
-        UseCommandsAsync(round, "old", oldExecutable),
-        UseCommandsAsync(round, "new", Tree.Executable),
-        UseHttpAsync(round));
+    public async Task RunAsync(Round round)
+    {
+        await Task.WhenAll(
+            UseCommandsAsync(round, "old", oldExecutable),
+            UseCommandsAsync(round, "new", Tree.Executable),
+            UseHttpAsync(round));
+
+        // Last, because the check of 1.0.0 fails if a topic is deleted while it runs.
+        string[] canStop = ["cluster", "can-stop", "2", "--watch", "-b", round.Cluster.Bootstrap];
+        await Task.WhenAll(new[] { oldExecutable, Tree.Executable }.Select(cli => ChildProcess.RunAsync(cli, canStop)));
+    }
 
     private static async Task UseCommandsAsync(Round round, string queue, string executable)
     {
@@ -32,7 +39,6 @@ internal sealed class AdminUse(string oldExecutable) : IFeatureUse
         await CommandAsync("queue", "redrive", queue);
         await WorkAsync(round, queue, accepts: true);
         await CommandAsync("queue", "delete", queue);
-        await CommandAsync("cluster", "can-stop", "2", "--watch");
 
         Task CommandAsync(params string[] arguments) =>
             ChildProcess.RunAsync(executable, [.. arguments, "-b", round.Cluster.Bootstrap]);
