@@ -42,6 +42,7 @@ public sealed class AdminAuthorizationTests
         new("StartTopicRestore", "{'Topic':'orders','NewName':'copy'}", Result: ErrorCode.ResourceNotFound, Acls:
             [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
+        new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),
