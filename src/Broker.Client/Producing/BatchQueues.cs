@@ -16,6 +16,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private readonly SemaphoreSlim _changed = new(0);
     private readonly long _linger = Deadlines.Ticks(options, settings.Linger);
     private readonly long _minPipelineLinger = Deadlines.Ticks(options, TimeSpan.FromMilliseconds(5));
+    private readonly long _maxPipelineIdle = Deadlines.Ticks(options, TimeSpan.FromSeconds(1));
     private readonly CancellationTokenSource _aborted = new();
     private int _flushing;
     private Exception? _postError;
@@ -196,6 +197,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             foreach (PartitionQueue queue in _queues.Values)
             {
                 Expire(queue, now, snapshot);
+                queue.ExpirePipelining(now);
                 PartitionLeader? leader = snapshot.LeaderOf(queue.Partition);
                 if (queue.ReadyAt(_linger, flushing, leader?.Epoch ?? Term.Zero) is not { } at)
                 {
@@ -237,7 +239,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         return plan;
     }
 
-    public void Complete(SentBatch sent, Offset baseOffset)
+    public void Complete(SentBatch sent, Offset baseOffset, bool isThrottled = false)
     {
         // Before the batch leaves its queue, so that a flush never returns ahead of the records' tasks.
         (PartitionQueue queue, ProducerBatch batch) = sent;
@@ -249,6 +251,9 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             // Small batches are spread over the round trip. On a fast link they wait for the response, and grow.
             long roundTrip = options.Clock.GetTimestamp() - batch.SentAt;
             queue.PipelineLinger = Math.Max(_minPipelineLinger, roundTrip / settings.MaxInFlightPerPartition);
+
+            // Requests that wait out a throttle are sent in any order, and rejected ones would use up the quota.
+            queue.PipelineUntil = isThrottled ? long.MinValue : batch.SentAt + roundTrip + _maxPipelineIdle;
             queue.Acknowledge(batch);
             FailIfRejected(queue);
         }

@@ -241,7 +241,8 @@ internal sealed class BatchSender(
         bool isNewer = TakeHint(queue.Partition, answer, response);
         if (code is ErrorCode.None or ErrorCode.DuplicateSequenceNumber)
         {
-            queues.Complete(sent, new Offset(code == ErrorCode.None ? answer.BaseOffset : -1));
+            Offset offset = new(code == ErrorCode.None ? answer.BaseOffset : -1);
+            queues.Complete(sent, offset, isThrottled: response.ThrottleTimeMs > 0);
             return false;
         }
 

@@ -31,6 +31,9 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// <summary>The age, in clock ticks, from which a batch that is not full follows one in flight.</summary>
     public long PipelineLinger { get; set; }
 
+    /// <summary>From this time on, the last acknowledgement no longer permits pipelining.</summary>
+    public long PipelineUntil { get; set; }
+
     /// <summary>
     /// Not before this time, on the clock's own scale: a retry waits, unless somebody else leads than at the last try.
     /// </summary>
@@ -131,6 +134,9 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
         _mayPipeline = options is { Idempotent: true, Acks: Acks.All };
         End(batch);
     }
+
+    /// <summary>A broker accepts any sequence from a producer that it has expired, so it would miss a gap.</summary>
+    public void ExpirePipelining(long now) => _mayPipeline &= now < PipelineUntil;
 
     /// <summary>Removes the only batch in flight, which has failed.</summary>
     public void Done() => End(InFlight!);

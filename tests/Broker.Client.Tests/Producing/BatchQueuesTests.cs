@@ -9,6 +9,44 @@ namespace Broker.Client.Tests.Producing;
 
 public sealed class BatchQueuesTests
 {
+    private static readonly BrokerId Leader = new(1);
+    private static readonly ClusterSnapshot Cluster = new(
+        new Dictionary<BrokerId, HostAndPort> { [Leader] = new("localhost", 9092) }.ToFrozenDictionary(),
+        new Dictionary<string, TopicSnapshot> { ["t"] = new("t", default, [new(Leader, new(1))]) }.ToFrozenDictionary(),
+        Leader,
+        DateTimeOffset.UnixEpoch);
+
+    [Theory]
+    [InlineData(0, false, 5)]
+    [InlineData(2, false, 1)]
+    [InlineData(0, true, 1)]
+    public void A_batch_goes_alone_after_a_pause_or_a_throttle(int idleSeconds, bool isThrottled, int inFlight)
+    {
+        PreemptedClock clock = new();
+        BatchQueues queues =
+            new(ClientOptions.For("localhost:9092") with { Clock = clock }, new() { BatchBytes = 1 }, new(1000));
+        queues.Complete(Assert.Single(Send(1)), Offset.Zero, isThrottled);
+        clock.Now += idleSeconds * clock.TimestampFrequency;
+
+        List<SentBatch> sent = Send(20);
+
+        Assert.Equal(inFlight, sent.Count);
+        sent.ForEach(each => queues.Complete(each, Offset.Zero));
+        Assert.Equal(5, Send(20).Count);
+
+        List<SentBatch> Send(int records)
+        {
+            Dictionary<BrokerId, List<SentBatch>> ready = [];
+            for (int i = 0; i < records; i++)
+            {
+                queues.Append(new("t", 0), new OutgoingRecord { Topic = "t", Value = new byte[1] }, 0);
+                queues.Collect(Cluster, () => new(new(1), 0), ready);
+            }
+
+            return ready[Leader];
+        }
+    }
+
     [Fact]
     public void A_transaction_that_begins_while_the_sender_is_preempted_gets_its_own_epoch()
     {
@@ -17,13 +55,6 @@ public sealed class BatchQueuesTests
             ClientOptions.For("localhost:9092") with { Clock = clock },
             new ProducerOptions { TransactionalId = "id", Linger = TimeSpan.Zero },
             new BufferBudget(1000));
-        var leader = new BrokerId(1);
-        var topic = new TopicSnapshot("t", default, [new PartitionLeader(leader, new Term(1))]);
-        var cluster = new ClusterSnapshot(
-            new Dictionary<BrokerId, HostAndPort> { [leader] = new("localhost", 9092) }.ToFrozenDictionary(),
-            new Dictionary<string, TopicSnapshot> { ["t"] = topic }.ToFrozenDictionary(),
-            leader,
-            DateTimeOffset.UnixEpoch);
         var identity = new ProducerIdentity(new ProducerId(1), 4);
         clock.Meanwhile = () =>
         {
@@ -32,9 +63,9 @@ public sealed class BatchQueuesTests
         };
 
         Dictionary<BrokerId, List<SentBatch>> ready = [];
-        queues.Collect(cluster, () => identity, ready);
+        queues.Collect(Cluster, () => identity, ready);
 
-        Assert.Equal(5, RecordBatchHeader.Read(Assert.Single(ready[leader]).Batch.Bytes.Span).ProducerEpoch);
+        Assert.Equal(5, RecordBatchHeader.Read(Assert.Single(ready[Leader]).Batch.Bytes.Span).ProducerEpoch);
     }
 
     /// <summary>Stands still, and runs another thread's work when it is next read.</summary>
@@ -42,12 +73,14 @@ public sealed class BatchQueuesTests
     {
         public Action? Meanwhile { get; set; }
 
+        public long Now { get; set; }
+
         public override long GetTimestamp()
         {
             Action? work = Meanwhile;
             Meanwhile = null;
             work?.Invoke();
-            return 0;
+            return Now;
         }
     }
 }

@@ -16,25 +16,37 @@ public sealed class PipeliningTests
     [InlineData(false, 1)]
     public void The_window_counts_from_the_oldest_unacknowledged_batch(bool idempotent, int size)
     {
-        PartitionQueue queue = new(new("t", 0), new() { BatchBytes = 1, Idempotent = idempotent });
-        for (int i = 0; i < 20; i++)
-            queue.Append(new OutgoingRecord { Topic = "t", Value = new byte[1] }, 10, 0);
-        queue.Acknowledge(Assert.Single(TakeAll()));
+        PartitionQueue queue = AfterFirstBatch(idempotent);
 
-        List<ProducerBatch> sent = TakeAll();
+        List<ProducerBatch> sent = TakeAll(queue);
         Assert.Equal(size, sent.Count);
         sent[1..].ForEach(queue.Acknowledge);
-        Assert.Empty(TakeAll());
+        Assert.Empty(TakeAll(queue));
         if (!queue.TryRetryPipelined(sent[0]))
             queue.Requeue(0);
-        Assert.Equal([sent[0]], TakeAll());
+        Assert.Equal([sent[0]], TakeAll(queue));
+    }
 
-        List<ProducerBatch> TakeAll()
+    [Fact]
+    public void The_first_batch_to_a_new_leader_goes_alone() => Assert.Single(TakeAll(AfterFirstBatch(), epoch: 1));
+
+    [Fact]
+    public void After_a_delivery_timeout_only_batches_that_no_log_can_have_get_new_sequences()
+    {
+        PartitionQueue queue = AfterFirstBatch();
+        List<ProducerBatch> sent = TakeAll(queue);
+        sent[..3].ForEach(batch => batch.MayBeWritten = true);
+        sent.ForEach(batch => queue.TryRetryPipelined(batch));
+
+        queue.AbandonIdentity(queue.TakeExpired(long.MaxValue)!);
+
+        foreach ((long, int) expected in ((long, int)[])[(1, 2), (1, 3), (2, 0), (2, 1)])
         {
-            List<ProducerBatch> taken = [];
-            while (queue.ReadyAt(0, false, Term.Zero) is not null)
-                taken.Add(queue.Take(new(new(1), 0), Term.Zero));
-            return taken;
+            List<ProducerBatch> next = TakeAll(queue, producer: 2);
+            RecordBatchHeader header = RecordBatchHeader.Read(next[0].Bytes.Span);
+            Assert.Equal(expected, (header.ProducerId.Value, header.BaseSequence));
+            Assert.Equal(expected == (2, 1) ? 5 : 1, next.Count);
+            queue.Acknowledge(next[0]);
         }
     }
 
@@ -79,6 +91,23 @@ public sealed class PipeliningTests
         }
 
         Assert.InRange(sends.Count(send => send.IsCompletedSuccessfully), sends.Length / 2, sends.Length);
+    }
+
+    private static PartitionQueue AfterFirstBatch(bool idempotent = true)
+    {
+        PartitionQueue queue = new(new("t", 0), new() { BatchBytes = 1, Idempotent = idempotent });
+        for (int i = 0; i < 20; i++)
+            queue.Append(new OutgoingRecord { Topic = "t", Value = new byte[1] }, 10, 0);
+        queue.Acknowledge(Assert.Single(TakeAll(queue)));
+        return queue;
+    }
+
+    private static List<ProducerBatch> TakeAll(PartitionQueue queue, int producer = 1, int epoch = 0)
+    {
+        List<ProducerBatch> taken = [];
+        while (queue.ReadyAt(0, false, new(epoch)) is not null)
+            taken.Add(queue.Take(new(new(producer), 0), new(epoch)));
+        return taken;
     }
 
     /// <summary>Checks sequences as Kafka does, and loses, delays or refuses requests and responses.</summary>
