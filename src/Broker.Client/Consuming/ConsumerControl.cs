@@ -234,7 +234,7 @@ internal abstract class ConsumerControl : IConsumerControl
             {
                 // A loop body confirms its own records, not those on which an earlier loop failed.
                 if (storesCurrent && !(cursor.Hold is not null && (State.IsProcessing || State.IsWaiting)))
-                    cursor.Store(cursor.Delivered);
+                    cursor.Store(State.FirstUnseen(cursor) ?? cursor.Delivered);
             }
         }
 

@@ -42,6 +42,9 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
     /// <summary>Whether the application's loop body is running.</summary>
     public bool IsProcessing { get; set; }
 
+    /// <summary>Whether the iteration's batch is waiting to fill, so the application has not seen it.</summary>
+    public bool IsFilling { get; set; }
+
     /// <summary>Whether the application is waiting for records.</summary>
     public bool IsWaiting { get; set; }
 
@@ -109,6 +112,10 @@ internal sealed class ConsumerState(TimeProvider clock, ILogger? log = null)
     /// <summary>The caller holds the lock.</summary>
     public PartitionCursor CursorOf(TopicPartition partition) => Cursors.GetValueOrDefault(partition)
         ?? throw new InvalidOperationException($"{partition} is not assigned to this consumer");
+
+    /// <summary>The first offset in a batch that is waiting to fill, or null. The caller holds the lock.</summary>
+    public Offset? FirstUnseen(PartitionCursor cursor) =>
+        IsFilling && cursor.IterationStart < cursor.Delivered ? cursor.IterationStart : null;
 
     /// <summary>Warns of interrupted records that reading has passed. The caller holds the lock.</summary>
     public void ReportHolds(ConsumerOptions settings)

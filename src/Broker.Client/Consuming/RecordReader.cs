@@ -99,13 +99,17 @@ internal sealed class RecordReader<TKey, TValue>(
         Memory<ConsumedRecord<TKey, TValue>> batch, int count, CancellationToken token)
     {
         long started = state.Clock.GetTimestamp();
+        long? versions = null;
         while (true)
         {
             TimeSpan left = settings.BatchWait - state.Clock.GetElapsedTime(started);
             Task changed;
             lock (state.Lock)
             {
-                if (token.IsCancellationRequested || state.IsClosed)
+                state.IsFilling = false;
+                if (versions != Versions())
+                    count = DropMoved(batch.Span[..count]);
+                if (count == 0 || token.IsCancellationRequested || state.IsClosed)
                 {
                     _inIteration.ForEach(cursor => cursor.RewindIteration());
                     _inIteration.Clear();
@@ -115,11 +119,42 @@ internal sealed class RecordReader<TKey, TValue>(
                 int limit = Math.Clamp(state.BatchLimit, count, batch.Length);
                 if (state.IsRebalancing || (count = Fill(batch.Span[..limit], count)) == limit || left <= TimeSpan.Zero)
                     return count;
-                changed = state.Changed;
+                (changed, versions, state.IsFilling) = (state.Changed, Versions(), true);
             }
 
             await changed.WaitAsync(left, state.Clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        long Versions() => _inIteration.Sum(cursor => (long)cursor.Version);
+    }
+
+    /// <summary>Removes the records that a seek, rewind or unassignment made obsolete, and counts the rest.</summary>
+    private int DropMoved(Span<ConsumedRecord<TKey, TValue>> batch)
+    {
+        Dictionary<TopicPartition, Offset> ends = [];
+        foreach (ConsumedRecord<TKey, TValue> record in batch)
+            ends[record.Partition] = record.Offset + 1;
+        foreach (PartitionCursor cursor in _inIteration)
+        {
+            if (!cursor.HasPosition || cursor.Delivered <= cursor.IterationStart
+                || cursor.Delivered > ends.GetValueOrDefault(cursor.Partition))
+            {
+                cursor.IterationStart = null;
+            }
+        }
+
+        _inIteration.RemoveAll(cursor => cursor.IterationStart is null);
+        int count = 0;
+        foreach (ConsumedRecord<TKey, TValue> record in batch)
+        {
+            if (state.Cursors.GetValueOrDefault(record.Partition) is { IterationStart: not null } cursor
+                && record.Offset < cursor.Delivered)
+            {
+                batch[count++] = record;
+            }
+        }
+
+        return count;
     }
 
     // A batch that outlasts MaxProcessingTime costs the membership and is never committed, so it would repeat forever.

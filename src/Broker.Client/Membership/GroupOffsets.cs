@@ -128,7 +128,7 @@ internal sealed class GroupOffsets(
                     $"an earlier loop did not complete {held.Partition} offset {held.Stored}, which is read again");
             }
 
-            return Changed(cursor => cursor.Position);
+            return Changed(cursor => state.FirstUnseen(cursor) ?? cursor.Position);
         }
 
         async Task<ErrorCode> SendAsync(Generation member, PartitionOffset[] selected)

@@ -44,11 +44,53 @@ public sealed class BatchWaitTests(SharedCluster shared) : ClusterTest(shared)
         Assert.Equal(Numbers(0, 12), _seen);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_commit_during_the_wait_excludes_the_collected_records(bool inTransaction)
+    {
+        await FillAsync(1, 7);
+        await using var consumer = Join(Waiting with { AutoCommit = false });
+        await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
+        var batches = consumer.ReadBatchesAsync(Token).GetAsyncEnumerator(Token);
+        Assert.True(await batches.MoveNextAsync());
+        Task<bool> next = batches.MoveNextAsync().AsTask();
+        await UntilCollectedAsync(consumer, 7);
+
+        await (inTransaction
+            ? (await producer.BeginTransactionAsync(consumer, Token)).CommitAsync(Token)
+            : consumer.CommitAsync(Token));
+
+        Assert.Equal(5, (await consumer.CommittedAsync(First, Token))?.Value);
+        await WriteAsync(1, Numbers(7, 3));
+        Assert.True(await next);
+        Assert.Equal(Numbers(5, 5), batches.Current.Select(record => record.Value));
+        await batches.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_seek_during_the_wait_repeats_no_record_in_the_batch(int offset)
+    {
+        await FillAsync(1, 3);
+        await using var consumer = Join(Waiting);
+        Task<int> page = consumer.ConsumeNextBatchAsync(AddAsync, Token);
+        await UntilCollectedAsync(consumer, 3);
+
+        consumer.Seek(First, StartPosition.At(new(offset)));
+        await WriteAsync(1, Numbers(3, 2));
+
+        await page;
+        Assert.Equal(Numbers(0, 5), _seen);
+    }
+
     [Fact]
     public async Task A_rebalance_ends_the_wait()
     {
         await FillAsync(2, 1);
-        await using var consumer = Join(Waiting);
+        await using var consumer =
+            Join(Waiting with { BatchWait = TimeSpan.FromHours(1), MaxProcessingTime = TimeSpan.FromHours(2) });
         Task<int> page = consumer.ConsumeNextBatchAsync(AddAsync, Token);
         await UntilCollectedAsync(consumer, 1);
         await using var other = Join(Waiting);
