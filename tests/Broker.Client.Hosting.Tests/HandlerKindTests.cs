@@ -19,11 +19,13 @@ public sealed class HandlerKindTests
         await using Scenario test = await CreateAsync();
         await test.SendAsync(8, 12);
         ConsumerOptions fours = new() { MaxBatchRecords = 4, BatchWait = TimeSpan.FromMinutes(1) };
-        Add(test).AddBatchHandler<string, int, Handler>("in", "workers", o => Failing(o) with { Consumer = fours });
+        Add(test).AddBatchHandler<string, int, Handler>(
+            "in", "workers", o => Failing(o) with { Consumer = fours, DrainTimeout = TimeSpan.FromMinutes(4) });
+        _builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         using IHost host = await StartAsync();
 
         await Until(() => _log.Count == 5);
-        await host.StopAsync(Token);
+        await host.StopAsync(Token).WaitAsync(TimeSpan.FromMinutes(1), Token);
         Assert.Equal(["8 9 10 11", "12", "14", "15", "16 17 18 19"], _log);
         Assert.Equal("000013", Assert.Single(await test.DeadLettersAsync()).Key);
         Assert.Equal(12, await test.CommittedAsync());

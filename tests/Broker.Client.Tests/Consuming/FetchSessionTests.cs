@@ -30,6 +30,15 @@ public sealed class FetchSessionTests
     }
 
     [Fact]
+    public void A_seek_replaces_the_session_because_its_last_response_may_have_been_discarded()
+    {
+        Prepare(_cursors);
+        _cursors[0].Rewind(Offset.Zero);
+        _session.Accept(new() { SessionId = 9 });
+        Assert.True(Prepare(_cursors) is { SessionId: 9, SessionEpoch: 0, Topics: [{ Partitions.Count: 12 }] });
+    }
+
+    [Fact]
     public void The_broker_always_fetches_the_wanted_positions_through_losses_and_evictions()
     {
         Random random = new(1);
