@@ -139,7 +139,7 @@ public sealed class BrokerBuilder
         Services.AddSingleton<IHostedService>(provider =>
         {
             QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
-            _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics);
+            _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
             return new QueueHandlerService<TKey, TValue, THandler>(
                 provider.Get<BrokerClient>(Name).Queues,
                 provider.Get<BrokerClient>(Name)

@@ -30,8 +30,28 @@ public sealed class CompetingHandlerTests
             Assert.Null(error);
     }
 
-    private class Bill : IRecordHandler<string, int>
+    [Theory]
+    [InlineData("a = 1", "a = 2", false)]
+    [InlineData("a = 1", "a = 1", true)]
+    [InlineData("a = 1", " ", true)]
+    [InlineData(null, "a = 1", true)]
+    public async Task Two_classes_share_a_queue_only_with_different_selectors(string? one, string two, bool fails)
     {
+        ServiceCollection services = [];
+        services.AddBroker("127.0.0.1:1")
+            .AddQueueHandler<string, int, Bill>("jobs", "shop", o => o with { Consumer = new() { Selector = one } })
+            .AddQueueHandler<string, int, Ship>("jobs", "shop", o => o with { Consumer = new() { Selector = two } });
+        await using ServiceProvider provider = services.BuildServiceProvider();
+
+        Exception? error = Record.Exception(provider.GetServices<IHostedService>);
+
+        Assert.Matches(fails ? "Bill and .*Ship both read" : "^$", error?.Message ?? "");
+    }
+
+    private class Bill : IRecordHandler<string, int>, IQueueHandler<string, int>
+    {
+        public Task HandleAsync(QueueRecord<string, int> record, CancellationToken token) => Task.CompletedTask;
+
         public Task HandleAsync(ConsumedRecord<string, int> record, CancellationToken token) => Task.CompletedTask;
     }
 
