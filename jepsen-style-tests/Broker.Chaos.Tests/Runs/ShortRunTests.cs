@@ -17,6 +17,7 @@ public sealed class ShortRunTests
 
     [Theory]
     [InlineData("queue", "native", "namespaces", "kill,pause,isolate,one-way,power", "40s")]
+    [InlineData("pipeline", "native", "proxy", "kill,pause,isolate", "40s")]
     [InlineData("group", "librdkafka", "proxy", "kill,isolate", "20s")]
     [InlineData("group", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
     [InlineData("txn", "native", "namespaces", "kill,pause,isolate", "40s", "35")]

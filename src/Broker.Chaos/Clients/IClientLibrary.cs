@@ -28,6 +28,9 @@ internal interface IClientLibrary
     /// <exception cref="InDoubtException">The cluster can't be reached.</exception>
     Task<IRecordWriter> CreateWriterAsync();
 
+    /// <summary>A writer that makes each record a batch, if the library can, so that a few fill its pipeline.</summary>
+    Task<IRecordWriter> CreateUnbatchedWriterAsync() => CreateWriterAsync();
+
     /// <summary>A consumer of these partitions. Each begins at an offset, or as <see cref="Position"/> says.</summary>
     /// <exception cref="InDoubtException">The cluster can't be reached, or a partition has no leader.</exception>
     Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from);

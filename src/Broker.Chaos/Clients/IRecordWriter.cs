@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Chaos.Clients;
 
-/// <summary>Writes one record at a time.</summary>
+/// <summary>Writes records. Concurrent sends keep the order of their calls.</summary>
 internal interface IRecordWriter : IMortal
 {
     /// <returns>Its offset once it is acknowledged; null where the acknowledgement does not say.</returns>

@@ -29,12 +29,9 @@ internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = 
     private ClientOptions Options =>
         connection with { RequestTimeout = RequestLimit, OperationTimeout = OperationLimit };
 
-    public async Task<IRecordWriter> CreateWriterAsync()
-    {
-        BrokerClient client = await ConnectAsync();
-        ProducerOptions options = new() { DeliveryTimeout = patience ?? OperationLimit, Linger = TimeSpan.Zero };
-        return new SdkWriter(client, client.CreateProducer(options), Format);
-    }
+    public Task<IRecordWriter> CreateWriterAsync() => CreateWriterAsync(new());
+
+    public Task<IRecordWriter> CreateUnbatchedWriterAsync() => CreateWriterAsync(new() { BatchBytes = 1 });
 
     public async Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from)
     {
@@ -65,6 +62,13 @@ internal sealed class SdkLibrary(ClientOptions connection, TimeSpan? patience = 
         DeliveryTimeout = OperationLimit,
         Linger = TimeSpan.Zero,
     });
+
+    private async Task<IRecordWriter> CreateWriterAsync(ProducerOptions options)
+    {
+        BrokerClient client = await ConnectAsync();
+        options = options with { DeliveryTimeout = patience ?? OperationLimit, Linger = TimeSpan.Zero };
+        return new SdkWriter(client, client.CreateProducer(options), Format);
+    }
 
     private async Task<BrokerClient> ConnectAsync()
     {

@@ -16,6 +16,7 @@ internal static class Choices
     private static readonly (string Name, Func<IWorkload> Make)[] WorkloadTable =
     [
         ("queue", () => new Queue()),
+        ("pipeline", () => new Pipeline()),
         ("group", () => new Group()),
         ("txn", () => new Txn()),
         ("bank", () => new Bank()),

@@ -32,14 +32,27 @@ internal sealed class QueueClient(Stage stage, ValueCounter values, KnownOffsets
         async () =>
         {
             _writer ??= await stage.Library.CreateWriterAsync();
-            long? offset = await _writer.SendAsync(stage.Keys[key], value, [.. HeadersOf(value)]);
-            if (offset is { } at)
-            {
-                known.Note(key, at);
-            }
-
-            return new Steps([new Send(key, value, offset)]);
+            return new Steps([await WriteAsync(new(key, value))]);
         });
+
+    /// <summary>Sends several values in one operation, without waiting in between.</summary>
+    public Task<OperationType> SendBurstAsync(int key, int count)
+    {
+        Send[] sends = [.. Enumerable.Range(0, count).Select(_ => new Send(key, values.Next()))];
+        return DoAsync(Functions.Send, new Steps([.. sends]), async () =>
+        {
+            _writer ??= await stage.Library.CreateUnbatchedWriterAsync();
+            try
+            {
+                return new Steps([.. await Task.WhenAll(sends.Select(WriteAsync))]);
+            }
+            catch (RefusedException refused)
+            {
+                // The other values may have been written.
+                throw new InDoubtException(refused.Message, refused);
+            }
+        });
+    }
 
     public Task PollAsync() => DoAsync(
         Functions.Poll, new Steps([Poll.Empty]), async () => new Steps([await _reader.PollAsync()]));
@@ -55,6 +68,14 @@ internal sealed class QueueClient(Stage stage, ValueCounter values, KnownOffsets
             await _writer.DisposeAsync();
             _writer = null;
         }
+    }
+
+    private async Task<Send> WriteAsync(Send send)
+    {
+        long? offset = await _writer!.SendAsync(stage.Keys[send.Key], send.Value, [.. HeadersOf(send.Value)]);
+        if (offset is { } at)
+            known.Note(send.Key, at);
+        return send with { Offset = offset };
     }
 
     private async Task<OperationType> DoAsync(

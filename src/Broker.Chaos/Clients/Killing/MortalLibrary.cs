@@ -23,11 +23,9 @@ internal sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
 
     public IQueueLinks? Links => library.Links;
 
-    public async Task<IRecordWriter> CreateWriterAsync()
-    {
-        IRecordWriter writer = await library.CreateWriterAsync();
-        return new Writer(writer, Begin(writer, endsInCalls: true));
-    }
+    public async Task<IRecordWriter> CreateWriterAsync() => Wrap(await library.CreateWriterAsync());
+
+    public async Task<IRecordWriter> CreateUnbatchedWriterAsync() => Wrap(await library.CreateUnbatchedWriterAsync());
 
     public async Task<IRecordReader> CreateReaderAsync(IReadOnlyDictionary<TopicPartition, long> from)
     {
@@ -53,6 +51,8 @@ internal sealed class MortalLibrary(IClientLibrary library) : IClientLibrary
         await Task.WhenAll(killed.Select(life => life.KillAsync()));
         return killed.Length;
     }
+
+    private Writer Wrap(IRecordWriter writer) => new(writer, Begin(writer, endsInCalls: true));
 
     private Life Begin(IMortal client, bool endsInCalls)
     {
