@@ -97,6 +97,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     private async Task ServeAsync(TcpClient client)
     {
         using TcpClient connection = client;
+        connection.NoDelay = true;
         try
         {
             NetworkStream stream = connection.GetStream();
