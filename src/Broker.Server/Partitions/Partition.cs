@@ -239,9 +239,12 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         return Gate.Check(producer, epoch, token, term, Producers);
     }
 
-    /// <summary>Appends a transaction's marker, if this replica leads and the marker is still needed.</summary>
+    /// <summary>
+    /// Appends a transaction's marker, if this replica leads and the marker is still needed. During a restore it would
+    /// take the offset of a record, so the coordinator must retry.
+    /// </summary>
     internal Task<EndOutcome> EndTransactionAsync(in TransactionEnd end) =>
-        _replica is { } replica && _status is { IsLeader: true }
+        _replica is { } replica && _status is { IsLeader: true } && !IsRestoring
             ? new MarkerProposal(this, end, Now).Begin(replica)
             : Task.FromResult(EndOutcome.NotLeader);
 

@@ -15,6 +15,7 @@ namespace Broker.Tiering.TopicRestores;
 internal sealed class BackupCatalog : IBackupCatalog
 {
     private const int Width = 8;
+    private const int PointsAtOnce = 4;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -43,14 +44,19 @@ internal sealed class BackupCatalog : IBackupCatalog
             (low, end) = isLater ? (low, middle) : (middle + 1, end);
         }
 
-        // A topic that was itself being restored is incomplete.
-        foreach (long candidate in numbers.Take(end).Reverse())
+        // A topic that was deleted an hour ago is over a hundred points back, and the request has a timeout.
+        foreach (long[] candidates in numbers.Take(end).Reverse().Chunk(PointsAtOnce))
         {
-            if (await _archive.FindPointAsync(candidate, cancellation) is { } point && !(point.Time > time)
-                && point.DecodeImage() is var image && image.FindTopic(topic) is { } found
-                && !image.TopicRestores.ContainsKey(found.Id))
+            Task<BackupPoint?>[] reads = [.. candidates.Select(each => _archive.FindPointAsync(each, cancellation))];
+            await Waiting.AllAsync(reads);
+            foreach (Task<BackupPoint?> read in reads)
             {
-                return new FoundPoint(point.Number, point.Time, image, point.Carried);
+                // A topic that was itself being restored is incomplete.
+                if (await read is { } point && !(point.Time > time) && point.DecodeImage() is var image
+                    && image.FindTopic(topic) is { } found && !image.TopicRestores.ContainsKey(found.Id))
+                {
+                    return new FoundPoint(point.Number, point.Time, image, point.Carried, point.IsUnproven);
+                }
             }
         }
 

@@ -59,7 +59,6 @@ internal sealed class GarbageCollector(IObjectStore store, ManifestPages pages)
                 if (!IsCollectable(found, manifest) || referenced.Exists(entry => RemoteKeys.Of(id, entry) == info.Key))
                     continue;
 
-
                 bool isDue = due?.Contains(found) == true;
                 if (isDue && OlderPoints is { } older)
                     isDue = !await (isInBackup ??= await older.NeedsOfAsync(id, cancellation))(found);

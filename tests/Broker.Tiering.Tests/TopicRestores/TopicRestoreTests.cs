@@ -72,6 +72,11 @@ public sealed class TopicRestoreTests
         var starts = await client.Partitions.ListOffsetsAsync([plain], StartPosition.Earliest, token: Token);
         Assert.Equal(new Offset(3), starts[plain]);
 
+        await site.Archive.Store.PutAsync(
+            BackupArchive.KeyOf(point.Number), PointCodec.Encode(point with { IsUnproven = true }), Token);
+        var unproven = await client.Restores.PlanAsync(new("plain") { NewName = "p", Point = point.Number }, Token);
+        Assert.Contains(unproven.Notes, note => note.Contains("a part of a transaction"));
+
         // The producer of the restored records starts its sequence over.
         await using var next = await producer.BeginTransactionAsync(Token);
         Assert.Equal(new Offset(25), (await producer.SendAsync("plain2", "k", "new", Token)).Offset);
@@ -85,6 +90,38 @@ public sealed class TopicRestoreTests
 
         async Task AssertRefusedAsync(ErrorCode code, TopicRestoreRequest request) => Assert.Equal(
             code, (await Assert.ThrowsAsync<RequestException>(() => client.Restores.StartAsync(request, Token))).Code);
+    }
+
+    [Fact]
+    public async Task A_transaction_marker_does_not_take_the_offset_of_a_restored_record()
+    {
+        using var site = new BackupSite();
+        await using TestCluster cluster = await site.StartAsync("live", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, string>();
+        await ClusterRestoreTests.CreateAsync(cluster, "events");
+        await producer.SendAsync("events", "k", "first", Token);
+        await producer.SendAsync("events", "k", "second", Token);
+        BackupPoint point = await site.NextPointAsync();
+
+        // The restore waits while the objects are missing.
+        string[] files = [.. point.Partitions[IdOf("events")].Chunks
+            .Select(chunk => site.PathOf(Bucket, chunk.Object.Key)).Distinct()];
+        Array.ForEach(files, file => File.Move(file, site.PathOf(Path.GetFileName(file))));
+        await client.Restores.StartAsync(new("events") { NewName = "again", Point = point.Number }, Token);
+        await UntilAsync("the first attempt", async () =>
+            await client.Restores.ListAsync(Token) is [{ Problem: { } problem }] && problem.Contains("is missing"));
+        Server.Partitions.Partition? partition = null;
+        await UntilAsync("the replica", () => Task.FromResult(
+            (partition = (Server.Partitions.Partition?)cluster[1].Node.Services!.Partitions.Find(IdOf("again")))
+                is { Status.IsLeaderReady: true }));
+        await partition!.EndTransactionAsync(new(new ProducerId(9), 0, IsCommit: false, 1, 1, partition.Leader.Epoch));
+        Array.ForEach(files, file => File.Move(site.PathOf(Path.GetFileName(file)), file));
+
+        await client.Restores.WaitAsync("again", null, Token);
+        Assert.Equal(await ReadAsync(client, "events"), await ReadAsync(client, "again"));
+
+        PartitionId IdOf(string topic) => new(cluster[1].Node.Cluster!.Image.Topics[topic].Id, 0);
     }
 
     [Fact]

@@ -29,8 +29,10 @@ internal interface IBackups
 }
 
 /// <param name="Carried">The partitions whose backup is older than the point, each with its time.</param>
+/// <param name="IsUnproven">It may hold a part of a transaction.</param>
 internal sealed record FoundPoint(
-    long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, DateTimeOffset> Carried);
+    long Number, DateTimeOffset Time, ClusterImage Image, IReadOnlyDictionary<PartitionId, DateTimeOffset> Carried,
+    bool IsUnproven);
 
 /// <param name="IsDone">Everything is committed.</param>
 internal sealed record PartitionProgress(PartitionId Id, long RemainingOffsets, bool IsDone, string? Error);

@@ -69,6 +69,8 @@ internal sealed class TopicRestorer(
                     ErrorCode.ResourceNotFound,
                     $"No such backup point has a topic {AuditLog.Quote(request.Topic)}. Check the name, and the "
                     + "retained points with 'broker backup list'."));
+            if (draft.Point.IsUnproven)
+                draft.Notes.Add("Partitions had no leader, so this point may hold only a part of a transaction.");
             await AddAsync(call, draft, request, either.Token);
             return draft;
         }
