@@ -34,7 +34,9 @@ internal sealed class RunningRestores(
 
     public void Register(HealthConditions health) => health.Add("topic_restore_stuck", Severity.Warning, canSee =>
         _stuck.Where(each => time.GetElapsedTime(each.Value.Since) >= WarnAfter)
-            .Select(each => canSee(each.Key) ? $"{each.Key}: {each.Value.Problem}" : "a topic.")
+            .Select(each => canSee(each.Key)
+                ? $"{each.Key}: {each.Value.Problem}"
+                : "a topic; 'broker topic restores' shows why.")
             .Select(cause => $"Cannot finish the restore of {cause} Fix the cause, or delete the topic to cancel.")
             .FirstOrDefault());
 
