@@ -130,14 +130,14 @@ internal static class MemberCodec
         (MemberState)value.State,
         PartitionSet.Of(value.AssignedPartitions.Select(each => (each.TopicId, each.Partitions))),
         PartitionSet.Of(value.PartitionsPendingRevocation.Select(each => (each.TopicId, each.Partitions))))
-    {
-        Since = new AssignmentEpochs(
+        {
+            Since = new AssignmentEpochs(
             [
                 .. value.AssignedPartitions.SelectMany(t => Pair(t.TopicId, t.Partitions, t.AssignmentEpochs)),
                 .. value.PartitionsPendingRevocation.SelectMany(t => Pair(t.TopicId, t.Partitions, t.AssignmentEpochs)),
             ],
             value.MemberEpoch),
-    };
+        };
 
     // An absent field means the member's current epoch. Older brokers skip the tag and omit it.
     private static List<int>? EpochsOf(CurrentAssignment holding, IGrouping<TopicId, int> topic)
