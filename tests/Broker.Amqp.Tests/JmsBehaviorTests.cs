@@ -155,17 +155,20 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         Assert.Equal(["0"], await AcceptAsync(Receiver(session, "replies"), 1));
     }
 
-    [Fact]
-    public async Task A_group_keeps_its_order_across_sessions_and_protocols()
+    [Theory]
+    [InlineData("grouped", "group")]
+    [InlineData("keyed", "key")]
+    public async Task A_group_keeps_its_order_across_sessions_and_protocols(string queue, string ordering)
     {
-        await Queues.CreateAsync("grouped", new() { Partitions = 4 }, Token);
+        var configs = Config(ShareConfigTable.Ordering, ordering);
+        await Queues.CreateAsync(queue, new() { Partitions = 4, Configs = configs }, Token);
         await using var producer = cluster.Client.CreateProducer<string?, string>();
         for (int i = 0; i < 6; i++)
         {
             var message = new Message("a") { Properties = new() { GroupId = "g" } };
-            await SendAsync(await cluster.ConnectAsync((i % 3) + 1), "grouped", message);
+            await SendAsync(await cluster.ConnectAsync((i % 3) + 1), queue, message);
 
-            var record = new ProducerRecord<string?, string>("grouped", null, "b").WithGroupId("g");
+            var record = new ProducerRecord<string?, string>(queue, null, "b").WithGroupId("g");
             Assert.Equal((2 * i) + 1, (await producer.SendAsync(record, Token)).Offset.Value);
         }
     }

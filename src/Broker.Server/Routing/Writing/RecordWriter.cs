@@ -30,8 +30,8 @@ internal sealed class RecordWriter(
 
         long now = leaders.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var request = new WriteRequest(records, now, leaders.Deadlines.After(access.Caller.Timeout));
-        bool hasGroups = topic.Settings.IsQueue
-            && leaders.Cluster.Image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) == "group";
+        bool hasGroups = topic.Settings.IsQueue && leaders.Cluster.Image.ConfigsOfGroup(topic.Name)
+            .GetValueOrDefault(ShareConfigTable.Ordering) is "group" or "key";
         List<PartitionWriter> touched = [];
         lock (Gate)
         {
