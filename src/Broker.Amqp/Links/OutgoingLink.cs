@@ -51,6 +51,10 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
     private bool CanWrite => Session.HasWindow && Connection.Stream.Backlog < MaxOutputBytes;
 
+    /// <summary>A fetch would overtake these records, because their leader still counts them as held.</summary>
+    private bool HasUnsentReturns =>
+        _settling.Exists(static each => each.Outcome is Settlement.Return or Settlement.Release);
+
     public override void OnFlow(Flow flow)
     {
         if (flow.Properties?["txn-id"] is not null)
@@ -163,7 +167,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
                 CompleteDrain();
             else if (allowed <= 0 && _credit > 0 && _tables.IsBudgetFull)
                 await DelayAsync(Pause, Stopping); // Nothing signals that another client has freed memory.
-            else if (allowed <= 0 || (isDraining && _rounds > 0))
+            else if (allowed <= 0 || (isDraining && _rounds > 0) || HasUnsentReturns)
                 await Changed.WaitAsync();
             else if (!CanWrite)
                 await Connection.Stream.Progress.WaitAsync();

@@ -27,6 +27,23 @@ public sealed class OutgoingLinkTests
     }
 
     [Fact]
+    public void A_released_message_keeps_its_place_while_settlements_are_slow()
+    {
+        using var rig = new Rig();
+        var commit = new TaskCompletionSource();
+        rig.Router.SettlementCommit = commit.Task;
+        Peer peer = Worker(rig, messages: 7, credit: 6);
+        foreach ((uint id, _) in peer.Deliveries())
+            peer.Settle(id, id < 5 ? new Accepted() : new Released());
+
+        peer.Grant(0, 2);
+        commit.SetResult();
+        rig.Run();
+
+        Assert.Equal(["5", "6"], peer.Texts());
+    }
+
+    [Fact]
     public void Credit_limits_deliveries_and_a_drain_uses_up_the_rest()
     {
         using var rig = new Rig();

@@ -29,6 +29,8 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
 
     public RouteError? WriteError { get; set; }
 
+    public Task SettlementCommit { get; set; } = Task.CompletedTask;
+
     public RouteError? CommitError { get; set; }
 
     public TimeSpan Pause { get; set; }
@@ -153,9 +155,13 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             options,
             stop);
 
-        public Task<RouteError?[]> AcknowledgeAsync(
-            string group, IReadOnlyList<Receipt> receipts, Settlement settlement) =>
-            Task.FromResult<RouteError?[]>([.. receipts.Select(each => _router.Settle(group, each, settlement))]);
+        public async Task<RouteError?[]> AcknowledgeAsync(
+            string group, IReadOnlyList<Receipt> receipts, Settlement settlement)
+        {
+            RouteError?[] errors = [.. receipts.Select(each => _router.Settle(group, each, settlement))];
+            await _router.SettlementCommit;
+            return errors;
+        }
 
         public Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter)
         {

@@ -103,6 +103,11 @@ internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions opti
     /// <summary>Disposes a result whose records the caller will not get.</summary>
     protected virtual void Discard(BrokerId leader, TCall call, RoutedResult result) => result.Dispose();
 
+    /// <summary>Notes a cancelled call. The task completes once its result is discarded.</summary>
+    protected virtual void Abandoned(BrokerId leader, Task discarded)
+    {
+    }
+
     protected TimeSpan Remaining(long end) => leaders.Deadlines.Until(end) is var left && left > TimerSlack
         ? left
         : TimeSpan.Zero;
@@ -161,7 +166,7 @@ internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions opti
         int first = Array.IndexOf<Task>(waits, await Waiting.FirstAsync(waits));
         rest.Cancel();
         foreach (int other in Enumerable.Range(0, waits.Length).Where(index => index != first))
-            _ = DiscardAsync(calls[other].Leader, calls[other].Call, waits[other]);
+            Abandoned(calls[other].Leader, DiscardAsync(calls[other].Leader, calls[other].Call, waits[other]));
         await TakeAllAsync(calls[first].Leader, calls[first].Call, await waits[first], stop);
     }
 

@@ -11,6 +11,7 @@ internal sealed class LockHolder(Guid id, LockLifetime lifetime, LeaderCalls lea
 {
     private readonly Lock _gate = new();
     private readonly List<BrokerId> _leaders = [];
+    private readonly Dictionary<BrokerId, Task> _discards = [];
 
     // Only for session locks. Timed ones can be settled through any broker.
     private readonly Dictionary<(string Group, PartitionId Id), HeldRecords> _held = [];
@@ -40,6 +41,19 @@ internal sealed class LockHolder(Guid id, LockLifetime lifetime, LeaderCalls lea
                 ? (_idle ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task
                 : Task.CompletedTask;
         }
+    }
+
+    /// <summary>Completes when the records of the last cancelled receive at a leader have been sent back.</summary>
+    public Task WhenDiscarded(BrokerId leader)
+    {
+        lock (_gate)
+            return _discards.GetValueOrDefault(leader, Task.CompletedTask);
+    }
+
+    public void AddDiscard(BrokerId leader, Task discarded)
+    {
+        lock (_gate)
+            _discards[leader] = discarded;
     }
 
     public void AddLeader(BrokerId leader)

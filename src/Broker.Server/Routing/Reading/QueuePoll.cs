@@ -61,11 +61,15 @@ internal sealed class QueuePoll(
         };
     }
 
-    protected override Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)
+    protected override async Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)
     {
+        // A cancelled call may have locked records. Until they are returned, this one would get those after them.
+        await holder.WhenDiscarded(leader);
         holder.AddLeader(leader);
-        return base.CallAsync(leader, call with { Unclaimed = late => Discard(leader, call, late) });
+        return await base.CallAsync(leader, call with { Unclaimed = late => Discard(leader, call, late) });
     }
+
+    protected override void Abandoned(BrokerId leader, Task discarded) => holder.AddDiscard(leader, discarded);
 
     protected override async ValueTask TakeAsync(BrokerId leader, ReceiveCall call, PartResult part)
     {

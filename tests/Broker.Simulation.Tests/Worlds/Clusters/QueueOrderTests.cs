@@ -41,6 +41,32 @@ public sealed class QueueOrderTests
     }
 
     [Fact]
+    public void A_session_keeps_the_order_when_several_leaders_end_its_wait()
+    {
+        using var world = new QueueWorld(partitions: 3);
+        ICallerSession session = world.Open();
+        for (int round = 0; round < 20; round++)
+        {
+            Task<List<Receipt>> receiving = world.Brokers.Start(world.Entry, ReceiveAsync);
+            world.Wait(0.1);
+            world.Send(Enumerable.Repeat("job broker-group-id=x", 9));
+            List<Receipt> held = world.Brokers.Finish(receiving);
+
+            Assert.All(held.GroupBy(each => each.Partition, each => each.Offset), of => Assert.Equal(of.Order(), of));
+            world.Settle(session, Settlement.Accept, [.. held]);
+        }
+
+        async Task<List<Receipt>> ReceiveAsync()
+        {
+            List<Receipt> all = [];
+            var one = new FetchOptions(1, TimeSpan.FromSeconds(5));
+            while (all.Count < 9)
+                all.AddRange(Receipts(await session.ReceiveAsync(world.Queue, "jobs", one, CancellationToken.None)));
+            return all;
+        }
+    }
+
+    [Fact]
     public void Unmatched_jobs_wait_and_block_nobody()
     {
         using var world = new QueueWorld();
