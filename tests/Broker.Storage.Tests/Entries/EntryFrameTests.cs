@@ -76,7 +76,7 @@ public sealed class EntryFrameTests
         {
             Index = new LogIndex(1),
             Term = new Term(1),
-            Kind = (EntryKind)9,
+            Kind = (EntryKind)10,
             Offset = Offset.Zero,
             Mark = default,
         });

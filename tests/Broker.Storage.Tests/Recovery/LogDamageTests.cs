@@ -241,7 +241,7 @@ public sealed class LogDamageTests : IDisposable
     public void A_kind_of_a_newer_version_stops_the_start()
     {
         Append(2);
-        _bench.Log.Append(LogBench.Make(_bench.Log, (EntryKind)9, 1, 10, 0, -1));
+        _bench.Log.Append(LogBench.Make(_bench.Log, (EntryKind)10, 1, 10, 0, -1));
         _bench.Round();
 
         StorageException error = Assert.Throws<StorageException>(() => _bench.Reopen());
