@@ -121,6 +121,7 @@ public static class BrokerRegistration
         AddPart(client => client.Partitions);
         AddPart(client => client.Transactions);
         AddPart(client => client.Configs);
+        AddPart(client => client.Restores);
         services.AddSingleton<IHostedService>(
             provider => new StartupCheck(source, provider.GetService<ILoggerFactory>()));
         return new BrokerBuilder(services, source, name);
