@@ -56,6 +56,8 @@ public static class ConsumerCallbacks
         CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(handle);
+        if (consumer is ConsumerControl { Settings.GroupId: null })
+            throw new InvalidOperationException("committing a batch needs a GroupId; set it, or use ReadBatchesAsync");
         await foreach (ConsumedBatch<TKey, TValue> batch in consumer.ReadBatchesAsync(token).ConfigureAwait(false))
         {
             try

@@ -72,6 +72,17 @@ internal sealed class FetchSession(int maxPartitionBytes)
         return wasFull;
     }
 
+    /// <summary>After an empty response in a session, accepts it and makes the request poll again.</summary>
+    public bool TryRepeat(FetchRequest request, FetchResponse response)
+    {
+        if (response is not { ErrorCode: ErrorCode.None, SessionId: not 0, Responses: [] } || !Accept(response))
+            return false;
+        (request.SessionId, request.SessionEpoch) = (_id, _epoch);
+        request.Topics.Clear();
+        request.ForgottenTopicsData.Clear();
+        return true;
+    }
+
     /// <summary>The next request closes this session and opens another.</summary>
     public void Reset() => _epoch = OpeningEpoch;
 

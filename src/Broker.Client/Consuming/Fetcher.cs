@@ -148,11 +148,12 @@ internal sealed class Fetcher(
         }
 
         session.Prepare(request, snapshot, sent);
-        return () => FetchAsync(address, session, request, sent, token);
+        return () => FetchAsync(address, snapshot, session, request, sent, token);
     }
 
     private async Task FetchAsync(
         HostAndPort address,
+        ClusterSnapshot snapshot,
         FetchSession session,
         FetchRequest request,
         Dictionary<TopicPartition, CursorRequest> sent,
@@ -160,10 +161,16 @@ internal sealed class Fetcher(
     {
         try
         {
-            (FetchResponse response, ResponseBuffer buffer) =
-                await _leaders.WaitAsync(address, sent.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
-            Finish(() => _results.Apply(session, response, buffer, sent));
-            buffer.Release();
+            for (bool repeats = true; repeats;)
+            {
+                (FetchResponse response, ResponseBuffer buffer) = await _leaders
+                    .WaitAsync(address, sent.Keys, settings.MaxWait, SendAsync, token).ConfigureAwait(false);
+                lock (state.Lock)
+                    repeats = response.Responses.Count == 0 && IsUnchanged() && session.TryRepeat(request, response);
+                if (!repeats)
+                    Finish(() => _results.Apply(session, response, buffer, sent));
+                buffer.Release();
+            }
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {
@@ -173,6 +180,11 @@ internal sealed class Fetcher(
                 _results.Fail(sent.Values, e);
             });
         }
+
+        // An idle consumer then polls again without planning all of its partitions.
+        bool IsUnchanged() => ReferenceEquals(metadata.Current, snapshot) && !_interrupted.Contains(address)
+            && sent.Values.All(static each =>
+                each is { IsCurrent: true, Cursor: { IsReadable: true, Error: null, PreferredReplica: null } });
 
         async Task<(FetchResponse, ResponseBuffer)> SendAsync(CancellationToken abandon)
         {

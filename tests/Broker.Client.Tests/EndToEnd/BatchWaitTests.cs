@@ -86,6 +86,16 @@ public sealed class BatchWaitTests(SharedCluster shared) : ClusterTest(shared)
     }
 
     [Fact]
+    public async Task Without_a_group_no_page_is_processed()
+    {
+        await FillAsync(1, 1);
+        await using var consumer = Client.CreateConsumer<string, int>();
+        await consumer.AssignAsync([First], Token);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => consumer.ConsumeNextBatchAsync(AddAsync, Token));
+        Assert.Empty(_seen);
+    }
+
+    [Fact]
     public async Task A_rebalance_ends_the_wait()
     {
         await FillAsync(2, 1);
