@@ -84,10 +84,10 @@ public sealed class BrokerNodeTests
         NodeUnderTest leader = await cluster.UntilLedAsync("orders");
         NodeUnderTest damaged = cluster.Nodes.First(node => node != leader);
         string directory = cluster.DirectoryOf(damaged, "orders");
-        string[] segments = [.. Directory.GetFiles(directory, "*.log").Order(StringComparer.Ordinal)];
-        Assert.True(segments.Length > 2);
 
-        Spoil(segments[1]);
+        // Acknowledgements need only a majority, so this follower may still be writing.
+        await NodeCluster.UntilAsync(() => Directory.GetFiles(directory, "*.log").Length > 2, "it has three segments");
+        Spoil(Directory.GetFiles(directory, "*.log").Order(StringComparer.Ordinal).ElementAt(1));
 
         await NodeCluster.UntilAsync(() => cluster.Log.Contains(ScrubMetDamage), "the damage is met");
         await NodeCluster.UntilAsync(
