@@ -31,18 +31,8 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         (await AttemptAsync(Uncancelled(caller), broker, request, version, () => false)).OrThrow();
 
     /// <summary>Retries an idempotent request until the caller's timeout, while its error is retriable.</summary>
-    /// <returns>The last response, which may hold an error.</returns>
-    /// <exception cref="AdminException">No leader responded, or the topic was deleted.</exception>
-    public async Task<TResponse> ToLeaderAsync<TResponse>(
-        CallContext caller,
-        PartitionId partition,
-        IRequestFor<TResponse> request,
-        short version,
-        Func<TResponse, ErrorCode> errorOf)
-        where TResponse : class, IResponse, new() =>
-        (await TryLeaderAsync(Uncancelled(caller), partition, request, version, errorOf)).OrThrow();
-
-    /// <summary>Like <see cref="ToLeaderAsync"/>, for the coordinator of a group.</summary>
+    /// <returns>The last response of the group's coordinator, which may hold an error.</returns>
+    /// <exception cref="AdminException">No coordinator responded.</exception>
     public async Task<TResponse> ToCoordinatorAsync<TResponse>(
         CallContext caller,
         string group,
