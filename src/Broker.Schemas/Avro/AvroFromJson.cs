@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -10,11 +9,12 @@ internal sealed class AvroFromJson(WorkBudget budget)
 {
     private readonly ByteWriter _output = new();
     private WorkBudget _budget = budget;
+    private bool _isCheck;
 
     /// <exception cref="PayloadException">The value does not match the type, or exceeds a limit.</exception>
     public byte[] Encode(AvroType type, JsonElement value, bool isDefault)
     {
-        _output.Length = 0;
+        (_output.Length, _isCheck) = (0, false);
         return Value(type, value, isDefault, 1) is { } fault ? throw fault.ToException() : _output.Written.ToArray();
     }
 
@@ -22,9 +22,19 @@ internal sealed class AvroFromJson(WorkBudget budget)
     /// <exception cref="PayloadException">The default exceeds a limit.</exception>
     public PayloadError? CheckDefault(AvroType type, JsonElement value)
     {
-        _output.Length = 0;
+        (_output.Length, _isCheck) = (0, true);
         return Value(type, value, isDefault: true, 1)?.ToException().Error;
     }
+
+    /// <summary>Ranks a union's branches, so that a value is converted or rounded only if no branch keeps it.</summary>
+    private static int LossOf(AvroType branch, JsonElement value) => (value.ValueKind, branch.Kind) switch
+    {
+        (JsonValueKind.String, not AvroKind.String) when branch.Logical is not null =>
+            AvroLogicalValues.IsBinary(branch) && AvroLogicalValues.IsByteString(branch, value) ? 0 : 1,
+        (JsonValueKind.Number, AvroKind.Double) when JsonNumber.IsRounded(value, single: false) => 1,
+        (JsonValueKind.Number, AvroKind.Float) when JsonNumber.IsRounded(value, single: true) => 2,
+        _ => 0,
+    };
 
     private Fault? Value(AvroType type, JsonElement value, bool isDefault, int depth)
     {
@@ -48,6 +58,10 @@ internal sealed class AvroFromJson(WorkBudget budget)
                 integer == (type.Kind == AvroKind.Int ? (int)integer : (long)integer):
                 _output.WriteZigZag((long)integer);
                 return null;
+            case AvroKind.Int or AvroKind.Long when kind == JsonValueKind.String && !isDefault &&
+                type.Logical is { } logical && AvroLogicalValues.ToNumber(logical, value.GetString()!) is { } time:
+                _output.WriteZigZag(time);
+                return null;
             case AvroKind.Float when JsonNumber.TryFloat(value, single: true, numericStrings: false, out double small):
                 _output.WriteFixed32(BitConverter.SingleToUInt32Bits((float)small));
                 return null;
@@ -57,11 +71,15 @@ internal sealed class AvroFromJson(WorkBudget budget)
             case AvroKind.String when kind == JsonValueKind.String:
                 WriteString(value.GetString()!);
                 return null;
-            case AvroKind.Bytes or AvroKind.Fixed when kind == JsonValueKind.String:
-                return Bytes(type, value);
             case AvroKind.Bytes or AvroKind.Fixed
-                when kind == JsonValueKind.Number && !isDefault && type.Logical is { IsDecimal: true } logical:
-                return Decimal(type, logical, value);
+                when !isDefault && AvroLogicalValues.IsBinary(type) && !AvroLogicalValues.IsByteString(type, value):
+                return Logical(type, value);
+            case AvroKind.Bytes or AvroKind.Fixed when kind == JsonValueKind.String:
+                return isDefault && !_isCheck && type.Logical is { IsAmount: true } && Amount.Of(value) is not null
+                    ? new Fault(
+                        $"the default {Excerpt.Of(value)} looks like an amount, but Avro reads it as the bytes of " +
+                        "another one. Give the field a value.")
+                    : Bytes(type, value);
             case AvroKind.Enum:
                 if (kind != JsonValueKind.String || !type.Positions.TryGetValue(value.GetString()!, out int symbol))
                 {
@@ -79,7 +97,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
             case AvroKind.Union:
                 return Union(type, value, isDefault, depth);
             default:
-                return Fault.Expected(type.ToString(), value);
+                return Fault.Expected(isDefault ? type.ToString() : AvroLogicalValues.Describe(type), value);
         }
     }
 
@@ -104,21 +122,19 @@ internal sealed class AvroFromJson(WorkBudget budget)
         return null;
     }
 
-    private Fault? Decimal(AvroType type, AvroLogicalType logical, JsonElement value)
+    private Fault? Logical(AvroType type, JsonElement value)
     {
-        var number = JsonNumber.Of(value);
-        bool exact = number.TryScale(logical.Scale, out var unscaled);
-        byte[] bytes = ((BigInteger)unscaled).ToByteArray(isBigEndian: true);
-        if (!exact || (number.Sign != 0 && number.Magnitude + logical.Scale > logical.Precision) ||
+        if (AvroLogicalValues.ToBytes(type, value) is not { } bytes ||
             (type.Kind == AvroKind.Fixed && bytes.Length > type.Size))
         {
-            return Fault.Expected($"a number that fits {logical}", value);
+            return Fault.Expected(AvroLogicalValues.Describe(type), value);
         }
 
+        Spend(bytes.Length);
         if (type.Kind == AvroKind.Fixed)
         {
             Spend(type.Size / 16);
-            _output.Append(type.Size - bytes.Length).Fill(number.Sign < 0 ? byte.MaxValue : byte.MinValue);
+            _output.Append(type.Size - bytes.Length).Fill(bytes is [>= 0x80, ..] ? byte.MaxValue : byte.MinValue);
         }
         else
         {
@@ -215,7 +231,14 @@ internal sealed class AvroFromJson(WorkBudget budget)
             return null;
         }
 
-        for (int i = 0; i < union.Children.Length; i++)
+        var branches = Enumerable.Range(0, union.Children.Length);
+        if (!isDefault && !union.IsOptional && value.ValueKind is JsonValueKind.Number or JsonValueKind.String)
+        {
+            Spend(union.Children.Length * (1L + (JsonMarshal.GetRawUtf8Value(value).Length / 64)) / 4);
+            branches = branches.OrderBy(index => LossOf(union.Children[index], value));
+        }
+
+        foreach (int i in branches)
         {
             if (Branch(union, i, value, isDefault, depth) is not { } plain)
             {

@@ -210,7 +210,7 @@ internal sealed class AvroParser : IDisposable
                 inner.Logical ??= LogicalTypeOf(json, AvroKind.Fixed);
             }
 
-            return inner;
+            return inner.Logical is null ? WithLogicalType(inner, json) : inner;
         }
 
         switch (kind.GetString())
@@ -232,15 +232,19 @@ internal sealed class AvroParser : IDisposable
                 var items = ParseType(Require(json, array ? "items" : "values"), space, depth + 1);
                 return new AvroType(array ? AvroKind.Array : AvroKind.Map, kind.GetString()!) { Children = [items] };
             default:
-                var found = Find(kind, space);
-                if (found.IsNamed || LogicalTypeOf(json, found.Kind) is not { } logical)
-                {
-                    return found;
-                }
-
-                Definitions.Add(240);
-                return new AvroType(found.Kind, found.FullName) { Logical = logical };
+                return WithLogicalType(Find(kind, space), json);
         }
+    }
+
+    private AvroType WithLogicalType(AvroType type, JsonElement json)
+    {
+        if (type.IsNamed || LogicalTypeOf(json, type.Kind) is not { } logical)
+        {
+            return type;
+        }
+
+        Definitions.Add(240);
+        return new AvroType(type.Kind, type.FullName) { Logical = logical };
     }
 
     private AvroType ParseRecord(JsonElement json, string space, int depth)

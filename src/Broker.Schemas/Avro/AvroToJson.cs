@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
-using System.Numerics;
 using System.Text;
 
 namespace Broker.Schemas;
@@ -8,9 +6,6 @@ namespace Broker.Schemas;
 /// <summary>Converts a validated Avro payload to JSON.</summary>
 internal static class AvroToJson
 {
-    /// <summary>Longer decimals are shown as bytes, since the time to print them grows with the square.</summary>
-    private const int MaxDecimalBytes = 64;
-
     public static void Write(AvroType type, ref ByteReader reader, JsonOutput output)
     {
         var writer = output.Writer;
@@ -106,22 +101,25 @@ internal static class AvroToJson
 
     public static void WriteBytes(AvroType type, ReadOnlySpan<byte> bytes, JsonOutput output)
     {
-        if (type.Logical is { IsDecimal: true, Scale: <= 2 * JsonNumber.MaxDigits } logical &&
-            bytes.Length is > 0 and <= MaxDecimalBytes)
+        if (AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
         {
-            var unscaled = new BigInteger(bytes, isBigEndian: true);
-            string digits = BigInteger.Abs(unscaled).ToString(CultureInfo.InvariantCulture);
-            if (digits.Length <= Math.Min(logical.Precision, JsonNumber.MaxDigits))
-            {
-                digits = digits.PadLeft(logical.Scale + 1, '0');
-                digits = logical.Scale == 0 ? digits : digits.Insert(digits.Length - logical.Scale, ".");
-                output.Writer.WriteRawValue(unscaled.Sign < 0 ? "-" + digits : digits);
-                return;
-            }
+            output.Writer.WriteRawValue(amount.ToString());
+            return;
         }
 
         // The specification maps each byte to the character of the same number.
         output.Reserve(bytes.Length);
-        output.WriteString(Encoding.UTF8.GetBytes(Encoding.Latin1.GetString(bytes)));
+        string text = Encoding.Latin1.GetString(bytes);
+        if (!AvroLogicalValues.IsBinary(type) || AvroLogicalValues.LooksLikeBytes(type, text))
+        {
+            output.WriteString(Encoding.UTF8.GetBytes(text));
+            return;
+        }
+
+        output.Reserve(2L * bytes.Length);
+        output.Writer.WriteStartObject();
+        output.Writer.WritePropertyName(AvroLogicalValues.Hex);
+        output.WriteString(Encoding.UTF8.GetBytes(Convert.ToHexStringLower(bytes)));
+        output.Writer.WriteEndObject();
     }
 }

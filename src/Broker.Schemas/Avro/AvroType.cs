@@ -82,5 +82,7 @@ internal sealed record AvroLogicalType(string Name, int Precision = 0, int Scale
 {
     public bool IsDecimal => Precision > 0;
 
+    public bool IsAmount => IsDecimal || Name == "big-decimal";
+
     public override string ToString() => IsDecimal ? $"decimal({Precision}, {Scale})" : Name;
 }

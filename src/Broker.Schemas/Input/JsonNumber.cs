@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 
 namespace Broker.Schemas;
@@ -87,6 +88,19 @@ internal readonly record struct JsonNumber(int Sign, UInt128 Digits, int Count, 
 
         return text is "NaN" or "Infinity" or "-Infinity" ||
             (parsed && double.IsFinite(result) && (numericStrings || value.ValueKind == JsonValueKind.Number));
+    }
+
+    /// <summary>Whether a number reads back as another one after it was stored as a float or double.</summary>
+    public static bool IsRounded(JsonElement number, bool single)
+    {
+        if (!TryFloat(number, single, numericStrings: false, out double stored))
+        {
+            return true;
+        }
+
+        var culture = CultureInfo.InvariantCulture;
+        string printed = single ? ((float)stored).ToString(culture) : stored.ToString(culture);
+        return Parse(Encoding.UTF8.GetBytes(printed)) != Of(number);
     }
 
     /// <summary>The number times ten to the <paramref name="scale"/>, if that is an integer of 38 digits.</summary>

@@ -18,7 +18,8 @@ internal sealed class ProtoFromJson(ByteWriter output)
         }
 
         var fault = ProtoWellKnown.IsTransparent(type) ? Field(type.Fields[0], value)
-            : type.WellKnown == "Value" ? Field(type.Find(KindNumber(value))!, value)
+            : type.WellKnown == "Value" ? Dynamic(type, value)
+            : ProtoWellKnown.IsDecimal(type) ? Decimal(type, value)
             : value.ValueKind == JsonValueKind.Object ? Fields(type, value)
             : value.ValueKind == JsonValueKind.String && TryWellKnown(type, value.GetString()!) ? null
             : Fault.Expected(
@@ -92,13 +93,37 @@ internal sealed class ProtoFromJson(ByteWriter output)
     {
         string padded = text.Replace('-', '+').Replace('_', '/').PadRight((text.Length + 3) / 4 * 4, '=');
         byte[] bytes = new byte[padded.Length / 4 * 3];
-        return Convert.TryFromBase64String(padded, bytes, out int length) ? bytes[..length] : null;
+        bool valid = Convert.TryFromBase64String(padded, bytes, out int length);
+        return valid && !text.Contains(' ') ? bytes[..length] : null;
     }
 
     private static Fault Mismatch(ProtoField field, JsonElement value) => Fault.Expected(
         field.Enum is { } values ? $"one of {Excerpt.List(values.Numbers.Keys)}"
             : field.Type == FieldType.Bytes ? "bytes in base64" : field.TypeName,
         value);
+
+    /// <summary>A google.protobuf.Value stores every number as a double, which would change a long id.</summary>
+    private Fault? Dynamic(ProtoMessage type, JsonElement value) =>
+        value.ValueKind == JsonValueKind.Number && !value.GetRawText().AsSpan().ContainsAny(".eE") &&
+        JsonNumber.IsRounded(value, single: false)
+            ? new Fault($"{Excerpt.Of(value)} would be rounded to a double. Put it in quotes.")
+            : Field(type.Find(KindNumber(value))!, value);
+
+    private Fault? Decimal(ProtoMessage type, JsonElement value)
+    {
+        if (Amount.Of(value) is { } amount)
+        {
+            WriteBytes(1, amount.Bytes);
+            WriteNumber(type.Fields[1], (ulong)amount.Precision, always: false);
+            WriteNumber(type.Fields[2], (ulong)amount.Scale, always: false);
+            return null;
+        }
+
+        return value.ValueKind != JsonValueKind.Object ? Fault.Expected("a number such as 12.50", value)
+            : value.TryGetProperty("value", out var bytes) && ProtoWellKnown.LooksLikeNumber(bytes.ToString())
+            ? new Fault("\"value\" holds bytes in base64, not digits. Replace the object with a number such as 12.50.")
+            : Fields(type, value);
+    }
 
     private bool TryWellKnown(ProtoMessage type, string text)
     {

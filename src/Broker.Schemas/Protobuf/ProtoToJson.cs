@@ -20,6 +20,13 @@ internal sealed class ProtoToJson(JsonOutput output)
             return;
         }
 
+        // Base64 of only digits is refused as input. Such an amount is negative, and keeps its value with a sign byte.
+        if (ProtoWellKnown.IsDecimal(type) && fields.GetValueOrDefault(1) is [.., var unscaled] &&
+            ProtoWellKnown.LooksLikeNumber(Convert.ToBase64String(unscaled.Bytes.Span)))
+        {
+            fields[1] = [unscaled with { Bytes = (byte[])[byte.MaxValue, .. unscaled.Bytes.Span] }];
+        }
+
         _writer.WriteStartObject();
         foreach (var (number, values) in fields)
         {

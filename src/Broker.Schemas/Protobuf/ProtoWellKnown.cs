@@ -16,6 +16,16 @@ internal static partial class ProtoWellKnown
         or "StringValue" or "BytesValue" or "FloatValue" or "DoubleValue" or "Int32Value" or "Int64Value"
         or "UInt32Value" or "UInt64Value";
 
+    /// <summary>Whether it is Confluent's decimal: the bytes of the unscaled value, a precision and a scale.</summary>
+    public static bool IsDecimal(ProtoMessage type) => type is
+    {
+        FullName: "confluent.type.Decimal",
+        Fields: [{ Number: 1, TypeName: "bytes" }, { TypeName: "uint32" }, { TypeName: "int32" }],
+    };
+
+    /// <summary>Digits are valid base64, but as a decimal's bytes they would mean another amount.</summary>
+    public static bool LooksLikeNumber(string base64) => Integer().IsMatch(base64);
+
     public static string? FormatTimestamp(long seconds, int nanos) =>
         seconds is < MinSeconds or > MaxSeconds || nanos is < 0 or > MaxNanos
             ? null
@@ -34,10 +44,7 @@ internal static partial class ProtoWellKnown
     }
 
     public static (long Seconds, int Nanos)? ParseTimestamp(string text) =>
-        Timestamp().Match(text) is { Success: true } match && DateTimeOffset.TryParse(
-            match.Groups[1].Value + match.Groups[3].Value, CultureInfo.InvariantCulture, default, out var time)
-            ? (time.ToUnixTimeSeconds(), Nanos(match.Groups[2].Value))
-            : null;
+        IsoTime.Timestamp(text, isLocal: false) is { Seconds: >= MinSeconds and <= MaxSeconds } time ? time : null;
 
     public static (long Seconds, int Nanos)? ParseDuration(string text) =>
         Duration().Match(text) is { Success: true } match &&
@@ -46,7 +53,8 @@ internal static partial class ProtoWellKnown
             ? (seconds, (text[0] == '-' ? -1 : 1) * Nanos(match.Groups[2].Value))
             : null;
 
-    public static IEnumerable<string> ParseMask(string text) => text.Split(',', StringSplitOptions.RemoveEmptyEntries)
+    public static IEnumerable<string> ParseMask(string text) => text
+        .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         .Select(path => Capital().Replace(path, letter => "_" + letter.Value.ToLowerInvariant()));
 
     private static int Nanos(string digits) => int.Parse(digits.PadRight(9, '0'), CultureInfo.InvariantCulture);
@@ -55,8 +63,8 @@ internal static partial class ProtoWellKnown
         : nanos % 1_000_000 == 0 ? $".{nanos / 1_000_000:D3}"
         : nanos % 1_000 == 0 ? $".{nanos / 1_000:D6}" : $".{nanos:D9}";
 
-    [GeneratedRegex(@"^([0-9]{4}-[0-9-]{5}T[0-9:]{8})(?:\.([0-9]{1,9}))?(Z|[+-][0-9:]{5})\z")]
-    private static partial Regex Timestamp();
+    [GeneratedRegex(@"^-?[0-9]+\z")]
+    private static partial Regex Integer();
 
     [GeneratedRegex(@"^(-?[0-9]{1,12})(?:\.([0-9]{1,9}))?s\z")]
     private static partial Regex Duration();

@@ -1,0 +1,122 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace Broker.Schemas;
+
+/// <summary>
+/// The JSON spellings of logical types. Avro's own encoding writes bytes as characters, so "12.50" would also be five
+/// bytes of another amount. A string therefore counts as bytes only if it cannot be text that a person wrote.
+/// </summary>
+internal static class AvroLogicalValues
+{
+    /// <summary>The property of the object that holds bytes which look like text.</summary>
+    public const string Hex = "hex";
+
+    /// <summary>Whether the type gives its bytes a meaning.</summary>
+    public static bool IsBinary(AvroType type) =>
+        type is { Logical.IsAmount: true } or { Logical.Name: "uuid", Size: 16 }
+            or { Logical.Name: "duration", Size: 12 };
+
+    public static bool LooksLikeBytes(AvroType type, string text) => !type.Logical!.IsAmount
+        ? text.AsSpan().ContainsAnyExceptInRange(' ', '~')
+        : text.Any(letter => char.IsControl(letter) && letter is not ('\t' or '\n' or '\r')) ||
+            !(text.AsSpan().ContainsAnyInRange(' ', '~') || string.IsNullOrWhiteSpace(text));
+
+    /// <summary>Also true for a string in which every character is escaped without need.</summary>
+    public static bool IsByteString(AvroType type, JsonElement value) =>
+        value.ValueKind == JsonValueKind.String && value.GetString() is { Length: > 0 } text &&
+        (LooksLikeBytes(type, text) ||
+            (Ascii.IsValid(text) && JsonMarshal.GetRawUtf8Value(value).Length == 2 + (6L * text.Length)));
+
+    /// <summary>The bytes of a value of a binary type, or null. A decimal is not padded to a fixed size.</summary>
+    public static byte[]? ToBytes(AvroType type, JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Object)
+        {
+            return FromHex(type, value);
+        }
+
+        string text = value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+        var output = new ByteWriter();
+        switch (type.Logical!.Name)
+        {
+            case "decimal" when Amount.Of(value)?.WithScale(type.Logical.Scale) is { } scaled:
+                return scaled.Precision <= type.Logical.Precision ? scaled.Bytes : null;
+            case "big-decimal" when Amount.Of(value) is { Bytes: var unscaled, Scale: var scale }:
+                output.WriteZigZag(unscaled.Length);
+                output.Write(unscaled);
+                output.WriteZigZag(scale);
+                return output.Written.ToArray();
+            case "uuid" when Guid.TryParse(text, out var uuid):
+                return uuid.ToByteArray(bigEndian: true);
+            case "duration" when IsoTime.Period(text) is { } parts && parts.Max() <= uint.MaxValue:
+                Array.ForEach(parts, part => output.WriteFixed32((uint)part));
+                return output.Written.ToArray();
+            default:
+                return null;
+        }
+    }
+
+    /// <summary>Null unless the bytes are a decimal that fits its type.</summary>
+    public static Amount? ToAmount(AvroLogicalType? logical, ReadOnlySpan<byte> bytes)
+    {
+        if (logical is { IsDecimal: true })
+        {
+            return Amount.Of(bytes, logical.Scale) is { } found && found.Precision <= logical.Precision ? found : null;
+        }
+
+        var reader = new ByteReader(bytes);
+        return logical is { IsAmount: true } && reader.TryZigZag(out long length) &&
+            reader.TryTake(length, out var unscaled) && reader.TryZigZag(out long scale) && reader.Remaining == 0
+            ? Amount.Of(unscaled, scale)
+            : null;
+    }
+
+    /// <summary>The number for a date or time in ISO 8601. Null if the type's unit cannot hold it exactly.</summary>
+    public static long? ToNumber(AvroLogicalType logical, string text)
+    {
+        string[] words = logical.Name.Split('-');
+        if (words is ["date"])
+        {
+            return IsoTime.Date(text);
+        }
+
+        Int128? nanos = words[0] == "time" ? (Int128?)IsoTime.Time(text)
+            : IsoTime.Timestamp(text, isLocal: words[0] == "local") is { } time
+            ? ((Int128)time.Seconds * IsoTime.NanosPerSecond) + time.Nanos
+            : null;
+        int unit = words[^1] switch { "millis" => 1_000_000, "micros" => 1_000, _ => 1 };
+        return nanos is { } exact && (Int128)(long)(exact / unit) * unit == exact ? (long)(exact / unit) : null;
+    }
+
+    /// <summary>What to write for a type, to follow "expected".</summary>
+    public static string Describe(AvroType type) => type.Logical?.Name.Split('-') switch
+    {
+        [.., "decimal"] => $"a number that fits {type.Logical}, without grouping or a currency",
+        ["uuid"] when IsBinary(type) => "a UUID of 32 hexadecimal digits",
+        ["duration"] when IsBinary(type) => "a duration such as \"P1M2DT3.5S\"",
+        ["date"] => "a date such as \"2030-01-31\", or days since 1970",
+        ["time", var unit] => $"a time such as \"12:00:00\" or a number, in whole {unit}",
+        ["timestamp", var unit] => $"a time with an offset such as \"2030-01-31T12:00Z\" or a number, in whole {unit}",
+        ["local", _, var unit] => $"a time without an offset such as \"2030-01-31T12:00\" or a number, in whole {unit}",
+        _ => type.ToString(),
+    };
+
+    private static byte[]? FromHex(AvroType type, JsonElement value)
+    {
+        if (value.GetPropertyCount() != 1 || !value.TryGetProperty(Hex, out var hex) ||
+            hex.ValueKind != JsonValueKind.String)
+        {
+            return null;
+        }
+
+        string digits = hex.GetString()!;
+        byte[] bytes = new byte[digits.Length / 2];
+        return Convert.FromHexString(digits, bytes, out _, out _) == OperationStatus.Done &&
+            (type.Kind == AvroKind.Bytes || bytes.Length == type.Size)
+            ? bytes
+            : null;
+    }
+}
