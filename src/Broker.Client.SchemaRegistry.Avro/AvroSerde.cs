@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Avro;
 using Avro.IO;
 using Broker.Client.SchemaRegistry.Serialization;
@@ -18,6 +19,9 @@ internal sealed class AvroSerde<T>(
     Schema? reader,
     AvroModel model) : IAsyncSerde<T>
 {
+    private static readonly JsonDocumentOptions SchemaText =
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true, MaxDepth = 256 };
+
     private readonly SchemaResolver<Parsed> _schemas = new(registry, options, SchemaType.Avro, Parse);
     private readonly ConditionalWeakTable<Schema, LocalSchema> _local = [];
 
@@ -75,8 +79,42 @@ internal sealed class AvroSerde<T>(
         {
             foreach (SchemaReference reference in next.References.Where(each => visited.Add(each.Name)))
                 ParseAfterReferences(references[reference.Name]);
+            if (names.Names.Count > 0)
+            {
+                using JsonDocument json = JsonDocument.Parse(next.Text, SchemaText);
+                ForgetRedefined(names, json.RootElement, null);
+            }
+
             return Schema.Parse(next.Text.Trim(), names);
         }
+    }
+
+    // The registry lets references repeat a type that they share, and Apache.Avro refuses a second definition.
+    private static void ForgetRedefined(SchemaNames names, JsonElement json, string? space)
+    {
+        if (json.ValueKind == JsonValueKind.Array)
+        {
+            foreach (JsonElement item in json.EnumerateArray())
+                ForgetRedefined(names, item, space);
+        }
+        else if (json.ValueKind == JsonValueKind.Object)
+        {
+            if (Text("type") is "record" or "error" or "enum" or "fixed")
+            {
+                SchemaName name = new(Text("name"), Text("namespace"), space, null);
+                names.Names.Remove(name);
+                space = name.Namespace;
+            }
+
+            foreach (JsonProperty part in json.EnumerateObject())
+            {
+                if (part.Name is "type" or "fields" or "items" or "values")
+                    ForgetRedefined(names, part.Value, space);
+            }
+        }
+
+        string? Text(string key) => json.TryGetProperty(key, out JsonElement value)
+            && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
     }
 
     private sealed class Parsed(Schema schema)

@@ -8,6 +8,9 @@ internal sealed class Findings
 
     public ref WorkBudget Budget => ref _budget;
 
+    /// <summary>Whether a JSON property that only one schema declares is taken to be harmless.</summary>
+    public bool IsLenient { get; init; }
+
     /// <summary>Whether further findings would not be reported.</summary>
     public bool IsFull => _found.Count >= SchemaLimits.MaxIncompatibilities;
 

@@ -39,10 +39,16 @@ public abstract class ParsedSchema
     public string? Name { get; }
 
     /// <summary>
-    /// A fault that other registries accept, or null: an Avro default that does not fit its type. The field then
-    /// has no default. Such a schema can be imported and used, but not registered.
+    /// A fault that other registries accept, or null: an Avro default that does not fit its type and is ignored, or a
+    /// Protobuf enum that starts with a negative value. Such a schema can be imported and used, but not registered.
     /// </summary>
     public string? Warning { get; internal init; }
+
+    /// <summary>The fields of the outermost record or object, or of the top-level Protobuf messages.</summary>
+    public abstract IEnumerable<string> FieldNames { get; }
+
+    /// <summary>Something in the schema or its references that version 1.0.0 cannot parse, or null.</summary>
+    public string? NewerFeature { get; private protected set; }
 
     /// <summary>An estimate of the memory that this object retains, references included.</summary>
     public long EstimatedBytes { get; }
@@ -56,13 +62,15 @@ public abstract class ParsedSchema
     {
         ArgumentNullException.ThrowIfNull(text);
         var (main, others) = SchemaSource.Of(text, references ?? []);
-        return format switch
+        ParsedSchema parsed = format switch
         {
             SchemaFormat.Avro => AvroSchema.Create(main, others),
             SchemaFormat.Protobuf => ProtobufSchema.Create(main, others),
             SchemaFormat.Json => JsonSchemaDocument.Create(main, others),
             _ => throw new ArgumentOutOfRangeException(nameof(format)),
         };
+        parsed.NewerFeature ??= others.Count > 100 ? "more than 100 references" : null;
+        return parsed;
     }
 
     /// <summary>The text of a schema file in UTF-8 or UTF-16, with or without a byte order mark.</summary>
@@ -70,13 +78,35 @@ public abstract class ParsedSchema
     public static string DecodeFile(ReadOnlySpan<byte> bytes) => SchemaSource.Decode(bytes);
 
     /// <summary>
+    /// A hash that is equal for all spellings of a schema, such as a file and the text that a client prints for it.
+    /// It covers the content of references. It parses the schema again, and may differ between releases.
+    /// </summary>
+    /// <exception cref="SchemaException">An option exceeds a limit.</exception>
+    public UInt128 IdentityOf(SchemaMatch match)
+    {
+        using var digest = new Digest();
+        digest.Add(Format.Name());
+        Identify(digest, match);
+        return digest.Value;
+    }
+
+    /// <summary>An Avro schema with the types of its references inlined. Other formats are unchanged.</summary>
+    /// <exception cref="SchemaException">The result is nested too deeply.</exception>
+    public virtual string Resolve() => Canonical;
+
+    /// <summary>
     /// The reasons why this schema cannot read all data written with <paramref name="writer"/>; empty if it can.
     /// Backward compatibility has the new schema as the reader, and forward compatibility the old one.
     /// </summary>
-    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer)
+    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer) => CheckCanRead(writer, isLenient: false);
+
+    /// <inheritdoc cref="CheckCanRead(ParsedSchema)"/>
+    /// <param name="writer">The schema of the data.</param>
+    /// <param name="isLenient">Lets a JSON schema add and remove properties, like Confluent's LENIENT.</param>
+    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        var findings = new Findings();
+        var findings = new Findings { IsLenient = isLenient };
         if (writer.Format != Format)
         {
             findings.Add(
@@ -145,6 +175,8 @@ public abstract class ParsedSchema
         ThrowIfInvalid(payload);
         return payload;
     }
+
+    private protected abstract void Identify(Digest digest, SchemaMatch match);
 
     /// <summary>Compares with a writer of the same format. Throws a PayloadException at a limit.</summary>
     private protected abstract void Compare(ParsedSchema writer, Findings findings);

@@ -7,7 +7,7 @@ public static class SchemaLimits
     public const int MaxSchemaBytes = 1 << 20;
 
     /// <summary>Direct and indirect references of a schema.</summary>
-    public const int MaxReferences = 100;
+    public const int MaxReferences = 2_000;
 
     /// <summary>UTF-8 bytes of a schema and all its references.</summary>
     public const int MaxTotalBytes = 4 << 20;

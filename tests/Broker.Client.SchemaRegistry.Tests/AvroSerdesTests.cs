@@ -124,6 +124,19 @@ public sealed class AvroSerdesTests : SerdeTest
     }
 
     [Fact]
+    public async Task References_may_repeat_a_type()
+    {
+        const string Event = """
+            {"type":"record","name":"d.In","fields":[{"name":"s","type":{"type":"enum","name":"S","symbols":["N"]}}]}
+            """;
+        await RegisterAsync("in", SchemaType.Avro, Event);
+        await RegisterAsync("out", SchemaType.Avro, Event.Replace("d.In", "d.Out"));
+        await RegisterAsync("t-value", SchemaType.Avro, """["d.In","d.Out"]""", new("a", "in", 1), new("b", "out", 1));
+
+        Assert.Equal("[N]", Show(await ReadAsync(AvroSerdes.Generic(Registry), Framed(3, 2, 0))));
+    }
+
+    [Fact]
     public async Task A_generated_class_is_written_and_read_also_from_an_older_schema()
     {
         var serde = AvroSerdes.Specific<Crate>(Registry);

@@ -75,8 +75,8 @@ public sealed class BadInputTests
     {
         (string, string)[] References(int count, string text) =>
             [.. Enumerable.Range(0, count).Select(i => ($"{i}", text))];
-        Assert.NotNull(Parse(SchemaFormat.Json, "{}", References(100, "{}")));
-        AssertRefused(() => Parse(SchemaFormat.Json, "{}", References(101, "{}")), "100 direct and indirect");
+        Assert.NotNull(Parse(SchemaFormat.Json, "{}", References(2_000, "{}")));
+        AssertRefused(() => Parse(SchemaFormat.Json, "{}", References(2_001, "{}")), "2,000 direct and indirect");
         AssertRefused(() => Parse(SchemaFormat.Json, "{}", References(5, Times(" ", 900_000) + "{}")), "4 MiB");
     }
 

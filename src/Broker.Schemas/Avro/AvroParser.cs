@@ -17,6 +17,10 @@ internal sealed class AvroParser : IDisposable
     private readonly Dictionary<string, AvroType> _named = [];
     private readonly List<(AvroType Type, SchemaJson Json, JsonElement At)> _forward = [];
     private readonly List<(AvroField Field, SchemaJson Json, JsonElement At)> _defaults = [];
+    private readonly List<AvroDeclaration> _replaced = [];
+
+    /// <summary>Of a type that several documents define, the last definition.</summary>
+    public AvroDeclarations Declarations { get; } = [];
 
     public Definitions Definitions { get; } = new();
 
@@ -36,6 +40,15 @@ internal sealed class AvroParser : IDisposable
 
     public static string NamespaceOf(string fullName) => fullName[..Math.Max(0, fullName.LastIndexOf('.'))];
 
+    public static string Qualify(string name, string space) =>
+        name.Contains('.') ? name.TrimStart('.') : space.Length == 0 ? name : $"{space}.{name}";
+
+    /// <summary>The "type" of an object, if that is a string.</summary>
+    public static string? KindOf(JsonElement type) =>
+        type.ValueKind == JsonValueKind.Object && type.GetProperty("type") is { ValueKind: JsonValueKind.String } kind
+            ? kind.GetString()
+            : null;
+
     /// <summary>The JSON is valid until the parser is disposed.</summary>
     public (AvroType Root, JsonElement Json) Parse(SchemaSource main, List<SchemaSource> references)
     {
@@ -53,14 +66,12 @@ internal sealed class AvroParser : IDisposable
         }
 
         var root = ParseDocument(main);
+        CheckRepeatedTypes();
         CheckDefaults(main.Text.Length + references.Sum(reference => reference.Text.Length));
         return (root, Json.Root);
     }
 
     public void Dispose() => _documents.ForEach(document => document.Dispose());
-
-    private static string Qualify(string name, string space) =>
-        name.Contains('.') ? name.TrimStart('.') : space.Length == 0 ? name : $"{space}.{name}";
 
     private static SchemaException UnknownType(SchemaJson json, JsonElement at) => json.Error(
         at,
@@ -112,6 +123,24 @@ internal sealed class AvroParser : IDisposable
     {
         _documents.Add(new SchemaJson(source));
         return ParseType(Json.Root, "", 0);
+    }
+
+    /// <summary>Self-contained schemas repeat the types that they share, and must agree on them.</summary>
+    private void CheckRepeatedTypes()
+    {
+        foreach (var repeated in _replaced.GroupBy(each => each.FullName))
+        {
+            Definitions.NewerFeature = "a type that is defined again in a reference";
+            var last = Declarations[repeated.Key];
+            var identity = AvroIdentity.Of(Declarations, last);
+            if (repeated.FirstOrDefault(each => AvroIdentity.Of(Declarations, each) != identity) is { } other)
+            {
+                throw last.Document.Error(
+                    last.Json,
+                    $"the type {Excerpt.Of(repeated.Key)} has another definition in the reference " +
+                    $"'{Excerpt.Of(other.Document.Name)}'. Make them equal, or rename one.");
+            }
+        }
     }
 
     private void CheckDefaults(long schemaBytes)
@@ -203,11 +232,12 @@ internal sealed class AvroParser : IDisposable
         var kind = Require(json, "type");
         if (kind.ValueKind != JsonValueKind.String)
         {
-            // Apache.Avro for .NET wraps a fixed in this way to give it a logical type.
+            // Apache.Avro for .NET wraps a type in this way to give it a logical type.
             var inner = ParseType(kind, space, depth + 1);
-            if (inner.Kind == AvroKind.Fixed && kind.TryGetProperty("size", out _))
+            if (KindOf(kind) is "record" or "enum" or "fixed")
             {
-                inner.Logical ??= LogicalTypeOf(json, AvroKind.Fixed);
+                inner.Logical ??= LogicalTypeOf(json, inner.Kind);
+                Declarations[inner.FullName] = Declarations[inner.FullName] with { Wrapper = json };
             }
 
             return inner.Logical is null ? WithLogicalType(inner, json) : inner;
@@ -322,13 +352,19 @@ internal sealed class AvroParser : IDisposable
         }
 
         Definitions.Add(400 + (2 * fullName.Length));
-        if (!_named.TryGetValue(fullName, out var type))
+        if (Declarations.TryGetValue(fullName, out var earlier))
+        {
+            _replaced.Add(earlier.Document != Json ? earlier : throw Json.Error(
+                at, $"the type {Excerpt.Of(fullName)} is defined twice. Define it once, and use its name elsewhere."));
+        }
+
+        Declarations[fullName] = new AvroDeclaration(fullName, Json, json);
+        if (earlier is not null || !_named.TryGetValue(fullName, out var type))
         {
             type = _named[fullName] = new AvroType(AvroKind.Undefined, fullName);
         }
 
-        type.Kind = type.Kind == AvroKind.Undefined ? kind : throw Json.Error(
-            at, $"the type {Excerpt.Of(fullName)} is defined twice. Define it once, and use its name elsewhere.");
+        type.Kind = kind;
         type.Aliases = Aliases(json, NamespaceOf(fullName));
         return type;
     }

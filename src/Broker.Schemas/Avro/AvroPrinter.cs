@@ -6,24 +6,28 @@ namespace Broker.Schemas;
 /// Writes a valid Avro schema in one spelling. The specification's Parsing Canonical Form would not do: it drops
 /// defaults, aliases and logical types, on which compatibility depends.
 /// </summary>
-internal sealed class AvroPrinter(JsonOutput output, bool sorted)
+internal sealed class AvroPrinter(JsonOutput output, bool sorted, AvroDeclarations? inlined)
 {
     private readonly Utf8JsonWriter _writer = output.Writer;
+    private readonly HashSet<string> _defined = [];
 
-    public static string Print(JsonElement schema, bool sorted)
+    /// <param name="inlined">Types to define where they are first used.</param>
+    public static string Print(JsonElement schema, bool sorted, AvroDeclarations? inlined = null)
     {
         using var text = new JsonOutput();
-        new AvroPrinter(text, sorted).WriteType(schema, "");
+        new AvroPrinter(text, sorted, inlined).WriteType(schema, "");
         return text.ToText();
     }
 
     private void WriteType(JsonElement type, string space)
     {
-        if (type.ValueKind == JsonValueKind.String)
+        if (inlined?.Find(type, space) is { } named)
         {
-            string name = type.GetString()!, simple = name[(name.LastIndexOf('.') + 1)..];
-            bool local = space.Length > 0 && AvroParser.NamespaceOf(name) == space && !AvroParser.IsPrimitive(simple);
-            _writer.WriteStringValue(local ? simple : name);
+            WriteInlined(named, space);
+        }
+        else if (type.ValueKind == JsonValueKind.String)
+        {
+            WriteName(type.GetString()!, space);
         }
         else if (type.ValueKind == JsonValueKind.Array)
         {
@@ -35,7 +39,9 @@ internal sealed class AvroPrinter(JsonOutput output, bool sorted)
 
             _writer.WriteEndArray();
         }
-        else if (type.GetPropertyCount() == 1)
+        else if (type.GetPropertyCount() == 1 ||
+            (AvroParser.KindOf(type) is not ("array" or "map") &&
+                inlined?.Find(type.GetProperty("type"), space) is not null))
         {
             WriteType(type.GetProperty("type"), space);
         }
@@ -45,6 +51,39 @@ internal sealed class AvroPrinter(JsonOutput output, bool sorted)
             WriteAttributes(type, space);
             _writer.WriteEndObject();
         }
+    }
+
+    private void WriteName(string name, string space)
+    {
+        string simple = name[(name.LastIndexOf('.') + 1)..];
+        bool local = space.Length > 0 && AvroParser.NamespaceOf(name) == space && !AvroParser.IsPrimitive(simple);
+        _writer.WriteStringValue(local ? simple : name);
+    }
+
+    private void WriteInlined(AvroDeclaration named, string space)
+    {
+        if (!_defined.Add(named.FullName))
+        {
+            WriteName(named.FullName, space);
+            return;
+        }
+
+        if (!Nesting.Allows(_writer.CurrentDepth, SchemaLimits.MaxSchemaDepth))
+        {
+            throw new SchemaException(
+                $"With its references inlined, the schema is nested more than {SchemaLimits.MaxSchemaDepth} levels " +
+                "deep. Read it with its references instead.");
+        }
+
+        _writer.WriteStartObject();
+        WriteIfPresent(named.Json, "type");
+        WriteNamed(named.Json, named.FullName, space);
+        if (named.Wrapper is { } wrapper)
+        {
+            WriteOthers(wrapper, ["namespace", .. named.Json.EnumerateObject().Select(property => property.Name)]);
+        }
+
+        _writer.WriteEndObject();
     }
 
     private void WriteAttributes(JsonElement type, string space)
@@ -63,7 +102,7 @@ internal sealed class AvroPrinter(JsonOutput output, bool sorted)
 
         if (kind is "record" or "error" or "enum" or "fixed")
         {
-            WriteNamed(type, kind, space);
+            WriteNamed(type, AvroParser.FullNameOf(type, space), space);
         }
         else if (kind is "array" or "map")
         {
@@ -78,9 +117,9 @@ internal sealed class AvroPrinter(JsonOutput output, bool sorted)
         }
     }
 
-    private void WriteNamed(JsonElement type, string kind, string space)
+    private void WriteNamed(JsonElement type, string fullName, string space)
     {
-        string fullName = AvroParser.FullNameOf(type, space), own = AvroParser.NamespaceOf(fullName);
+        string kind = AvroParser.KindOf(type)!, own = AvroParser.NamespaceOf(fullName);
         _writer.WriteString("name", fullName[(fullName.LastIndexOf('.') + 1)..]);
         if (own != space)
         {
@@ -146,9 +185,9 @@ internal sealed class AvroPrinter(JsonOutput output, bool sorted)
         }
     }
 
-    private void WriteOthers(JsonElement json, params string[] written)
+    private void WriteOthers(JsonElement json, params HashSet<string> written)
     {
-        var others = json.EnumerateObject().Where(property => Array.IndexOf(written, property.Name) < 0);
+        var others = json.EnumerateObject().Where(property => !written.Contains(property.Name));
         foreach (var property in sorted ? others.OrderBy(other => other.Name, StringComparer.Ordinal) : others)
         {
             _writer.WritePropertyName(property.Name);

@@ -6,9 +6,11 @@ namespace Broker.Schemas;
 internal sealed class AvroSchema : ParsedSchema
 {
     private readonly AvroType _root;
+    private readonly List<SchemaSource> _references;
 
-    private AvroSchema(AvroType root, string canonical, long modelBytes)
-        : base(SchemaFormat.Avro, canonical, root.IsNamed ? root.FullName : null, modelBytes) => _root = root;
+    private AvroSchema(AvroType root, List<SchemaSource> references, string canonical, long modelBytes)
+        : base(SchemaFormat.Avro, canonical, root.IsNamed ? root.FullName : null, modelBytes) =>
+        (_root, _references) = (root, references);
 
     public override string Normalized
     {
@@ -19,14 +21,32 @@ internal sealed class AvroSchema : ParsedSchema
         }
     }
 
+    public override IEnumerable<string> FieldNames => _root.Fields.Select(each => each.Name);
+
     public static AvroSchema Create(SchemaSource main, List<SchemaSource> references)
     {
         using var parser = new AvroParser();
         var (root, json) = parser.Parse(main, references);
-        return new AvroSchema(root, AvroPrinter.Print(json, sorted: false), parser.Definitions.Bytes)
+        long bytes = parser.Definitions.Bytes + SchemaSource.BytesOf(references);
+        return new AvroSchema(root, references, AvroPrinter.Print(json, sorted: false), bytes)
         {
             Warning = parser.Warning,
+            NewerFeature = parser.Definitions.NewerFeature,
         };
+    }
+
+    public override string Resolve()
+    {
+        using var parser = new AvroParser();
+        var (_, json) = parser.Parse(new SchemaSource(null, Canonical), _references);
+        return AvroPrinter.Print(json, sorted: false, parser.Declarations);
+    }
+
+    private protected override void Identify(Digest digest, SchemaMatch match)
+    {
+        using var parser = new AvroParser();
+        var (_, json) = parser.Parse(new SchemaSource(null, Canonical), _references);
+        new AvroIdentity(parser.Declarations, digest, match).Add(json);
     }
 
     private protected override void Compare(ParsedSchema writer, Findings findings)

@@ -26,7 +26,7 @@ internal readonly record struct JsonNumber(int Sign, UInt128 Digits, int Count, 
 
     public bool IsInteger => Lowest >= 0;
 
-    private bool IsExact => Magnitude - Lowest == Count;
+    public bool IsExact => Magnitude - Lowest == Count;
 
     public static JsonNumber Of(JsonElement number) => Parse(JsonMarshal.GetRawUtf8Value(number));
 

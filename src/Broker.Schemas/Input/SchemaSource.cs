@@ -10,6 +10,10 @@ internal sealed class SchemaSource(string? name, string text)
 
     public string Text { get; } = text.TrimStart('\uFEFF');
 
+    /// <summary>The memory of references that a schema keeps in order to parse itself again.</summary>
+    public static long BytesOf(List<SchemaSource> references) =>
+        references.Sum(reference => 128 + (2L * (reference.Text.Length + reference.Name!.Length)));
+
     public static (SchemaSource Main, List<SchemaSource> References) Of(
         string text, IReadOnlyList<NamedSchema> references)
     {
@@ -22,7 +26,7 @@ internal sealed class SchemaSource(string? name, string text)
             if (sources.Count > SchemaLimits.MaxReferences || total > SchemaLimits.MaxTotalBytes)
             {
                 throw new SchemaException(
-                    $"A schema may have {SchemaLimits.MaxReferences} direct and indirect references, and " +
+                    $"A schema may have {SchemaLimits.MaxReferences:N0} direct and indirect references, and " +
                     $"{SchemaLimits.MaxTotalBytes >> 20} MiB with them. Remove the references that it does not use.");
             }
         }
@@ -98,6 +102,9 @@ internal sealed class Definitions
             $"The schema and its references need more than {SchemaLimits.MaxModelBytes >> 20} MiB of memory. " +
             "Use fewer or smaller constants, defaults and patterns.");
     }
+
+    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
+    public string? NewerFeature { get; set; }
 
     public void Add(long bytes)
     {

@@ -21,6 +21,9 @@ internal sealed class JsonAssertions(Definitions definitions)
                     ? value.EnumerateArray().Aggregate(JsonTypes.None, (all, name) => all | TypeNamed(json, name))
                     : TypeNamed(json, value);
                 break;
+            case "default":
+                schema.HasDefault = true;
+                break;
             case "enum":
                 var values = value.ValueKind == JsonValueKind.Array ? value : throw Expected("an array of values");
                 Restrict(schema, Retain(values).EnumerateArray());
@@ -134,6 +137,7 @@ internal sealed class JsonAssertions(Definitions definitions)
             throw json.Error(at, "the schema's patterns are too complex together. Use fewer or simpler ones.");
         }
 
+        definitions.NewerFeature ??= pattern.IsNewer ? $"the pattern '{Excerpt.Of(source)}'" : null;
         definitions.Add(pattern.EstimatedBytes);
         return pattern;
     }

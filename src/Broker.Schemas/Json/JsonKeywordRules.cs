@@ -114,7 +114,7 @@ internal sealed class JsonKeywordRules(
         var count = writer.Count(schema => schema.PropertyCount);
         int required = writer.Schemas.Select(schema => schema.Required?.Count ?? 0).DefaultIfEmpty().Max();
         CompareCount(reader.PropertyCount, count with { Min = Math.Max(count.Min, required) }, "properties");
-        foreach (string name in (reader.Required ?? []).Where(name => !writer.Requires(name)))
+        foreach (string name in (reader.Required ?? []).Where(name => !writer.Requires(name) && !IsFilledIn(name)))
         {
             findings.Add(
                 path.Field(name),
@@ -150,11 +150,23 @@ internal sealed class JsonKeywordRules(
         var rest = always.All(schema => schema.AdditionalProperties is null)
             ? reader.UnevaluatedProperties
             : reader.AdditionalProperties;
-        if (rest is not null)
+        bool isNewLimit = rest?.Admits == JsonTypes.None || writer.Schemas.All(
+            each => (each.AdditionalProperties ?? each.UnevaluatedProperties) is null or { Admits: JsonTypes.All });
+        if (rest is not null && !(findings.IsLenient && isNewLimit))
         {
             CompareOthers(rest, null);
         }
     }
+
+    private bool IsFilledIn(string name) =>
+        findings.IsLenient && reader.Properties?.GetValueOrDefault(name) is { } own &&
+        JsonValueSet.Applied(own, always: true, findings).Any(schema => schema.HasDefault);
+
+    /// <summary>Whether the reader adds a property to an open object, or removes one from a closed object.</summary>
+    private bool IsAddedOrRemoved(string name, Subschema read, JsonValueSet written) =>
+        reader.Properties?.ContainsKey(name) != true ? read.Admits == JsonTypes.None
+        : !writer.Schemas.SelectMany(each => JsonValueSet.Applied(each, always: false, findings))
+            .Any(each => each.Properties?.ContainsKey(name) == true) && written.Types == JsonTypes.All;
 
     private void CompareProperty(string name, HashSet<Subschema> always)
     {
@@ -166,7 +178,8 @@ internal sealed class JsonKeywordRules(
         {
             var written = writer.Property(name);
             int count = findings.Count;
-            if (compatibility.Includes(schema, written, path.Field(name)) ||
+            if ((findings.IsLenient && IsAddedOrRemoved(name, schema, written)) ||
+                compatibility.Includes(schema, written, path.Field(name)) ||
                 (written.Schemas.Count > 0 && schema.Admits != JsonTypes.None))
             {
                 continue;

@@ -25,6 +25,7 @@ internal sealed class JsonPattern
     private const long CostOfWideClass = 2_000_000;
 
     private readonly string _translated;
+    private readonly PatternAlphabet _alphabet;
     private Regex _regex;
     private long _fixedStates;
     private long _statesPerCharacter;
@@ -35,7 +36,7 @@ internal sealed class JsonPattern
         Source = source.Length <= SchemaLimits.MaxPatternLength
             ? source
             : throw new ArgumentException($"it is longer than {SchemaLimits.MaxPatternLength} characters");
-        _translated = Translate(source);
+        (_translated, _alphabet) = Translate(source);
         try
         {
             _regex = Cost <= MaxCost
@@ -56,8 +57,12 @@ internal sealed class JsonPattern
     /// </summary>
     public long Cost { get; private set; }
 
+    /// <inheritdoc cref="CharacterSetReader.IsNewer"/>
+    public bool IsNewer { get; private set; }
+
     public long EstimatedBytes =>
-        2_000 + (40L * Source.Length) + (_statesPerCharacter > 0 ? 24 * MaxRetainedStates : 0);
+        2_000 + (36L * Source.Length) + (4L * _translated.Length) +
+        (_statesPerCharacter > 0 ? 24 * MaxRetainedStates : 0);
 
     /// <exception cref="PayloadException">The match exceeds a limit.</exception>
     public bool IsMatch(ReadOnlySpan<char> text, ref WorkBudget budget)
@@ -75,7 +80,7 @@ internal sealed class JsonPattern
             long started = Environment.TickCount64;
             try
             {
-                return (states > MaxRetainedStates ? Compile() : _regex).IsMatch(text);
+                return (states > MaxRetainedStates ? Compile() : _regex).IsMatch(_alphabet.Encode(text));
             }
             catch (RegexMatchTimeoutException)
             {
@@ -120,46 +125,8 @@ internal sealed class JsonPattern
         return end + 1;
     }
 
-    /// <summary>Copies the character class that starts at <paramref name="at"/>, and returns its end.</summary>
-    private static int CopyClass(string source, int at, StringBuilder result)
-    {
-        if (source.AsSpan(at) is ['[', ']', ..] or ['[', '^', ']', ..])
-        {
-            result.Append(source[at + 1] == ']' ? @"[^\s\S]" : @"[\s\S]");
-            return source.IndexOf(']', at) + 1;
-        }
-
-        result.Append(source[at++]);
-        while (at < source.Length && source[at] != ']')
-        {
-            if (source[at] == '\\')
-            {
-                at = CopyEscape(source, at, result);
-            }
-            else
-            {
-                // In .NET a bracket can start a subtraction.
-                result.Append(source[at] == '[' ? "\\" : "").Append(source[at++]);
-            }
-        }
-
-        result.Append(at < source.Length ? "]" : "");
-        return at + 1;
-    }
-
-    private static bool IsWide(ReadOnlySpan<char> characterClass) =>
-        !Ascii.IsValid(characterClass) || characterClass.Contains('\\');
-
-    private static int CopyEscape(string source, int at, StringBuilder result)
-    {
-        if (source.AsSpan(at) is ['\\'] or ['\\', 'c', not (>= 'a' and <= 'z' or >= 'A' and <= 'Z'), ..])
-        {
-            throw new ArgumentException("it has an incomplete escape");
-        }
-
-        result.Append(source, at, 2);
-        return at + 2;
-    }
+    private static bool IsWide(ReadOnlySpan<char> text) => text is ['\\', 'p' or 'P' or 'D' or 'S' or 'W', ..] ||
+        (text[0] == '[' && (!Ascii.IsValid(text) || text.Contains('\\')));
 
     private Regex Compile() => new(
         _translated, RegexOptions.ECMAScript, TimeSpan.FromMilliseconds(SchemaLimits.MaxPatternMilliseconds));
@@ -169,12 +136,14 @@ internal sealed class JsonPattern
         "Remove nested repetition from the pattern, or shorten the value.").ToException();
 
     /// <summary>Rewrites what .NET reads differently, and counts the states of one pass through each group.</summary>
-    private string Translate(string source)
+    private (string, PatternAlphabet) Translate(string source)
     {
         var result = new StringBuilder();
         var outer = new Stack<long>();
         long states = 0, group = 0;
         bool backreference = false, ignoresCase = source.Contains("(?i", StringComparison.Ordinal);
+        var reader = new CharacterSetReader(source, ignoresCase);
+        List<(int At, CharacterSet Set)> sets = [];
         long quantifiers = 0;
         int groupStart = -1;
         for (int at = 0; at < source.Length;)
@@ -195,18 +164,17 @@ internal sealed class JsonPattern
                     at++;
                 }
             }
+            else if (reader.Read(ref at) is { } set)
+            {
+                Cost += ignoresCase && IsWide(rest[..^(source.Length - at)]) ? CostOfWideClass : 0;
+                sets.Add((result.Length, set));
+            }
             else if (rest[0] == '\\')
             {
                 backreference |= rest is [_, (>= '1' and <= '9') or 'k' or '<' or '\'', ..];
                 closed = rest is [_, 'b' or 'B' or 'A' or 'Z' or 'z' or 'G', ..] ? 1 : 0;
-                Cost += ignoresCase && rest is [_, 'p' or 'P', ..] ? CostOfWideClass : 0;
-                at = CopyEscape(source, at, result);
-            }
-            else if (rest[0] == '[')
-            {
-                int end = Math.Min(CopyClass(source, at, result), source.Length);
-                Cost += ignoresCase && IsWide(source.AsSpan(at..end)) ? CostOfWideClass : 0;
-                at = end;
+                result.Append(rest[..2]);
+                at += 2;
             }
             else
             {
@@ -228,7 +196,19 @@ internal sealed class JsonPattern
 
         _fixedStates = states;
         Cost += quantifiers * (quantifiers + source.AsSpan().Count('|')) * (source.Length + 300);
-        return result.ToString();
+        IsNewer = reader.IsNewer;
+
+        // A backreference must tell all characters apart.
+        var alphabet = new PatternAlphabet(
+            sets.ConvertAll(each => each.Set),
+            byCodeUnit: backreference || reader.HasSurrogate,
+            hasWordBoundary: source.Contains(@"\b", StringComparison.OrdinalIgnoreCase));
+        foreach (var (at, set) in Enumerable.Reverse(sets))
+        {
+            result.Insert(at, alphabet.Print(set));
+        }
+
+        return (result.ToString(), alphabet);
     }
 
     /// <summary>Follows groups and alternatives. Returns the states of the group or anchor that ends here.</summary>

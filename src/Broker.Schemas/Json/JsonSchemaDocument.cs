@@ -19,6 +19,10 @@ internal sealed class JsonSchemaDocument : ParsedSchema
         }
     }
 
+    public override IEnumerable<string> FieldNames => _root.Properties?.Keys ?? Enumerable.Empty<string>();
+
+    private UInt128 ReferencesHash { get; init; }
+
     public static JsonSchemaDocument Create(SchemaSource main, List<SchemaSource> references)
     {
         using var compiler = new JsonSchemaCompiler();
@@ -27,7 +31,21 @@ internal sealed class JsonSchemaDocument : ParsedSchema
             value.ValueKind == JsonValueKind.String
             ? value.GetString()
             : null;
-        return new JsonSchemaDocument(root, Print(json, sorted: false), title, compiler.Definitions.Bytes);
+        using var digest = new Digest();
+        var sorted = references.OrderBy(each => each.Name, StringComparer.Ordinal);
+        digest.Add(sorted.SelectMany(each => new[] { each.Name!, each.Text }), digest.Add);
+        return new JsonSchemaDocument(root, Print(json, sorted: false), title, compiler.Definitions.Bytes)
+        {
+            ReferencesHash = digest.Value,
+            NewerFeature = compiler.Definitions.NewerFeature,
+        };
+    }
+
+    private protected override void Identify(Digest digest, SchemaMatch match)
+    {
+        using var json = new SchemaJson(new SchemaSource(null, Canonical));
+        digest.Add(json.Root, match.HasFlag(SchemaMatch.Normalized), rounds: false);
+        digest.Add($"{ReferencesHash}");
     }
 
     private protected override void Compare(ParsedSchema writer, Findings findings) =>

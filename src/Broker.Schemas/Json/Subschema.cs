@@ -56,6 +56,8 @@ internal sealed class Subschema
     /// <summary>The values of enum or const, by their <see cref="JsonKey"/>.</summary>
     public Dictionary<string, JsonElement>? Values { get; set; }
 
+    public bool HasDefault { get; set; }
+
     public JsonBound? Minimum { get; set; }
 
     public JsonBound? Maximum { get; set; }

@@ -68,11 +68,43 @@ internal static class ProtoBuiltIns
             Message("TimeOfDay", "int32 hours, int32 minutes, int32 seconds, int32 nanos"),
     };
 
+    /// <summary>Whole files, which version 1.0.0 lacks: mostly the languages' features for editions.</summary>
+    private static readonly Dictionary<string, string> Newer = new()
+    {
+        ["confluent/type/variant.proto"] =
+            "syntax = 'proto3'; package confluent.type;" + Message("Variant", "bytes metadata, bytes value"),
+        ["google/protobuf/cpp_features.proto"] = Features(
+            "Cpp",
+            1000,
+            "bool legacy_closed_enum = 1; StringType string_type = 2; bool enum_name_uses_string_view = 3;" +
+            "RepeatedType repeated_type = 4;" + Enum("StringType", "STRING_TYPE_UNKNOWN VIEW CORD STRING") +
+            Enum("RepeatedType", "REPEATED_TYPE_UNKNOWN LEGACY PROXY")),
+        ["google/protobuf/java_features.proto"] = Features(
+            "Java",
+            1001,
+            "bool legacy_closed_enum = 1; Utf8Validation utf8_validation = 2; bool large_enum = 3;" +
+            "bool use_old_outer_classname_default = 4; NestInFileClass nest_in_file_class = 5;" +
+            Enum("Utf8Validation", "UTF8_VALIDATION_UNKNOWN DEFAULT VERIFY") +
+            Enum("NestInFileClass", "NEST_IN_FILE_CLASS_UNKNOWN NO YES LEGACY")),
+        ["google/protobuf/go_features.proto"] = Features(
+            "Go",
+            1002,
+            "bool legacy_unmarshal_json_enum = 1; APILevel api_level = 2; StripEnumPrefix strip_enum_prefix = 3;" +
+            "OptimizeMode optimize_mode = 4;" + Enum("OptimizeMode", "OPTIMIZE_MODE_UNSPECIFIED SPEED CODE_SIZE") +
+            Enum("APILevel", "API_LEVEL_UNSPECIFIED API_OPEN API_HYBRID API_OPAQUE") + Enum(
+                "StripEnumPrefix",
+                "STRIP_ENUM_PREFIX_UNSPECIFIED STRIP_ENUM_PREFIX_KEEP STRIP_ENUM_PREFIX_GENERATE_BOTH " +
+                "STRIP_ENUM_PREFIX_STRIP")),
+        ["google/protobuf/c_sharp_features.proto"] = Features("CSharp", 1004, ""),
+    };
+
     private static readonly Lazy<Dictionary<string, ProtoMessage>> DescriptorTypes = new(() =>
         new ProtoLinker([]).Link(Load("google/protobuf/descriptor.proto")!).Messages
             .ToDictionary(message => message.WellKnown!));
 
-    public static IEnumerable<string> Paths => WellKnown.Keys.Concat(Common.Keys);
+    public static HashSet<string> Paths { get; } = [.. WellKnown.Keys, .. Common.Keys, .. Newer.Keys];
+
+    public static bool IsNewer(string path) => Newer.ContainsKey(path);
 
     /// <summary>Whether a reference of this name is ignored: JSON conversion relies on these files.</summary>
     public static bool IsWellKnown(string path) => WellKnown.ContainsKey(path);
@@ -91,7 +123,7 @@ internal static class ProtoBuiltIns
 
         if (!Common.TryGetValue(path, out string? body))
         {
-            return null;
+            return Newer.TryGetValue(path, out string? text) ? ProtoParser.Parse(new(path, text), new()) : null;
         }
 
         string package = path[..path.LastIndexOf('/')].Replace('/', '.');
@@ -103,6 +135,11 @@ internal static class ProtoBuiltIns
 
     private static string Enum(string name, string values) =>
         $"enum {name} {{ {string.Concat(values.Split(' ').Select((value, at) => $"{value} = {at}; "))}}}";
+
+    private static string Features(string language, int number, string body) =>
+        "edition = '2023'; package pb; import 'google/protobuf/descriptor.proto';" +
+        $"extend google.protobuf.FeatureSet {{ {language}Features {language.ToLowerInvariant()} = {number}; }}" +
+        $"message {language}Features {{ {body} }}";
 
     private static string Meta(string target, string name) =>
         $"extend google.protobuf.{target}Options {{ Meta {name}_meta = 1088; }}";

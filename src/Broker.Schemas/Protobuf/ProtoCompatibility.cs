@@ -4,7 +4,8 @@ namespace Broker.Schemas;
 
 /// <summary>
 /// The rules of the Protobuf guide for updating a message. Messages are matched by full name, because a deserializer
-/// picks its type by the name of the writer's message, and fields by number.
+/// picks its type by the name of the writer's message, and fields by number. Whatever Confluent's registry refuses is
+/// refused too, so that a subject is guarded as before a move.
 /// </summary>
 internal sealed class ProtoCompatibility(Findings findings)
 {
@@ -55,6 +56,9 @@ internal sealed class ProtoCompatibility(Findings findings)
 
         return writer is { IsRepeated: true, IsNumeric: true } && !reader.IsRepeated
             ? "the writer's field is a repeated number, and the reader's is not. Keep it repeated."
+            : writer.IsNumeric && writer.HasLabel && reader.HasLabel &&
+                (writer.IsRepeated != reader.IsRepeated || (writer.IsRequired && !reader.IsRequired))
+            ? "the reader's number has another label than the writer's. Keep the label, or use a new field number."
             : null;
     }
 
@@ -83,6 +87,11 @@ internal sealed class ProtoCompatibility(Findings findings)
             {
                 CompareFields(field, written, path.Field(field.Name));
             }
+        }
+
+        foreach (var field in writer.Required.Where(each => reader.Find(each.Number) is null))
+        {
+            findings.Add(path.Field(field.Name), "the reader lacks this required field of the writer. Keep it.");
         }
 
         CompareOneofs(reader, writer, path);
@@ -125,12 +134,17 @@ internal sealed class ProtoCompatibility(Findings findings)
             }
         }
 
-        var removed = writer.Fields.Where(each => oneofs.Contains(each.Oneof) && reader.Find(each.Number) is null);
+        // A oneof can only be removed as a whole, whatever its remaining fields are now part of.
+        var removed = writer.Fields.Where(each => each.Oneof is not null).GroupBy(each => each.Oneof)
+            .Where(oneof => oneofs.Contains(oneof.Key) || oneof.Any(each => reader.Find(each.Number) is not null))
+            .SelectMany(oneof => oneof).Where(each => reader.Find(each.Number) is null);
         foreach (var field in removed)
         {
             findings.Add(
                 path.Field(field.Name),
-                $"the reader's oneof {Excerpt.Of(field.Oneof)} lacks this field, and would appear unset. Keep it.");
+                oneofs.Contains(field.Oneof)
+                    ? $"the reader's oneof {Excerpt.Of(field.Oneof)} lacks this field, and would appear unset. Keep it."
+                    : $"the reader has only part of the writer's oneof {Excerpt.Of(field.Oneof)}. Keep this field.");
         }
     }
 }

@@ -9,10 +9,15 @@ internal sealed class ProtoFile(SchemaSource source, FileDescriptorProto descrip
     /// <summary>Fields of a descriptor; a message counts as five. The library allocates for each of them.</summary>
     private const int MaxDescriptorSteps = 300_000;
 
+    public SchemaSource Source => source;
+
     public FileDescriptorProto Descriptor { get; } = descriptor;
 
     /// <summary>Where each declaration starts in the text. A binary descriptor has no positions.</summary>
     public Dictionary<object, int> Offsets { get; } = new(ReferenceEqualityComparer.Instance);
+
+    /// <inheritdoc cref="ParsedSchema.Warning"/>
+    public string? Warning { get; set; }
 
     public bool IsBinary { get; private init; }
 
@@ -24,6 +29,9 @@ internal sealed class ProtoFile(SchemaSource source, FileDescriptorProto descrip
     public bool IsEditions => Descriptor.Syntax == "editions";
 
     public bool IsProto2 => Descriptor.Syntax is "" or "proto2";
+
+    /// <summary>Its direct imports, except those of <c>import option</c>.</summary>
+    public List<ProtoFile> Imports { get; } = [];
 
     /// <summary>This file, its imports, and what those import publicly.</summary>
     public HashSet<ProtoFile> Visible { get; } = [];

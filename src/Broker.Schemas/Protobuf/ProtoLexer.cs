@@ -32,8 +32,17 @@ internal sealed class ProtoLexer
 
     public int Offset { get; private set; }
 
-    /// <summary>Whether the token after the current one starts with the character.</summary>
-    public bool IsFollowedBy(char next) => At(SkipBlanks(_end)) == next;
+    /// <summary>The token this many after the current one.</summary>
+    public string Peek(int ahead)
+    {
+        var copy = (ProtoLexer)MemberwiseClone();
+        for (; ahead > 0; ahead--)
+        {
+            copy.Next();
+        }
+
+        return copy.Text;
+    }
 
     public SchemaException Error(string message, int? offset = null) => _source.Error(offset ?? Offset, message);
 

@@ -10,8 +10,12 @@ namespace Broker.Schemas;
 /// </summary>
 internal sealed class ProtoLinker(List<SchemaSource> references)
 {
+    private const int MaxImportDepth = 200;
+
     public static readonly string TooDeep =
         $"messages are nested more than {SchemaLimits.MaxDeclarationDepth} deep. Declare inner ones at the top level.";
+
+    private readonly Dictionary<string, SchemaSource> _references = references.ToDictionary(each => each.Name!);
 
     /// <summary>Null while a file's own imports are being loaded.</summary>
     private readonly Dictionary<string, ProtoFile?> _imported = [];
@@ -22,6 +26,9 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
     public ProtoSymbols Symbols { get; } = new();
 
     public Definitions Definitions { get; } = new();
+
+    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
+    public string? NewerFeature => _parsed.NewerFeature;
 
     public static string InvalidName(string name) =>
         $"'{Excerpt.Of(name)}' is not a valid name. Use letters, digits and underscores, and at most " +
@@ -35,7 +42,7 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
         if (file.IsEditions ? descriptor.Edition is not (Edition._2023 or Edition._2024)
             : !file.IsProto2 && !file.IsProto3)
         {
-            throw file.Error(descriptor, "the syntax is not supported. Use proto2, proto3 or edition 2023.");
+            throw file.Error(descriptor, "the syntax is not supported. Use proto2, proto3, or edition 2023 or 2024.");
         }
 
         Import(file, depth);
@@ -83,24 +90,47 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
                 throw file.Error(path, $"'{Excerpt.Of(path)}' is imported twice. Remove one import.");
             }
 
-            if (!_imported.TryGetValue(path, out var imported) && Nesting.Allows(depth, 2 * SchemaLimits.MaxReferences))
-            {
-                _imported[path] = null;
-                imported = _imported[path] = Link(Load(file, path), depth + 1);
-            }
-
-            file.Visible.UnionWith(imported?.Exported ?? throw file.Error(
-                path, $"importing '{Excerpt.Of(path)}' forms a cycle or too long a chain. Remove an import."));
+            var imported = Import(file, path, depth);
+            file.Imports.Add(imported);
+            file.Visible.UnionWith(imported.Exported);
             file.Exported.UnionWith(exported.Contains(index) ? imported.Exported : []);
+            _parsed.Bytes += 64L * imported.Exported.Count;
+        }
+
+        // Generated code does not have the files that only define options, so a client may not send them.
+        foreach (string path in file.Descriptor.OptionDependency)
+        {
+            if (_references.ContainsKey(path) || ProtoBuiltIns.Paths.Contains(path))
+            {
+                Import(file, path, depth);
+            }
         }
     }
 
-    private ProtoFile Load(ProtoFile importer, string path) =>
-        !ProtoBuiltIns.IsWellKnown(path) && references.Find(each => each.Name == path) is { } source
-            ? ProtoFile.Read(source, _parsed)
-            : ProtoBuiltIns.Load(path) ?? throw importer.Error(
-                path,
-                $"the import '{Excerpt.Of(path)}' is unknown. Register that file, and add a reference with this name.");
+    private ProtoFile Import(ProtoFile importer, string path, int depth)
+    {
+        if (!_imported.TryGetValue(path, out var imported) && Nesting.Allows(depth, MaxImportDepth))
+        {
+            _imported[path] = null;
+            imported = _imported[path] = Link(Load(importer, path), depth + 1);
+        }
+
+        return imported ?? throw importer.Error(
+            path, $"importing '{Excerpt.Of(path)}' forms a cycle or too long a chain. Remove an import.");
+    }
+
+    private ProtoFile Load(ProtoFile importer, string path)
+    {
+        if (!ProtoBuiltIns.IsWellKnown(path) && _references.TryGetValue(path, out var source))
+        {
+            return ProtoFile.Read(source, _parsed);
+        }
+
+        _parsed.NewerFeature ??= ProtoBuiltIns.IsNewer(path) ? $"the built-in import {path}" : null;
+        return ProtoBuiltIns.Load(path) ?? throw importer.Error(
+            path,
+            $"the import '{Excerpt.Of(path)}' is unknown. Register that file, and add a reference with this name.");
+    }
 
     private ProtoMessage Declare(ProtoFile file, DescriptorProto message, string scope, int depth)
     {
@@ -138,7 +168,12 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
             Definitions.Add(480 + (2 * Symbols.Add(file, declared, scope, declared.Name, type).Length));
             if (declared.Value.Count == 0 || (!closed && declared.Value[0].Number != 0))
             {
-                throw file.Error(declared, $"enum {Excerpt.Of(declared.Name)} needs a first value of 0. Add one.");
+                // Confluent's normalized text has negative values first.
+                var error =
+                    file.Error(declared, $"enum {Excerpt.Of(declared.Name)} needs a first value of 0. Add one.");
+                bool isSorted = declared.Value.FirstOrDefault(value => value.Number >= 0)?.Number == 0;
+                file.Warning = isSorted ? error.Message : throw error;
+                _parsed.NewerFeature = "an enum that starts with a negative value";
             }
 
             var reserved = new Reserved(
@@ -212,7 +247,7 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
             Symbols.Add(file, field, scope, field.Name);
             string extendee = MessageNamed(file, field, scope, field.Extendee).FullName;
             field.Extendee = "." + extendee;
-            Symbols.Extensions.TryAdd((extendee, field.Number), Define(file, field, scope, owner: null));
+            Symbols.AddExtension(extendee, Define(file, field, scope, owner: null));
         }
     }
 
@@ -264,7 +299,10 @@ internal sealed class ProtoLinker(List<SchemaSource> references)
                 (!repeated && presence == FeatureSet.Types.FieldPresence.LegacyRequired),
             IsPacked = field.Options is { HasPacked: true } options ? options.Packed
                 : !file.IsProto2 && packing != FeatureSet.Types.RepeatedFieldEncoding.Expanded,
-            HasPresence = !repeated && (message is not null || field.HasOneofIndex || !implicitPresence),
+            HasPresence =
+                !repeated && (message is not null || field.HasOneofIndex || owner is null || !implicitPresence),
+            HasLabel = repeated || field.Proto3Optional || (file.IsProto2 && !field.HasOneofIndex),
+            IsSourceOnly = field.Options?.Retention == FieldOptions.Types.OptionRetention.RetentionSource,
             Oneof = field.HasOneofIndex && !field.Proto3Optional ? owner!.OneofDecl[field.OneofIndex].Name : null,
         };
     }

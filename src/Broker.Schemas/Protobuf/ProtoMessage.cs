@@ -103,12 +103,18 @@ internal sealed class ProtoField(string name, int number, FieldType type)
 
     public bool IsRequired { get; init; }
 
+    /// <summary>Whether its text starts with optional, required or repeated.</summary>
+    public bool HasLabel { get; init; }
+
     public int RequiredIndex { get; set; }
 
     /// <summary>Whether writers pack the field. Readers accept both forms.</summary>
     public bool IsPacked { get; init; }
 
     public bool HasPresence { get; init; }
+
+    /// <summary>Whether it is an option that protoc leaves out of the descriptors in generated code.</summary>
+    public bool IsSourceOnly { get; init; }
 
     public string? Oneof { get; init; }
 

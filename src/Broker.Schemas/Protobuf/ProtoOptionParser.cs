@@ -20,27 +20,12 @@ internal sealed class ProtoOptionParser(ProtoLexer lexer, Definitions definition
         var option = new UninterpretedOption();
         do
         {
-            bool extension = lexer.Accept("(");
-            string part = extension ? lexer.QualifiedName() : lexer.Identifier();
-            option.Name.Add(new UninterpretedOption.Types.NamePart { NamePart_ = part, IsExtension = extension });
-            if (extension)
-            {
-                lexer.Expect(")");
-            }
+            option.Name.Add(ParseNamePart("(", ")"));
         }
         while (option.Name.Count < SchemaLimits.MaxDeclarationDepth && lexer.Accept("."));
 
         lexer.Expect("=");
-        if (option.Name.Any(part => part.IsExtension) || (lexer.Text == "{" && option.Name[0].NamePart_ != "features"))
-        {
-            ParseValue(option);
-            custom.Add(option);
-            return;
-        }
-
-        var bytes = new ByteWriter();
-        Encode(ProtoBuiltIns.Descriptor(typeName), option.Name, 0, bytes, start);
-        options.MergeFrom(bytes.Written);
+        Assign(ProtoBuiltIns.Descriptor(typeName), option, options, custom, start);
     }
 
     /// <summary>Parses a field's default into the text that a descriptor holds.</summary>
@@ -53,6 +38,54 @@ internal sealed class ProtoOptionParser(ProtoLexer lexer, Definitions definition
         FieldType.Group => throw lexer.Error("a group cannot have a default. Remove it."),
         _ => $"{lexer.Integer(ProtoScalars.RangeOf(field.Type).Min, ProtoScalars.RangeOf(field.Type).Max)}",
     };
+
+    private void Assign(
+        ProtoMessage type,
+        UninterpretedOption option,
+        IMessage options,
+        RepeatedField<UninterpretedOption> custom,
+        int start)
+    {
+        string first = option.Name[0].NamePart_;
+        bool isCustom = option.Name.Any(part => part.IsExtension) || (lexer.Text == "{" && first != "features");
+        if (isCustom || (first == "feature_support" && option.Name.Count == 2 && type.ByName.ContainsKey(first)))
+        {
+            definitions.NewerFeature ??= isCustom ? null : "the option feature_support without braces";
+            ParseValue(option);
+            custom.Add(option);
+        }
+        else if (option.Name.Count == 1 && lexer.Accept("{"))
+        {
+            // Features in braces are stored as if each were an option of its own.
+            while (!lexer.Accept("}"))
+            {
+                int at = lexer.Offset;
+                var feature = new UninterpretedOption { Name = { option.Name[0], ParseNamePart("[", "]") } };
+                definitions.Add(0);
+                lexer.Accept(":");
+                Assign(type, feature, options, custom, at);
+                _ = lexer.Accept(",") || lexer.Accept(";");
+            }
+        }
+        else
+        {
+            var bytes = new ByteWriter();
+            Encode(type, option.Name, 0, bytes, start);
+            options.MergeFrom(bytes.Written);
+        }
+    }
+
+    private UninterpretedOption.Types.NamePart ParseNamePart(string open, string close)
+    {
+        bool extension = lexer.Accept(open);
+        string name = extension ? lexer.QualifiedName() : lexer.Identifier();
+        if (extension)
+        {
+            lexer.Expect(close);
+        }
+
+        return new() { NamePart_ = name, IsExtension = extension };
+    }
 
     private bool Boolean() =>
         lexer.Text is "true" or "false" ? lexer.Next() == "true" : throw lexer.Expected("true or false");

@@ -6,7 +6,7 @@ using FieldType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 namespace Broker.Schemas;
 
 /// <summary>Prints options as "name = value". Encoded custom options without a known definition are dropped.</summary>
-internal sealed class ProtoOptionPrinter(ProtoSymbols symbols, bool sorted)
+internal sealed class ProtoOptionPrinter(ProtoSymbols symbols, bool sorted, bool withExtensions = true)
 {
     private const int UninterpretedNumber = 999;
 
@@ -19,10 +19,19 @@ internal sealed class ProtoOptionPrinter(ProtoSymbols symbols, bool sorted)
             return [];
         }
 
-        var others = (custom ?? []).Select(option => (Name: NameOf(option), Value: ValueOf(option)));
+        var others = (custom ?? []).Select(option => (Name: NameOf(option), Value: ValueOf(option)))
+            .Where(option => withExtensions || !option.Name.StartsWith('(') ||
+                option.Name.StartsWith("(confluent.", StringComparison.Ordinal));
         var all = Decode(ProtoBuiltIns.Descriptor(typeName), options.ToByteArray(), 0).Concat(
             sorted ? others.OrderBy(option => option.Name, StringComparer.Ordinal) : others);
         return [.. all.Select(option => $"{option.Name} = {option.Value}")];
+    }
+
+    /// <summary>An encoded message in the text format, or its bytes in quotes if they are invalid.</summary>
+    public string PrintMessage(ProtoField field, byte[] bytes)
+    {
+        var value = new ProtoValue(field.Number, field.Wire, 0, bytes);
+        return IsValid(field, value) ? Literal(field, value, 0) : ProtoSyntax.Quote(bytes);
     }
 
     private static string NameOf(UninterpretedOption option) =>

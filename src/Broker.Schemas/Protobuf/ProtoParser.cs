@@ -59,7 +59,7 @@ internal sealed class ProtoParser
             ("syntax", "proto2" or "proto3") => value,
             ("edition", "2023" or "2024") => "editions",
             _ => throw _lexer.Error(
-                $"{keyword} '{Excerpt.Of(value)}' is not supported. Use syntax proto2 or proto3, or edition 2023.", at),
+                $"{keyword} '{Excerpt.Of(value)}' is not supported. Use proto2, proto3, or edition 2023 or 2024.", at),
         };
         if (keyword == "edition")
         {
@@ -77,6 +77,12 @@ internal sealed class ProtoParser
             _file.Package = _file.HasPackage
                 ? throw _lexer.Error("the file has two packages. Remove one.")
                 : _lexer.QualifiedName();
+        }
+        else if (_lexer.Text == "import" && _lexer.Peek(1) == "option")
+        {
+            _lexer.Next();
+            NextOfEdition2024();
+            _file.OptionDependency.Add(Here(_lexer.String()));
         }
         else if (_lexer.Accept("import"))
         {
@@ -108,21 +114,36 @@ internal sealed class ProtoParser
         _lexer.Expect(";");
     }
 
+    private string NextOfEdition2024()
+    {
+        _definitions.NewerFeature = "the syntax of edition 2024";
+        return _file.Edition == Edition._2024
+            ? _lexer.Next()
+            : throw _lexer.Error($"'{_lexer.Text}' needs edition 2024 here. Remove it, or change the edition.");
+    }
+
+    /// <summary>The same words can be a field's type and name, as in "local message = 1".</summary>
+    private SymbolVisibility? ParseVisibility() =>
+        _lexer.Text is not ("export" or "local") || _lexer.Peek(1) is not ("message" or "enum") || _lexer.Peek(2) == "="
+            ? null
+            : NextOfEdition2024() == "local" ? SymbolVisibility.VisibilityLocal : SymbolVisibility.VisibilityExport;
+
     private bool TryParseType(
         RepeatedField<DescriptorProto> messages,
         RepeatedField<EnumDescriptorProto> enums,
         RepeatedField<FieldDescriptorProto> extensions,
         int depth)
     {
+        var visibility = ParseVisibility();
         if (_lexer.Accept("message"))
         {
-            var message = Here(new DescriptorProto());
+            var message = Here<DescriptorProto>(visibility is { } given ? new() { Visibility = given } : new());
             message.Name = _lexer.Identifier();
             messages.Add(ParseBody(message, depth));
         }
         else if (_lexer.Accept("enum"))
         {
-            enums.Add(ParseEnum());
+            enums.Add(ParseEnum(visibility));
         }
         else if (_lexer.Accept("extend"))
         {
@@ -260,7 +281,7 @@ internal sealed class ProtoParser
     private bool ParseLabel(FieldDescriptorProto field)
     {
         string? label = _lexer.Text is "optional" or "required" or "repeated" ? _lexer.Next() : null;
-        bool map = _lexer.Text == "map" && _lexer.IsFollowedBy('<');
+        bool map = _lexer.Text == "map" && _lexer.Peek(1) == "<";
         string? problem = label switch
         {
             _ when field.HasOneofIndex => label is null && !map
@@ -389,9 +410,9 @@ internal sealed class ProtoParser
         while (_lexer.Accept(","));
     }
 
-    private EnumDescriptorProto ParseEnum()
+    private EnumDescriptorProto ParseEnum(SymbolVisibility? visibility)
     {
-        var type = Here(new EnumDescriptorProto());
+        var type = Here<EnumDescriptorProto>(visibility is { } given ? new() { Visibility = given } : new());
         type.Name = _lexer.Identifier();
         for (_lexer.Expect("{"); NextStatement();)
         {

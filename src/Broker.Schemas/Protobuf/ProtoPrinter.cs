@@ -6,7 +6,7 @@ using Label = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Label;
 namespace Broker.Schemas;
 
 /// <summary>Prints a linked file as .proto text. Messages keep their order, which records refer to.</summary>
-internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool sorted)
+internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool sorted, bool withExtensions = true)
 {
     private static readonly HashSet<string> Keywords =
     [
@@ -14,7 +14,7 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
         "extensions", "oneof", "option", "reserved", "stream",
     ];
 
-    private readonly ProtoOptionPrinter _options = new(symbols, sorted);
+    private readonly ProtoOptionPrinter _options = new(symbols, sorted, withExtensions);
     private readonly StringBuilder _text = new();
     private int _indent;
 
@@ -28,6 +28,7 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
         Paragraph(Sort(proto.Dependency.Index(), import => import.Item).Select(import =>
             (proto.PublicDependency.Contains(import.Index) ? "import public " : "import ") +
             $"{ProtoSyntax.Quote(import.Item)};"));
+        Lines(Sort(proto.OptionDependency, path => path).Select(path => $"import option {ProtoSyntax.Quote(path)};"));
         Paragraph(Statements(_options.Print("FileOptions", proto.Options, proto.Options?.UninterpretedOption)));
         PrintMembers(new Scope(proto.Package, proto.MessageType, proto.Extension), proto.EnumType, proto.Extension);
         foreach (var service in Sort(proto.Service, service => service.Name))
@@ -42,6 +43,13 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
 
     private static string Bracketed(List<string> options) =>
         options.Count == 0 ? "" : $" [{string.Join(", ", options)}]";
+
+    private static string Modifier(SymbolVisibility visibility) => visibility switch
+    {
+        SymbolVisibility.VisibilityExport => "export ",
+        SymbolVisibility.VisibilityLocal => "local ",
+        _ => "",
+    };
 
     private IEnumerable<T> Sort<T>(IEnumerable<T> items, Func<T, string> name) =>
         sorted ? items.OrderBy(name, StringComparer.Ordinal) : items;
@@ -126,7 +134,8 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
             PrintFields(scope, $"oneof {oneof.Name}", [.. members], options);
         }
 
-        PrintRanges("extensions", message.ExtensionRange.Select(each => (each.Start, each.End - 1)));
+        var extensionRanges = message.ExtensionRange.Where(_ => withExtensions);
+        PrintRanges("extensions", extensionRanges.Select(each => (each.Start, each.End - 1)));
         PrintRanges("reserved", message.ReservedRange.Select(each => (each.Start, each.End - 1)));
         PrintReservedNames(message.ReservedName);
         PrintMembers(scope, message.EnumType, message.Extension);
@@ -136,7 +145,7 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
     private void PrintMembers(
         Scope scope, IEnumerable<EnumDescriptorProto> enums, IEnumerable<FieldDescriptorProto> extensions)
     {
-        foreach (var extension in extensions)
+        foreach (var extension in withExtensions ? extensions : [])
         {
             PrintFields(scope, $"extend {TypeName(scope.Name, extension.Extendee)}", [extension], []);
         }
@@ -152,7 +161,8 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
     {
         while (scope.Declared.TryPeek(out var next) && next.InlineTypesBefore <= inlineTypesBefore)
         {
-            PrintMessage($"message {next.Message.Name}", scope.Declared.Dequeue().Message, scope.Name);
+            string header = $"{Modifier(next.Message.Visibility)}message {next.Message.Name}";
+            PrintMessage(header, scope.Declared.Dequeue().Message, scope.Name);
         }
     }
 
@@ -227,7 +237,7 @@ internal sealed class ProtoPrinter(ProtoFile file, ProtoSymbols symbols, bool so
 
     private void PrintEnum(EnumDescriptorProto type)
     {
-        Open($"enum {type.Name}");
+        Open($"{Modifier(type.Visibility)}enum {type.Name}");
         Lines(Statements(_options.Print("EnumOptions", type.Options, type.Options?.UninterpretedOption)));
 
         // The first value is the default.

@@ -7,9 +7,16 @@ internal sealed class ProtoSymbols
 
     private readonly Dictionary<string, (ProtoFile File, object? Type)> _symbols = [];
     private readonly Dictionary<string, HashSet<ProtoFile>> _packages = [];
+    private readonly Dictionary<(string, string), ProtoField> _extensionNames = [];
 
     /// <summary>By the full name of the extended message and the number.</summary>
     public Dictionary<(string, int), ProtoField> Extensions { get; } = [];
+
+    public void AddExtension(string extendee, ProtoField field)
+    {
+        Extensions.TryAdd((extendee, field.Number), field);
+        _extensionNames[(extendee, field.Name)] = field;
+    }
 
     public void AddPackage(ProtoFile file)
     {
@@ -62,6 +69,23 @@ internal sealed class ProtoSymbols
             }
         }
     }
+
+    /// <summary>The extension of a message that an option's name means in a scope.</summary>
+    public ProtoField? FindExtension(ProtoMessage extendee, string scope, string name)
+    {
+        for (scope = name.StartsWith('.') ? "" : scope; ; scope = ProtoSyntax.Parent(scope))
+        {
+            var key = (extendee.FullName, ProtoSyntax.Join(scope, name.TrimStart('.')));
+            if (_extensionNames.TryGetValue(key, out var found) || scope.Length == 0)
+            {
+                return found;
+            }
+        }
+    }
+
+    public ProtoMessage? FindMessage(string fullName) => _symbols.GetValueOrDefault(fullName).Type as ProtoMessage;
+
+    public bool IsVisible(ProtoFile file, string fullName) => file.Visible.Contains(_symbols[fullName].File);
 
     private object? TypeNamed(ProtoFile file, string fullName) =>
         _symbols.TryGetValue(fullName, out var symbol) && file.Visible.Contains(symbol.File) ? symbol.Type : null;

@@ -8,10 +8,11 @@ public sealed class ProtobufSchema : ParsedSchema
 {
     private readonly List<ProtoMessage> _messages;
     private readonly List<SchemaSource> _references;
+    private readonly string _package;
 
     private ProtobufSchema(ProtoFile file, List<SchemaSource> references, string canonical, long modelBytes)
         : base(SchemaFormat.Protobuf, canonical, file.Messages.FirstOrDefault()?.FullName, modelBytes) =>
-        (_messages, _references) = (file.Messages, references);
+        (_messages, _references, _package) = (file.Messages, references, file.Descriptor.Package);
 
     public override string Normalized
     {
@@ -26,10 +27,17 @@ public sealed class ProtobufSchema : ParsedSchema
     /// <summary>The full names of the file's messages, nested ones included.</summary>
     public IReadOnlyList<string> MessageNames => [.. Messages.Select(message => message.FullName)];
 
+    public override IEnumerable<string> FieldNames =>
+        _messages.SelectMany(message => message.Fields).Select(each => each.Name);
+
+    /// <summary>Whether it was given as a descriptor, as generated code has it, and not as text.</summary>
+    public bool IsFromDescriptor { get; private set; }
+
     private IEnumerable<ProtoMessage> Messages => Walk().Select(each => each.Message);
 
-    /// <summary>Whether a file can be imported without a reference.</summary>
-    public static bool IsBuiltInImport(string path) => ProtoBuiltIns.Paths.Contains(path);
+    /// <summary>Whether a file can be imported without a reference, in other registries too.</summary>
+    public static bool IsBuiltInImport(string path) =>
+        ProtoBuiltIns.Paths.Contains(path) && !ProtoBuiltIns.IsNewer(path);
 
     /// <summary>The FileDescriptorProto in base64. Custom options are in its uninterpreted options.</summary>
     public string ToBase64Descriptor(string fileName = "default")
@@ -42,6 +50,14 @@ public sealed class ProtobufSchema : ParsedSchema
         }
 
         return Convert.ToBase64String(descriptor.ToByteArray());
+    }
+
+    /// <summary>The text without extensions, their ranges, and custom options other than Confluent's.</summary>
+    public string ToTextWithoutExtensions()
+    {
+        var linker = new ProtoLinker(_references);
+        var file = linker.Link(new SchemaSource(null, Canonical));
+        return new ProtoPrinter(file, linker.Symbols, sorted: false, withExtensions: false).Print();
     }
 
     /// <summary>The full name of the message that a payload's indexes select, or null if they select none.</summary>
@@ -66,14 +82,20 @@ public sealed class ProtobufSchema : ParsedSchema
         string canonical = new ProtoPrinter(file, linker.Symbols, sorted: false).Print();
         if (!file.IsBinary)
         {
-            long texts = references.Sum(reference => 128 + (2L * (reference.Text.Length + reference.Name!.Length)));
-            return new ProtobufSchema(file, references, canonical, linker.Definitions.Bytes + texts);
+            long bytes = linker.Definitions.Bytes + SchemaSource.BytesOf(references);
+            return new ProtobufSchema(file, references, canonical, bytes)
+            {
+                NewerFeature = linker.NewerFeature,
+                Warning = file.Warning,
+            };
         }
 
         // The text is what gets stored, so the schema is built from it and not from the descriptor.
         try
         {
-            return Create(new SchemaSource(null, canonical), references);
+            var schema = Create(new SchemaSource(null, canonical), references);
+            schema.IsFromDescriptor = true;
+            return schema;
         }
         catch (SchemaException exception)
         {
@@ -81,8 +103,21 @@ public sealed class ProtobufSchema : ParsedSchema
         }
     }
 
-    private protected override void Compare(ParsedSchema writer, Findings findings) =>
-        new ProtoCompatibility(findings).Compare(Messages, ((ProtobufSchema)writer).Messages);
+    private protected override void Identify(Digest digest, SchemaMatch match)
+    {
+        var linker = new ProtoLinker(_references);
+        new ProtoIdentity(linker.Link(new SchemaSource(null, Canonical)), linker.Symbols, digest, match).Add();
+    }
+
+    private protected override void Compare(ParsedSchema writer, Findings findings)
+    {
+        var written = (ProtobufSchema)writer;
+        new ProtoCompatibility(findings).Compare(Messages, written.Messages);
+        if (findings.Count == 0 && written._package != _package)
+        {
+            findings.Add(FieldPath.Root, "the reader has another package than the writer. Keep the package.");
+        }
+    }
 
     private protected override Fault? Check(ReadOnlySpan<byte> payload, ref WorkBudget budget) =>
         Check(ref payload, ref budget, out _);

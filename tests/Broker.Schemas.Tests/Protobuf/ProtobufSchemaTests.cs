@@ -22,6 +22,8 @@ public sealed class ProtobufSchemaTests
     [InlineData(Proto3 + "option java_pakage = 'a';", "'java_pakage' is not an option")]
     [InlineData(Proto3 + "\nimport 'a.proto';", "line 2, column 8: the import 'a.proto' is unknown. Register")]
     [InlineData("message M { bool a = 1; }", "start the file with syntax = \"proto3\"")]
+    [InlineData("edition = '2023'; export message M {}", "'export' needs edition 2024")]
+    [InlineData("edition = '2023'; option features = { presence: IMPLICIT };", "'features.presence' is not an option")]
     [InlineData("/* open", "the comment never ends")]
     [InlineData("AAAA", "neither .proto text nor a FileDescriptorProto")]
     public void An_invalid_schema_is_refused(string text, string expected) =>
@@ -120,6 +122,23 @@ public sealed class ProtobufSchemaTests
         AssertFault(copy.Validate([0]), "$.b: the required field is missing");
     }
 
+    [Theory]
+    [InlineData("option features = { enum_type: CLOSED, [pb.go] {} };", "features.enum_type = CLOSED;", false)]
+    [InlineData("import 'google/protobuf/go_features.proto';", "go_features", true)]
+    [InlineData("import option 'absent.proto';", "import option \"absent.proto\";", true)]
+    [InlineData("local message M { export enum E { A = 0; } }", "local message M {\n  export enum E", true)]
+    [InlineData("message local { local message = 1; }", "local message = 1;", false)]
+    public void The_forms_of_editions_are_kept(string text, string expected, bool isNewer)
+    {
+        var schema = Proto(Proto("edition = '2024'; " + text).ToBase64Descriptor());
+        Assert.Contains(expected, schema.Canonical);
+        Assert.Equal(isNewer, schema.NewerFeature is not null);
+    }
+
+    [Fact]
+    public void An_enum_that_Confluent_has_sorted_is_only_a_warning() =>
+        Assert.Contains("first value of 0", Proto(Proto3 + "enum E { LOST = -1; NEW = 0; }").Warning);
+
     [Fact]
     public void Indexes_select_a_message_whether_or_not_they_count_map_entries()
     {
@@ -141,8 +160,13 @@ public sealed class ProtobufSchemaTests
     [Theory]
     [InlineData("optional int64 a = 1;", "optional bool b = 1;", null)]
     [InlineData("optional bytes a = 1;", "optional string a = 1;", null)]
-    [InlineData("optional bool b = 2;", "required bool a = 1;", null)]
-    [InlineData("repeated int32 a = 1;", "optional int32 a = 1;", null)]
+    [InlineData("optional bool b = 2;", "required bool a = 1;", "M.a: the reader lacks this required field")]
+    [InlineData("repeated int32 a = 1;", "optional int32 a = 1;", "M.a: the reader's number has another label")]
+    [InlineData("optional int32 a = 1;", "required int32 a = 1;", "M.a: the reader's number has another label")]
+    [InlineData("repeated string a = 1;", "required string a = 1;", null)]
+    [InlineData("", "oneof o { bool a = 1; bool b = 2; }", null)]
+    [InlineData("optional bool a = 1;", "oneof o { bool a = 1; bool b = 2; }", "M.b: the reader has only part")]
+    [InlineData("oneof p { bool a = 1; }", "oneof o { bool a = 1; bool b = 2; }", "M.b: the reader has only part")]
     [InlineData("map<string, int64> b = 1;", "map<string, int32> a = 1;", null)]
     [InlineData("oneof o { bool a = 1; bool b = 2; }", "optional bool a = 1;", null)]
     [InlineData("optional string a = 1;", "optional bytes a = 1;", "M.a: the reader's string cannot read the writer's")]
