@@ -77,6 +77,17 @@ public interface ISchemaRegistryClient
     /// <summary>Sets a subject's level, or the registry's for a null subject. A null level removes it.</summary>
     Task SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken token = default);
 
+    /// <summary>
+    /// Returns a subject's config, or the registry's for a null subject, by the names of the REST API, such as
+    /// <c>normalize</c>. Values other than strings are JSON. Empty for a subject that has no config of its own.
+    /// </summary>
+    Task<IReadOnlyDictionary<string, string>> GetConfigAsync(string? subject, CancellationToken token = default) =>
+        throw new NotSupportedException($"This client does not implement {nameof(GetConfigAsync)}.");
+
+    /// <summary>Sets one config of a subject, or of the registry for null, to true, false or a word.</summary>
+    Task SetConfigAsync(string? subject, string name, string value, CancellationToken token = default) =>
+        throw new NotSupportedException($"This client does not implement {nameof(SetConfigAsync)}.");
+
     /// <summary>As <see cref="GetCompatibilityAsync"/>, for the mode.</summary>
     Task<RegistryMode?> GetModeAsync(string? subject = null, bool inherit = true, CancellationToken token = default);
 

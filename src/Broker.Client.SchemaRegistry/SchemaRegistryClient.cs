@@ -9,7 +9,7 @@ namespace Broker.Client.SchemaRegistry;
 /// </summary>
 public sealed class SchemaRegistryClient : ISchemaRegistryClient, IDisposable
 {
-    private const int MaxReferences = 1000;
+    private const int MaxReferences = 2000;
 
     private readonly RestTransport _rest;
     private readonly LoadingCache<int, SchemaDefinition> _schemas;
@@ -158,6 +158,24 @@ public sealed class SchemaRegistryClient : ISchemaRegistryClient, IDisposable
     /// <inheritdoc/>
     public Task SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken token = default) =>
         SetSettingAsync(SettingPath("config", subject), level is { } set ? RestJson.Write(set) : null, token);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyDictionary<string, string>> GetConfigAsync(
+        string? subject, CancellationToken token = default)
+    {
+        try
+        {
+            return await GetAsync(SettingPath("config", subject), RestJson.Config, token).ConfigureAwait(false);
+        }
+        catch (SchemaRegistryException e) when (subject is not null && IsUnset(e))
+        {
+            return new Dictionary<string, string>();
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task SetConfigAsync(string? subject, string name, string value, CancellationToken token = default) =>
+        SetSettingAsync(SettingPath("config", subject), RestJson.WriteConfig(name, value), token);
 
     /// <inheritdoc/>
     public Task<RegistryMode?> GetModeAsync(

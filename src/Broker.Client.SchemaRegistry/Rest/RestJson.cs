@@ -45,6 +45,11 @@ internal static class RestJson
     public static CompatibilityLevel? Level(JsonElement json) =>
         (CompatibilityLevel?)IndexOf(json, "compatibilityLevel", Levels);
 
+    public static IReadOnlyDictionary<string, string> Config(JsonElement json) => json.EnumerateObject()
+        .Where(each => !IsEmpty(each.Value)).DistinctBy(each => each.Name).ToDictionary(
+            each => each.Name,
+            each => each.Value.ValueKind == JsonValueKind.String ? Text(each.Value) : each.Value.GetRawText());
+
     public static RegistryMode? Mode(JsonElement json) => (RegistryMode?)IndexOf(json, "mode", Modes);
 
     public static (int Code, string? Message) Error(JsonElement json) =>
@@ -52,6 +57,14 @@ internal static class RestJson
 
     public static byte[] Write(CompatibilityLevel level) =>
         WriteObject(json => json.WriteString("compatibility", NameOf((int)level, Levels)));
+
+    public static byte[] WriteConfig(string name, string value) => WriteObject(json =>
+    {
+        if (bool.TryParse(value, out bool flag))
+            json.WriteBoolean(name, flag);
+        else
+            json.WriteString(name, value);
+    });
 
     public static byte[] Write(RegistryMode mode) =>
         WriteObject(json => json.WriteString("mode", NameOf((int)mode, Modes)));

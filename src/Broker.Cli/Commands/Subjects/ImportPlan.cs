@@ -6,9 +6,21 @@ namespace Broker.Cli.Commands.Subjects;
 /// <summary>The changes that make a target registry contain a source, and the conflicts that prevent them.</summary>
 internal sealed class ImportPlan
 {
+    /// <summary>The settings that are copied besides the level, with their values. The first is the default.</summary>
+    private static readonly Dictionary<string, string[]> Copied = new()
+    {
+        ["normalize"] = ["false", "true"],
+        ["validateFields"] = ["false", "true"],
+        ["compatibilityPolicy"] = ["STRICT", "LENIENT"],
+    };
+
     private readonly RegistrySnapshot _source;
     private readonly RegistrySnapshot _target;
     private readonly Dictionary<int, StoredVersion> _targetIds = [];
+    private readonly HashSet<SubjectVersion> _skipped = [];
+
+    /// <summary>The subjects whose own mode in the target prevents a change.</summary>
+    private readonly SortedSet<string> _locked = new(StringComparer.Ordinal);
 
     public ImportPlan(RegistrySnapshot source, RegistrySnapshot target)
     {
@@ -24,20 +36,21 @@ internal sealed class ImportPlan
             Levels.Add((null, global));
         foreach (var (subject, level) in source.Levels.OrderBy(e => e.Key, StringComparer.Ordinal))
         {
-            if (!target.Levels.TryGetValue(subject, out CompatibilityLevel current) || current != level)
+            bool differs = !target.Levels.TryGetValue(subject, out CompatibilityLevel current) || current != level;
+            if (differs && MayChange(subject))
                 Levels.Add((subject, level));
         }
 
-        IEnumerable<string> changed = Additions.Concat(Deletions).Select(each => each.Entry.Subject)
-            .Union(Levels.Select(each => each.Subject).OfType<string>());
-        foreach (string subject in changed)
+        foreach (var ((subject, name), value) in source.Settings
+            .OrderBy(e => e.Key.Subject, StringComparer.Ordinal).ThenBy(e => e.Key.Name, StringComparer.Ordinal))
         {
-            if (target.Modes.GetValueOrDefault(subject, RegistryMode.Import) != RegistryMode.Import)
-            {
-                Conflicts.Add($"{subject}: it has its own mode in the target; "
-                    + $"run `broker schema configure {subject} --mode default`");
-            }
+            AddSetting(subject, name, value);
         }
+
+        Conflicts.AddRange(_locked.Select(subject =>
+            $"{subject}: it has its own mode in the target; run `broker schema configure {subject} --mode default`"));
+        Conflicts.AddRange(
+            source.Unreadable.Select(e => $"{e.Key}: it cannot be read: {e.Value}").Order(StringComparer.Ordinal));
     }
 
     /// <summary>Each after the versions that it refers to.</summary>
@@ -48,12 +61,44 @@ internal sealed class ImportPlan
     /// <summary>A null subject stands for the whole registry.</summary>
     public List<(string? Subject, CompatibilityLevel Level)> Levels { get; } = [];
 
+    public List<(string? Subject, string Name, string Value)> Settings { get; } = [];
+
+    /// <summary>The other lists leave out whatever has a conflict, or depends on one.</summary>
     public List<string> Conflicts { get; } = [];
+
+    /// <summary>What the target will lack although the import succeeds.</summary>
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>The versions of the source that the target has too, and that neither has deleted.</summary>
+    public List<StoredVersion> Shared { get; } = [];
+
+    /// <summary>Whether the target may later assign the id of a schema that is not copied.</summary>
+    public bool LeavesIdsFree
+    {
+        get
+        {
+            int highest = Additions.Select(each => each.Entry.Id).Concat(_targetIds.Keys).DefaultIfEmpty().Max();
+            return _skipped.Where(key => _source.Versions[key].Entry.Id > highest).Select(key => key.Subject)
+                .Concat(_source.LeftOut).Concat(_source.Unreadable.Keys).Any(subject => !IsInContext(subject));
+        }
+    }
 
     /// <summary>The number of versions that the target already has.</summary>
     public int Present { get; private set; }
 
-    public bool HasChanges => Additions.Count + Deletions.Count + Levels.Count > 0;
+    public bool HasChanges => Additions.Count + Deletions.Count + Levels.Count + Settings.Count > 0;
+
+    public IEnumerable<string> Changes =>
+    [
+        .. Additions.Select(each => $"import {each}, id {each.Entry.Id}"),
+        .. Deletions.Select(each => $"soft-delete {each}"),
+        .. Levels.Select(each => $"set {NameOf(each.Subject)} to {ConfigureSchemaCommand.NameOf(each.Level)}"),
+        .. Settings.Select(each => $"set {each.Name} of {NameOf(each.Subject)} to {each.Value}"),
+    ];
+
+    public static string NameOf(string? subject) => subject ?? "the registry";
+
+    private static bool IsInContext(string subject) => subject.StartsWith(":.", StringComparison.Ordinal);
 
     private static IEnumerable<StoredVersion> Sorted(RegistrySnapshot registry) => registry.Versions.Values
         .OrderBy(each => each.Entry.Subject, StringComparer.Ordinal).ThenBy(each => each.Entry.Version);
@@ -82,20 +127,52 @@ internal sealed class ImportPlan
     private void Add(StoredVersion version)
     {
         StoredVersion? existing = _target.Versions.GetValueOrDefault(version.Key);
-        if (ConflictOf(version.Entry, existing) is { } conflict)
-        {
+        string? conflict = ConflictOf(version.Entry, existing);
+        if (conflict is not null)
             Conflicts.Add($"{version}: {conflict}");
+        if (conflict is not null || (existing is null && !MayChange(version.Entry.Subject)))
+        {
+            _skipped.Add(version.Key);
             return;
         }
 
+        if (!version.IsDeleted && existing is { IsDeleted: false })
+            Shared.Add(version);
         if (existing is null)
             Additions.Add(version);
         else
             Present++;
 
-        // A version that was deleted only in the target stays deleted.
-        if (version.IsDeleted && existing is not { IsDeleted: true })
+        if (version.IsDeleted && existing is not { IsDeleted: true } && MayChange(version.Entry.Subject))
             Deletions.Add(version);
+        else if (!version.IsDeleted && existing is { IsDeleted: true })
+            Warnings.Add($"{version}: it was deleted in the target, and stays deleted");
+    }
+
+    private void AddSetting(string? subject, string name, string value)
+    {
+        if (name is "compatibilityLevel" or "compatibility")
+            return;
+        string[] values = Copied.GetValueOrDefault(name, []);
+        if (Array.Find(values, each => each.Equals(value, StringComparison.OrdinalIgnoreCase)) is not { } wanted)
+        {
+            Warnings.Add($"{NameOf(subject)}: the setting {name}={value} is not supported, and is not copied");
+            return;
+        }
+
+        // A subject's config shows what it inherits too, so it is set again whenever the registry's changes.
+        string current = _target.Settings.GetValueOrDefault((subject, name))
+            ?? _target.Settings.GetValueOrDefault((null, name), values[0]);
+        if ((current != wanted || Settings.Exists(e => e.Subject is null && e.Name == name)) && MayChange(subject))
+            Settings.Add((subject, name, wanted));
+    }
+
+    private bool MayChange(string? subject)
+    {
+        if (subject is null || _target.Modes.GetValueOrDefault(subject, RegistryMode.Import) == RegistryMode.Import)
+            return subject is null || !IsInContext(subject);
+        _locked.Add(subject);
+        return false;
     }
 
     private string? ConflictOf(RegisteredSchema wanted, StoredVersion? existing)
@@ -104,10 +181,12 @@ internal sealed class ImportPlan
             return $"it has id {wanted.Id} in the source, but id {existing.Entry.Id} in the target";
         if (wanted.RuleSet is not null)
             return "it has a rule set, which is not supported";
-        if (wanted.Subject.StartsWith(":.", StringComparison.Ordinal))
+        if (IsInContext(wanted.Subject))
             return "it is in a schema context, which is not supported";
         if (wanted.Schema.References.FirstOrDefault(each => _source.Find(each) is null) is { } missing)
-            return $"it refers to {missing.Subject} version {missing.Version}, which the source does not list";
+            return $"it refers to {missing.Subject} version {missing.Version}, which is missing or excluded";
+        if (wanted.Schema.References.FirstOrDefault(each => _skipped.Contains(_source.Find(each)!.Key)) is { } skipped)
+            return $"it refers to {skipped.Subject} version {skipped.Version}, which cannot be imported";
         try
         {
             if (_targetIds.GetValueOrDefault(wanted.Id) is { } owner)

@@ -9,8 +9,9 @@ namespace Broker.Cli.Commands.Subjects;
 /// <summary><c>broker schema import --from URL</c>: copies another registry with its ids.</summary>
 internal sealed class ImportSchemasCommand : SchemaCommand
 {
+    private const int Failed = 1;
     private const int Conflicting = 3;
-    private const string EndImport = "`broker schema configure --mode readwrite`";
+    private const string EndImport = ImportWriter.EndImport;
 
     private readonly Option<string?> _from = new("--from") { Description = "The source registry, URL,…" };
     private readonly Option<string?> _fromProfile = new("--from-profile")
@@ -19,10 +20,24 @@ internal sealed class ImportSchemasCommand : SchemaCommand
     };
 
     private readonly Option<bool> _plan = new("--plan") { Description = "Only print the changes and conflicts" };
+    private readonly Option<string[]> _subjects = new("--subject")
+    {
+        Description = "Copy only these subjects and those that they refer to; * matches any text; may be repeated",
+    };
+
+    private readonly Option<string[]> _excluded = new("--exclude")
+    {
+        Description = "Leave out these subjects; * matches any text; may be repeated",
+    };
+
+    private readonly Option<bool> _skipConflicts = new("--skip-conflicts")
+    {
+        Description = "Copy everything that has no conflict, and list the rest",
+    };
 
     public ImportSchemasCommand()
-        : base("import", "Copy another registry with its ids, versions and compatibility levels; can be repeated") =>
-        Options.AddAll(_from, _fromProfile, _plan);
+        : base("import", "Copy another registry with its ids, versions and configs; can be repeated") =>
+        Options.AddAll(_from, _fromProfile, _plan, _subjects, _excluded, _skipConflicts);
 
     protected override async Task RunAsync(RegistryConnection connection, ParseResult parsed, CancellationToken token)
     {
@@ -32,115 +47,74 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         using SchemaRegistryClient from = new(RegistryConnection.OptionsOf(urls, profile));
         ISchemaRegistryClient target = await connection.GetAsync(token);
 
-        RegistrySnapshot source = await RegistrySnapshot.ReadAsync(from, null, token);
-        ImportPlan plan = new(source, await RegistrySnapshot.ReadAsync(target, source, token));
+        ImportScope scope = new(
+            parsed.GetValue(_subjects) ?? [], parsed.GetValue(_excluded) ?? [], parsed.GetValue(_skipConflicts));
+        RegistrySnapshot source = await RegistrySnapshot.ReadAsync(from, null, scope, token);
+        ImportPlan plan = await PlanAsync(), rest = plan;
         RegistryMode? mode = await target.GetModeAsync(token: token);
-        if (plan.HasChanges && mode is RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride)
+        bool isReadOnly = plan.HasChanges && mode is RegistryMode.ReadOnly or RegistryMode.ReadOnlyOverride;
+        if (isReadOnly)
             plan.Conflicts.Add($"the target is read-only; run {EndImport}");
 
-        bool applies = plan.Conflicts.Count == 0 && !parsed.GetValue(_plan);
+        bool isBlocked = isReadOnly || (plan.Conflicts.Count > 0 && !scope.SkipsConflicts);
+        bool applies = !isBlocked && !parsed.GetValue(_plan);
+        List<string> failures = [];
         if (applies && plan.HasChanges)
         {
-            await ApplyAsync(plan, target, mode, token);
-            Verify(new ImportPlan(source, await RegistrySnapshot.ReadAsync(target, source, token)));
+            failures = await new ImportWriter(target, token).ApplyAsync(plan, mode);
+            rest = await PlanAsync();
+            failures.AddRange(rest.Conflicts.Except(plan.Conflicts).Concat(rest.Changes.Intersect(plan.Changes))
+                .Select(each => $"the target still differs from the source: {each}"));
         }
 
+        LookupComparison lookups = new(from, target);
+        if (applies)
+            await lookups.RunAsync(rest.Shared, token);
+        plan.Warnings.AddRange(lookups.Warnings);
+        if (!isBlocked && plan.LeavesIdsFree)
+            plan.Warnings.Add("new schemas may get the ids of those that were left out; import them first");
         if (mode == RegistryMode.Import)
-            await Console.Error.WriteLineAsync($"warning: the target stays in IMPORT mode; end it with {EndImport}");
+            plan.Warnings.Add($"the target stays in IMPORT mode; end it with {EndImport}");
+
+        foreach (string line in plan.Warnings.Select(w => $"warning: {w}").Concat(failures.Select(f => $"error: {f}")))
+            await Console.Error.WriteLineAsync(line);
         if (IsJson(parsed))
-            PrintJson(plan, applies);
+            PrintJson(plan, applies, source.LeftOut, failures, lookups);
+        else if (isBlocked)
+            PrintConflicts(plan, isReadOnly ? "" : ". Add --skip-conflicts to copy the rest");
         else
-            PrintText(plan, applies);
-        ExitCode = plan.Conflicts.Count == 0 ? 0 : Conflicting;
+            PrintText(plan, source.LeftOut, applies ? lookups : null);
+        ExitCode = failures.Count > 0 ? Failed : plan.Conflicts.Count + lookups.Differences.Count > 0 ? Conflicting : 0;
+
+        async Task<ImportPlan> PlanAsync() =>
+            new(source, await RegistrySnapshot.ReadAsync(target, source, ImportScope.All, token));
     }
 
-    private static async Task ApplyAsync(
-        ImportPlan plan, ISchemaRegistryClient target, RegistryMode? mode, CancellationToken token)
+    private static void PrintConflicts(ImportPlan plan, string remedy)
     {
-        string step = "setting the IMPORT mode";
-        bool mayBeImporting = true;
-        try
-        {
-            try
-            {
-                await target.SetModeAsync(null, RegistryMode.Import, force: true, token);
-            }
-            catch (SchemaRegistryException e) when (!e.IsTransient)
-            {
-                mayBeImporting = false;
-                throw;
-            }
-
-            foreach (StoredVersion version in plan.Additions)
-            {
-                step = $"importing {version}";
-                await target.ImportAsync(version.Entry, token);
-            }
-
-            foreach (StoredVersion version in plan.Deletions)
-            {
-                step = $"soft-deleting {version}";
-                await target.DeleteVersionAsync(version.Entry.Subject, version.Entry.Version, token: token);
-            }
-
-            foreach ((string? subject, CompatibilityLevel level) in plan.Levels)
-            {
-                step = $"setting the compatibility of {subject ?? "the registry"}";
-                await target.SetCompatibilityAsync(subject, level, token);
-            }
-        }
-        catch (SchemaRegistryException e)
-        {
-            throw new IOException($"{step} failed: {e.Message.TrimEnd('.')}. Run the import again to continue.", e);
-        }
-        finally
-        {
-            if (mayBeImporting && mode != RegistryMode.Import)
-                await RestoreAsync(target, mode, step);
-        }
+        plan.Conflicts.ForEach(each => Console.WriteLine($"conflict: {each}"));
+        Console.WriteLine($"Nothing was changed; conflicts: {plan.Conflicts.Count}{remedy}");
     }
 
-    // Not cancellable: it must also run after Ctrl-C.
-    private static async Task RestoreAsync(ISchemaRegistryClient target, RegistryMode? mode, string step)
+    /// <param name="lookups">Null if the plan was not applied.</param>
+    private static void PrintText(ImportPlan plan, IReadOnlyList<string> leftOut, LookupComparison? lookups)
     {
-        try
-        {
-            await target.SetModeAsync(null, mode ?? RegistryMode.ReadWrite, token: CancellationToken.None);
-        }
-        catch (SchemaRegistryException e)
-        {
-            throw new IOException(
-                $"after {step}, the target may still be in IMPORT mode: {e.Message.TrimEnd('.')}. "
-                + $"Run {EndImport}, then the import again.", e);
-        }
-    }
-
-    private static void Verify(ImportPlan rest)
-    {
-        string? first = rest.Conflicts.Concat(Changes(rest)).FirstOrDefault();
-        if (first is not null)
-            throw new IOException($"the target still differs from the source ({first}); run the import with --plan");
-    }
-
-    private static IEnumerable<string> Changes(ImportPlan plan) =>
-    [
-        .. plan.Additions.Select(each => $"import {each}, id {each.Entry.Id}"),
-        .. plan.Deletions.Select(each => $"soft-delete {each}"),
-        .. plan.Levels.Select(each =>
-            $"set {each.Subject ?? "the registry"} to {ConfigureSchemaCommand.NameOf(each.Level)}"),
-    ];
-
-    private static void PrintText(ImportPlan plan, bool isApplied)
-    {
-        foreach (string line in plan.Conflicts.Count > 0 ? plan.Conflicts.Select(c => $"conflict: {c}") : Changes(plan))
+        foreach (string line in plan.Changes.Concat(plan.Conflicts.Select(each => $"skipped: {each}")))
             Console.WriteLine(line);
-        Console.WriteLine(plan.Conflicts.Count > 0
-            ? $"Nothing was changed; conflicts: {plan.Conflicts.Count}"
-            : $"{(isApplied ? "Imported" : "Would import")} {plan.Additions.Count} versions; "
-                + $"{plan.Present} were already there");
+        if (lookups is not null)
+        {
+            lookups.Differences.ForEach(each => Console.WriteLine($"difference: {each}"));
+            Console.WriteLine($"Looked up {lookups.Count} versions; differences: {lookups.Differences.Count}");
+        }
+
+        Console.WriteLine($"{(lookups is null ? "Would import" : "Imported")} {plan.Additions.Count} versions; "
+            + $"{plan.Present} were already there"
+            + (plan.Conflicts.Count > 0 ? $"; conflicts: {plan.Conflicts.Count}" : "")
+            + (leftOut.Count > 0 ? $"; subjects left out: {leftOut.Count}" : ""));
     }
 
-    private static void PrintJson(ImportPlan plan, bool isApplied)
+    private static void PrintJson(
+        ImportPlan plan, bool isApplied, IReadOnlyList<string> leftOut, List<string> failures, LookupComparison lookups)
     {
         Json.Print(new JsonObject
         {
@@ -153,7 +127,14 @@ internal sealed class ImportSchemasCommand : SchemaCommand
                 ["subject"] = each.Subject,
                 ["compatibility"] = ConfigureSchemaCommand.NameOf(each.Level),
             }).ToJson(),
+            ["settings"] = plan.Settings.Select(each =>
+                new JsonObject { ["subject"] = each.Subject, ["name"] = each.Name, ["value"] = each.Value }).ToJson(),
             ["conflicts"] = plan.Conflicts.ToJson(),
+            ["leftOut"] = leftOut.ToJson(),
+            ["warnings"] = plan.Warnings.ToJson(),
+            ["failures"] = failures.ToJson(),
+            ["lookups"] = lookups.Count,
+            ["differences"] = lookups.Differences.ToJson(),
         });
 
         static JsonObject Describe(StoredVersion each) =>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Broker.Cli.Input;
 using Broker.Client.SchemaRegistry;
 using Broker.Schemas;
@@ -8,7 +9,7 @@ namespace Broker.Cli.Commands.Subjects;
 /// <summary>All that an import reads from a registry.</summary>
 internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, StoredVersion> Versions)
 {
-    private const int ParallelRequests = 8;
+    public const int ParallelRequests = 8;
 
     public CompatibilityLevel? Level { get; init; }
 
@@ -19,31 +20,84 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
     /// <summary>The modes of the subjects that have their own. Read only from the target.</summary>
     public IReadOnlyDictionary<string, RegistryMode> Modes { get; init; } = new Dictionary<string, RegistryMode>();
 
+    /// <summary>The configs of subjects, and under null that of the registry.</summary>
+    public IReadOnlyDictionary<(string? Subject, string Name), string> Settings { get; init; } =
+        new Dictionary<(string?, string), string>();
+
+    /// <summary>The subjects that could not be read, with the cause.</summary>
+    public IReadOnlyDictionary<string, string> Unreadable { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The subjects outside the scope.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
+    /// <summary>Reads the subjects in the scope, and those that they refer to.</summary>
     /// <param name="source">For a target: a subject can have a mode or a level before it has a version.</param>
     public static async Task<RegistrySnapshot> ReadAsync(
-        ISchemaRegistryClient registry, RegistrySnapshot? source, CancellationToken token)
+        ISchemaRegistryClient registry, RegistrySnapshot? source, ImportScope scope, CancellationToken token)
     {
         ConcurrentDictionary<SubjectVersion, StoredVersion> versions = [];
         ConcurrentDictionary<string, CompatibilityLevel> levels = [];
         ConcurrentDictionary<string, RegistryMode> modes = [];
+        ConcurrentDictionary<(string?, string), string> settings = [];
+        ConcurrentDictionary<string, string> unreadable = [];
         ParallelOptions parallel = new() { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = token };
         IReadOnlyList<string> subjects = await registry.ListSubjectsAsync(includeDeleted: true, token: token);
-        await Parallel.ForEachAsync(subjects, parallel, async (subject, cancel) =>
+        HashSet<string> unread = [.. subjects];
+        IEnumerable<string> wanted = scope.Select(subjects);
+        while (wanted.Where(subject => !scope.Excludes(subject) && unread.Remove(subject)).ToList() is [_, ..] due)
         {
-            foreach (StoredVersion version in await StoredVersion.ReadAsync(registry, subject, true, cancel))
-                versions[version.Key] = version;
-        });
-        IEnumerable<string> imported = source?.Versions.Keys.Select(key => key.Subject).Distinct() ?? subjects;
-        await Parallel.ForEachAsync(imported, parallel, async (subject, cancel) =>
+            await ForEachAsync(due, async (subject, cancel) =>
+            {
+                foreach (StoredVersion version in await StoredVersion.ReadAsync(registry, subject, true, cancel))
+                    versions[version.Key] = version;
+            });
+            wanted = versions.Values.SelectMany(each => each.Entry.Schema.References).Select(each => each.Subject);
+        }
+
+        IEnumerable<string> imported = (source?.Versions ?? versions).Keys.Select(key => key.Subject).Distinct();
+        await ForEachAsync(imported, async (subject, cancel) =>
         {
-            if (await registry.GetCompatibilityAsync(subject, inherit: false, cancel) is { } level)
+            if (await ReadConfigAsync(subject, cancel) is { } level)
                 levels[subject] = level;
             if (source is not null && await registry.GetModeAsync(subject, inherit: false, cancel) is { } mode)
                 modes[subject] = mode;
         });
-        CompatibilityLevel? global = await registry.GetCompatibilityAsync(token: token);
-        return new(versions) { Level = global, Levels = levels, Modes = modes };
+        return new(versions)
+        {
+            Level = await ReadConfigAsync(null, token),
+            Levels = levels,
+            Modes = modes,
+            Settings = settings,
+            Unreadable = unreadable,
+            LeftOut = [.. subjects.Where(unread.Contains)],
+        };
+
+        async Task<CompatibilityLevel?> ReadConfigAsync(string? subject, CancellationToken cancel)
+        {
+            IReadOnlyDictionary<string, string> config = await registry.GetConfigAsync(subject, cancel);
+            foreach ((string name, string value) in config)
+                settings[(subject, name)] = value;
+            return config.Count == 0 ? null : await registry.GetCompatibilityAsync(subject, subject is null, cancel);
+        }
+
+        Task ForEachAsync(IEnumerable<string> names, Func<string, CancellationToken, Task> read) =>
+            Parallel.ForEachAsync(names, parallel, async (subject, cancel) =>
+            {
+                try
+                {
+                    await read(subject, cancel);
+                }
+                catch (Exception e) when (scope.SkipsConflicts && ConcernsOneSubject(e))
+                {
+                    unreadable[subject] = e.Message;
+                }
+            });
     }
+
+    /// <summary>False for an outage. A registry responds with 500 for a stored schema that it cannot parse.</summary>
+    private static bool ConcernsOneSubject(Exception failure) => failure is ArgumentException
+        or SchemaRegistryException { IsTransient: false }
+        or SchemaRegistryException { StatusCode: HttpStatusCode.InternalServerError };
 
     /// <summary>Null if the registry does not list it.</summary>
     public StoredVersion? Find(SchemaReference reference) =>

@@ -127,7 +127,7 @@ internal sealed partial record SchemaFile(string Path, string Subject)
 
     // The first two alternatives skip comments.
     [GeneratedRegex("""
-        //.*|/\*[\s\S]*?(?:\*/|\z)|\bimport\s*(?:(?:public|weak)\s*)?["']([^"'\n]+)["']
+        //.*|/\*[\s\S]*?(?:\*/|\z)|\bimport\s*(?:(?:public|weak|option)\s*)?["']([^"'\n]+)["']
         """)]
     private static partial Regex Import();
 }

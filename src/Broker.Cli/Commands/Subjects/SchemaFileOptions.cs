@@ -37,11 +37,8 @@ internal sealed class SchemaFileOptions
     {
         string[] texts = parsed.GetRequiredValue(_files);
         string? subject = parsed.GetValue(_subject);
-        if (subject is null && texts is [var first, var second] && !first.Contains('=')
-            && (first == second || !(IsFile(first) || SchemaFormats.TryFromFileName(first, out _))))
-        {
+        if (subject is null && texts is [var first, var second] && !first.Contains('=') && IsSubject(first, second))
             (subject, texts) = (first, [second]);
-        }
 
         ReferenceSpec[] references = [.. (parsed.GetValue(_references) ?? []).Select(ParseReference)];
         if (references.CountBy(each => each.Name).FirstOrDefault(each => each.Value > 1).Key is { } repeated)
@@ -57,6 +54,20 @@ internal sealed class SchemaFileOptions
         ];
     }
 
+    /// <summary>
+    /// Whether two arguments are SUBJECT FILE. A subject may be an import path, but a mistyped file name must not
+    /// become one, so a missing schema file beside the second, or in a folder that exists, stays an error.
+    /// </summary>
+    internal static bool IsSubject(string first, string second)
+    {
+        if (IsFile(first))
+            return IsFile(second) && Path.GetFullPath(first) == Path.GetFullPath(second);
+        string? folder = Path.GetDirectoryName(first);
+        return !SchemaFormats.TryFromFileName(first, out _) || second == RecordInput.StandardInput
+            || Path.GetFileName(first) == Path.GetFileName(second)
+            || (IsFile(second) && folder != Path.GetDirectoryName(second) && !Directory.Exists(folder));
+    }
+
     private static bool IsFile(string path) => path == RecordInput.StandardInput || File.Exists(path);
 
     private static SchemaFile ParseFile(string text, string? subject)
@@ -64,7 +75,7 @@ internal sealed class SchemaFileOptions
         if (!IsFile(text) && text.Split('=', 2) is [var name, var path])
             (subject, text) = (name, path);
         if (!IsFile(text))
-            throw new UsageException($"{text}: no such file; write SUBJECT FILE, or SUBJECT=FILE for each file");
+            throw new UsageException($"{text}: no such file; if it is a subject, write SUBJECT=FILE");
         subject ??= text == RecordInput.StandardInput ? "" : Path.GetFileNameWithoutExtension(text);
         return subject.Length > 0 ? new(text, subject) : throw new UsageException($"{text}: name its subject");
     }

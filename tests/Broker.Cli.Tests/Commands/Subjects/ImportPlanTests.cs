@@ -38,6 +38,29 @@ public sealed class ImportPlanTests
         Assert.All(causes.Zip(conflicts), each => Assert.Contains(each.First, each.Second));
     }
 
+    [Fact]
+    public void Only_what_depends_on_a_conflict_is_left_out()
+    {
+        SchemaDefinition user = new(SchemaType.Avro, "\"int\"") { References = [new("X", "b", 1)] };
+        RegistrySnapshot source = Registry(Version("a", 1), Version("b", 2), new(new("c", 1, 9, user), false)) with
+        {
+            Settings = new Dictionary<(string?, string), string>
+            {
+                [(null, "validateFields")] = "false",
+                [("a", "normalize")] = "true",
+                [("a", "compatibilityGroup")] = "major",
+                [(":.test:a", "normalize")] = "true",
+            },
+        };
+
+        ImportPlan plan = new(source, Registry(Version("b", 3)));
+
+        Assert.Equal(["import a version 1, id 1", "set normalize of a to true"], plan.Changes);
+        Assert.Contains("refers to b version 1, which cannot be imported", plan.Conflicts[1]);
+        Assert.Contains("compatibilityGroup=major is not supported", Assert.Single(plan.Warnings));
+        Assert.True(plan.LeavesIdsFree);
+    }
+
     private static StoredVersion Version(string subject, int id, string text = "\"int\"") =>
         new(new(subject, 1, id, new(SchemaType.Avro, text)), IsDeleted: false);
 

@@ -43,12 +43,17 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
         await _source.DeleteVersionAsync("b", 1, token: Token);
         await _source.DeleteVersionAsync("b", 1, permanent: true, Token);
         await _source.SetCompatibilityAsync("b", CompatibilityLevel.FullTransitive, Token);
+        await _source.SetConfigAsync(null, "normalize", "true", Token);
+        await _source.SetConfigAsync("b", "normalize", "false", Token);
+        await _source.SetConfigAsync("b", "compatibilityPolicy", "LENIENT", Token);
         await _source.DeleteSubjectAsync("a", token: Token);
         await _source.DeleteSubjectAsync("z/size", token: Token);
 
         Assert.Contains("Would import 3 versions", (await ImportAsync("--plan")).Success());
+        Assert.Contains("Would import 2 versions", (await ImportAsync("--plan", "--subject", "a*")).Success());
+        Assert.Contains("missing or excluded", (await ImportAsync("--exclude", "z/*")).Output);
         Assert.Empty(await _target.ListSubjectsAsync(includeDeleted: true, token: Token));
-        Assert.Contains("Imported 3 versions", (await ImportAsync()).Success());
+        Assert.Contains("Looked up 1 versions; differences: 0\nImported 3 versions", (await ImportAsync()).Success());
         await AssertCopiedAsync();
 
         await _source.RegisterAsync("z/size", Enum("Size"), token: Token);
@@ -59,7 +64,7 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Conflicts_change_nothing_and_a_failure_restores_the_mode()
+    public async Task Conflicts_failures_and_differences_are_reported()
     {
         await _source.RegisterAsync("b", Enum("First"), token: Token);
         await _source.RegisterAsync("a", Enum("Second"), token: Token);
@@ -70,11 +75,23 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal(3, conflict.Code);
         Assert.Equal(["other"], await _target.ListSubjectsAsync(token: Token));
 
+        CliResult partial = await ImportAsync("--skip-conflicts");
+        Assert.Contains("skipped: b version 1", partial.Output);
+        Assert.Equal(3, partial.Code);
+        Assert.Equal(["a", "other"], await _target.ListSubjectsAsync(token: Token));
+
+        await _source.RegisterAsync("c", Enum("Third"), token: Token);
+        await _target.SetModeAsync(null, RegistryMode.Import, force: true, Token);
+        await _target.ImportAsync(new("a", 2, 9, Enum("Second")), Token);
+        await _target.SetModeAsync(null, RegistryMode.ReadWrite, token: Token);
+
         // The id stays taken, which no list shows.
         await _target.DeleteSubjectAsync("other", token: Token);
         await _target.DeleteSubjectAsync("other", permanent: true, Token);
         CliResult failure = await ImportAsync();
         Assert.Contains("importing b version 1 failed", failure.Error);
+        Assert.Contains("finds version 1 with id 2 in the source, but version 2 with id 9", failure.Output);
+        Assert.Equal(["a", "c"], await _target.ListSubjectsAsync(token: Token));
         Assert.Equal(1, failure.Code);
         Assert.Equal(RegistryMode.ReadWrite, await _target.GetModeAsync(token: Token));
     }
@@ -89,10 +106,12 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
 
     private async Task AssertCopiedAsync()
     {
-        RegistrySnapshot source = await RegistrySnapshot.ReadAsync(_source, null, Token);
-        RegistrySnapshot target = await RegistrySnapshot.ReadAsync(_target, null, Token);
+        RegistrySnapshot source = await RegistrySnapshot.ReadAsync(_source, null, ImportScope.All, Token);
+        RegistrySnapshot target = await RegistrySnapshot.ReadAsync(_target, null, ImportScope.All, Token);
         Assert.Equal(source.Versions.Values.ToHashSet(), target.Versions.Values.ToHashSet());
         Assert.Contains(target.Versions.Values, version => version.IsDeleted);
+        Assert.Equal(source.Settings.ToHashSet(), target.Settings.ToHashSet());
+        Assert.Equal(("true", "false"), (target.Settings[(null, "normalize")], target.Settings[("b", "normalize")]));
         Assert.Equal(CompatibilityLevel.None, target.Level);
         Assert.Equal(CompatibilityLevel.FullTransitive, target.Levels["b"]);
         Assert.Equal(RegistryMode.ReadWrite, await _target.GetModeAsync(token: Token));

@@ -98,6 +98,18 @@ public sealed class SchemaCommandTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
+    public void A_subject_may_look_like_a_path_but_a_mistyped_file_is_no_subject()
+    {
+        string file = Write("slot.proto", "");
+
+        string[] subjects = ["slots", "yard/slot.proto", "other.proto", "https://example.com/a.json", file];
+        Assert.All(subjects, subject => Assert.True(SchemaFileOptions.IsSubject(subject, file)));
+        Assert.True(SchemaFileOptions.IsSubject("slot.proto", "-"));
+        Assert.False(SchemaFileOptions.IsSubject(Write("crate.proto", ""), file));
+        Assert.False(SchemaFileOptions.IsSubject(Path.Combine(_files.FullName, "typo.proto"), file));
+    }
+
+    [Fact]
     public async Task A_subject_gets_its_own_level_and_mode()
     {
         CliResult result = await cli.RunAsync(
