@@ -75,6 +75,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<VersionSummary>))]
 [JsonSerializable(typeof(VersionDetail))]
 [JsonSerializable(typeof(SchemaUses))]
+[JsonSerializable(typeof(NewVersion))]
+[JsonSerializable(typeof(RegistrationResult))]
 [JsonSerializable(typeof(SignInMethods))]
 [JsonSerializable(typeof(SignInRequest))]
 [JsonSerializable(typeof(SignInStart))]

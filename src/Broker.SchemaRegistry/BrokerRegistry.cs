@@ -44,7 +44,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
 
     public RegistryService? Service => _service;
 
-    public ISchemaReader<ParsedSchema>? Reader => _service is { } service ? new RegistryReader(service) : null;
+    public ISchemaService<ParsedSchema>? Schemas => _service is { } service ? new RegistryAdapter(service) : null;
 
     public ISchemaValidator? Validator { get; private set; }
 

@@ -51,7 +51,10 @@ internal sealed class RegistryException(int code, string message) : SchemaReques
 /// <param name="IsForward">The earlier version cannot read the new data, rather than the reverse.</param>
 internal sealed record Conflict(int Version, bool IsForward, string Field, string Reason)
 {
-    public override string ToString() =>
-        (IsForward ? $"Version {Version} cannot read the new data" : $"Data of version {Version} is unreadable")
-        + $" at {Field}: {Reason}";
+    /// <summary>Whether it concerns a reserved field. The version is 0 if no earlier one reserves any.</summary>
+    public bool IsReservation { get; init; }
+
+    public override string ToString() => IsReservation ? $"Reserved field {Field}: {Reason}"
+        : (IsForward ? $"Version {Version} cannot read the new data" : $"Data of version {Version} is unreadable")
+            + $" at {Field}: {Reason}";
 }

@@ -34,12 +34,32 @@ internal sealed class RegistryService(
     public Task<SchemaInfo> GetSchemaAsync(CallContext call, int id) =>
         ReadEvenIfStaleAsync(state => Task.FromResult(access.RequireSchema(call, state, id).ToInfo()));
 
-    /// <summary>A Protobuf schema as a base64 descriptor. The caller has authorized the read.</summary>
-    public async Task<SchemaInfo> SerializeAsync(CallContext call, SchemaInfo schema) =>
-        schema.Format == SchemaFormat.Protobuf
-        && await GetParsedAsync(call with { IsAuthorized = true }, schema.Id) is ProtobufSchema parsed
-            ? schema with { Text = await worker.RunAsync(() => parsed.ToBase64Descriptor(), call.Cancellation) }
-            : schema;
+    /// <summary>The schema in one of Confluent's formats. The caller has authorized the read.</summary>
+    /// <param name="format">Ignored unless the schema's type has it, since clients send one for all types.</param>
+    public async Task<SchemaInfo> FormatAsync(CallContext call, SchemaInfo schema, string format)
+    {
+        Func<ParsedSchema, string>? print = (schema.Format, format.ToUpperInvariant()) switch
+        {
+            (SchemaFormat.Avro, "RESOLVED") when schema.References.Count > 0 => avro => avro.Resolve(),
+            (SchemaFormat.Protobuf, "SERIALIZED") => proto => ((ProtobufSchema)proto).ToBase64Descriptor(),
+            (SchemaFormat.Protobuf, "IGNORE_EXTENSIONS") => proto => ((ProtobufSchema)proto).ToTextWithoutExtensions(),
+            _ => null,
+        };
+        if (print is null)
+            return schema;
+
+        ParsedSchema parsed = await GetParsedAsync(call with { IsAuthorized = true }, schema.Id);
+        if (schema.Format == SchemaFormat.Avro && !access.CanReadReferences(call, view.State, schema.Id))
+            return schema;
+        try
+        {
+            return schema with { Text = await worker.RunAsync(() => print(parsed), call.Cancellation) };
+        }
+        catch (SchemaException e)
+        {
+            throw new RegistryException(RegistryException.InvalidSchema, e.Message);
+        }
+    }
 
     public async Task<SubjectVersion[]> ListUsesAsync(CallContext call, int id, Deleted deleted = Deleted.Exclude)
     {
@@ -114,14 +134,12 @@ internal sealed class RegistryService(
     public Task<VersionInfo> FindAsync(CallContext call, string subject, SchemaRequest request, Deleted deleted)
     {
         access.RequireReadOrWrite(call, subject, request);
-        return ReadEvenIfStaleAsync(state => worker.RunAsync(
-            () =>
-            {
-                Lookup.RequireSubject(state, subject, deleted);
-                var candidate = new Candidate(state, subject, request);
-                return InfoOf(state, candidate.FindIn(state, deleted) ?? throw NotInSubject(subject));
-            },
-            call.Cancellation));
+        return ReadEvenIfStaleAsync(state => CompareAsync(call, token =>
+        {
+            Lookup.RequireSubject(state, subject, deleted);
+            var candidate = new Candidate(state, subject, request);
+            return InfoOf(state, candidate.FindIn(state, deleted, token) ?? throw NotInSubject(subject));
+        }));
     }
 
     /// <param name="version">Null for the versions that a registration would check.</param>
@@ -133,18 +151,23 @@ internal sealed class RegistryService(
         SubjectVersion? only = version is null ? null
             : version == Latest ? state.LatestOf(subject, Deleted.Exclude)
             : Lookup.Version(state, subject, version.Value, Deleted.Exclude);
-        using var expiry = new CancellationTokenSource(Timeout, time);
-        try
+        return await CompareAsync(
+            call, token => new Candidate(state, subject, request).FindConflicts(state, parser, only, token));
+    }
+
+    /// <summary>What a registration would do: return a version that the subject has, or fail with conflicts.</summary>
+    public async Task<(int? Existing, IReadOnlyList<Conflict> Conflicts)> PreviewAsync(
+        CallContext call, string subject, SchemaRequest request)
+    {
+        access.RequireReadOrWrite(call, subject, request);
+        Lookup.RequireValidName(subject);
+        RegistryState state = await view.SyncAsync(Timeout);
+        return await CompareAsync(call, token =>
         {
-            return await worker.RunAsync(
-                () => new Candidate(state, subject, request).FindConflicts(state, parser, only, expiry.Token),
-                call.Cancellation);
-        }
-        catch (OperationCanceledException) when (expiry.IsCancellationRequested)
-        {
-            throw new RegistryException(
-                RegistryException.TimedOut, "The check timed out. Retry, or delete old versions of the subject.");
-        }
+            var candidate = new Candidate(state, subject, request);
+            int? existing = candidate.FindRepeated(state, token)?.Version;
+            return (existing, existing is null ? candidate.FindConflicts(state, parser, only: null, token) : []);
+        });
     }
 
     public async Task<VersionInfo> RegisterAsync(CallContext call, string subject, SchemaRequest request)
@@ -167,14 +190,12 @@ internal sealed class RegistryService(
             added => $"version={added.Version.Version} id={added.Schema.Id}");
         return new VersionInfo(subject, version.Version, version.IsDeleted, schema.ToInfo());
 
-        Task<Prepared> FindExistingAsync(RegistryState state) => worker.RunAsync(
-            () =>
-            {
-                var candidate = new Candidate(state, subject, request);
-                SubjectVersion? same = Registration.FindExisting(state, candidate);
-                return new Prepared(candidate, same is null ? null : InfoOf(state, same));
-            },
-            call.Cancellation);
+        Task<Prepared> FindExistingAsync(RegistryState state) => CompareAsync(call, token =>
+        {
+            var candidate = new Candidate(state, subject, request);
+            SubjectVersion? same = Registration.FindExisting(state, candidate, token);
+            return new Prepared(candidate, same is null ? null : InfoOf(state, same));
+        });
     }
 
     public Task<int[]> DeleteSubjectAsync(CallContext call, string subject, bool isPermanent)
@@ -198,7 +219,7 @@ internal sealed class RegistryService(
     public async Task<SubjectConfig> GetConfigAsync(CallContext call, string? subject, bool defaultToGlobal)
     {
         (SubjectConfig own, SubjectConfig effective) = await ReadConfigAsync(call, subject);
-        return subject is null || defaultToGlobal || own is not { Compatibility: null, Normalize: null }
+        return subject is null || defaultToGlobal || own.HasConfig
             ? effective
             : throw ConfigRules.NoCompatibility(subject);
     }
@@ -211,10 +232,11 @@ internal sealed class RegistryService(
             : own.Mode ?? throw ConfigRules.NoMode(subject);
     }
 
-    public Task<SubjectConfig> SetConfigAsync(
-        CallContext call, string? subject, CompatibilityLevel? level, bool? normalize) => AlterAsync(
-        call, "AlterSchemaConfig", subject, draft => ConfigRules.SetConfig(draft, subject ?? "", level, normalize),
-        $"compatibility={level?.Name()} normalize={normalize}");
+    public Task<SubjectConfig> SetConfigAsync(CallContext call, SubjectConfig change) => AlterAsync(
+        call, "AlterSchemaConfig", change.Subject == "" ? null : change.Subject,
+        draft => ConfigRules.SetConfig(draft, change),
+        $"compatibility={change.Compatibility?.Name()} normalize={change.Normalize}"
+        + (change.HasPolicies ? $" validateFields={change.ValidateFields} lenient={change.IsLenient}" : ""));
 
     public Task<SubjectConfig> DeleteConfigAsync(CallContext call, string? subject) => AlterAsync(
         call, "DeleteSchemaConfig", subject, draft => ConfigRules.DeleteConfig(draft, subject ?? ""), "");
@@ -237,6 +259,21 @@ internal sealed class RegistryService(
 
     private static RegistryException NotInSubject(string subject) =>
         new(RegistryException.SchemaNotFound, $"Schema not found in subject '{subject}'.");
+
+    /// <summary>Runs work that may parse every version of a subject, within the timeout.</summary>
+    private async Task<T> CompareAsync<T>(CallContext call, Func<CancellationToken, T> compare)
+    {
+        using var expiry = new CancellationTokenSource(Timeout, time);
+        try
+        {
+            return await worker.RunAsync(() => compare(expiry.Token), call.Cancellation);
+        }
+        catch (OperationCanceledException) when (expiry.IsCancellationRequested)
+        {
+            throw new RegistryException(
+                RegistryException.TimedOut, "The check timed out. Retry, or delete old versions of the subject.");
+        }
+    }
 
     private async Task<(SubjectConfig Own, SubjectConfig Effective)> ReadConfigAsync(CallContext call, string? subject)
     {

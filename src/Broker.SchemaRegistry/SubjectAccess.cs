@@ -31,6 +31,21 @@ internal sealed class SubjectAccess(Authorizer authorizer, AuditLog audit)
                 : schema;
     }
 
+    /// <summary>Whether the caller may read all direct and indirect references of a schema.</summary>
+    public bool CanReadReferences(CallContext call, RegistryState state, int id)
+    {
+        HashSet<int> seen = [];
+        for (Stack<int> pending = new([id]); pending.TryPop(out int next);)
+        {
+            if (!state.Schemas.TryGetValue(next, out var schema) || (next != id && !CanRead(call, state, next)))
+                return false;
+            foreach (int used in schema.References.Select(each => each.Id).Where(seen.Add))
+                pending.Push(used);
+        }
+
+        return true;
+    }
+
     public void RequireReadOrWrite(in CallContext call, string subject, SchemaRequest request)
     {
         if (!Allows(call, AclOperation.Write, subject))

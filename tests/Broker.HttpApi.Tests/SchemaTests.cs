@@ -144,6 +144,25 @@ public sealed class SchemaTests(ApiCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task A_version_is_checked_and_then_registered()
+    {
+        const string Route = "POST subjects/added%2Fa/versions", Check = Route + "?dryRun=true";
+        static string Body(string type) =>
+            $"{{'type':'PROTOBUF','schema':'message M {{ optional {type} a = 1; }}{new string(' ', 40_000)}'}}";
+
+        Assert.Null((await Api.OkAsync(Check, Body("bool")))["version"]);
+        (await Api.SendAsync("GET subjects/added%2Fa")).Problem(404, "not found");
+        Assert.Equal(1, (int)(await Api.OkAsync(Route, Body("bool")))["version"]!);
+        Assert.Equal(1, (int)(await Api.OkAsync(Check, Body("bool")))["version"]!);
+        Assert.Contains("M.a", $"{(await Api.OkAsync(Check, Body("string")))["incompatibilities"]}");
+        (await Api.SendAsync(Route, Body("string"))).Problem(409, "M.a");
+        (await Api.SendAsync(Check, Body("strng"))).Problem(400, "strng");
+        (await Api.SendAsync(Route, "{'schema':'1','type':'XML'}")).Problem(400, "PROTOBUF");
+        (await Api.SendAsync(Route, "{'schema':'1','references':[null]}")).Problem(400, "reference");
+        (await Api.SendAsync(Route, "{'schema':null}")).Problem(400, "schema");
+    }
+
+    [Fact]
     public async Task Subjects_and_versions_are_described()
     {
         await _registry.SetCompatibilityAsync("view/a", CompatibilityLevel.None, Token);

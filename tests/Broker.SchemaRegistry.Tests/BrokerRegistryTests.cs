@@ -202,9 +202,13 @@ public sealed class BrokerRegistryTests
             await alice.RefusedAsync(40301, line, """{"schema":"\"int\"","compatibility":"NONE","mode":"READONLY"}""");
         }
 
-        await alice.RefusedAsync(
-            40301, "POST /subjects/alice-peek/versions",
-            """{"schema":"\"Hidden\"","references":[{"name":"Hidden","subject":"hidden","version":1}]}""");
+        const string Peek =
+            """{"schema":"[\"Hidden\"]","references":[{"name":"Hidden","subject":"hidden","version":1}]}""";
+        await alice.RefusedAsync(40301, "POST /subjects/alice-peek/versions", Peek);
+        await admin.TextAsync("PUT /config/shared", """{"compatibility":"NONE"}""");
+        await admin.TextAsync("POST /subjects/shared/versions", Peek);
+        Assert.DoesNotContain("fields", await alice.TextAsync("GET /subjects/shared/versions/2?format=resolved"));
+        Assert.Contains("fields", await admin.TextAsync("GET /subjects/shared/versions/2?format=resolved"));
         Assert.Contains(audit.Lines, line => line.Contains("RegisterSchema\" resource=\"Subject:alice-value"));
         Assert.Contains(audit.Lines, line => line.Contains("operation=\"Delete\" resource=\"Subject:shared\""));
 

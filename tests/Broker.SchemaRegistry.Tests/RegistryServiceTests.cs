@@ -52,7 +52,8 @@ public sealed class RegistryServiceTests : IDisposable
     {
         await _bench.RegisterAsync("s", Record("R", "k:int", "a:int=0"));
         await _bench.RegisterAsync("s", Record("R", "k:int", "b:int=0"));
-        await Service.SetConfigAsync(Caller, "s", (CompatibilityLevel)Array.IndexOf(ConfigNames.Levels, name), null);
+        await Service.SetConfigAsync(
+            Caller, new("s") { Compatibility = (CompatibilityLevel)Array.IndexOf(ConfigNames.Levels, name) });
 
         Assert.Equal(adds, await FitsAsync("k:int", "b:int=0", "required:int"));
         Assert.Equal(drops, await FitsAsync("b:int=0"));
@@ -95,7 +96,7 @@ public sealed class RegistryServiceTests : IDisposable
 
         Assert.Equal(await _bench.RegisterAsync("s", one), await _bench.RegisterAsync("s", other));
 
-        await Service.SetConfigAsync(Caller, null, null, normalize: true);
+        await Service.SetConfigAsync(Caller, new("") { Normalize = true });
         Assert.Equal(1, (await Service.FindAsync(Caller, "s", other with { Normalize = false }, default)).Version);
     }
 
@@ -233,7 +234,7 @@ public sealed class RegistryServiceTests : IDisposable
         Assert.Equal(1, await _bench.RegisterAsync("s", First));
         await RefusedAsync(NotPermitted, () => _bench.RegisterAsync("s", Second));
         await RefusedAsync(NotPermitted, () => Service.DeleteSubjectAsync(Caller, "s", false));
-        await RefusedAsync(NotPermitted, () => Service.SetConfigAsync(Caller, "s", CompatibilityLevel.None, null));
+        await RefusedAsync(NotPermitted, () => Service.SetConfigAsync(Caller, new("s") { Normalize = true }));
 
         await Service.SetModeAsync(Caller, "s", RegistryMode.ReadWrite, force: false);
         await _bench.RegisterAsync("s", Second);

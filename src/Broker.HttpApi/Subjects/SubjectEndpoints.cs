@@ -14,7 +14,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Broker.HttpApi.Subjects;
 
-/// <summary>A view of the schema registry for the console. Changes go through the registry's own API.</summary>
+/// <summary>The schema registry for the console. Deletes and configs go through the registry's own API.</summary>
 internal static class SubjectEndpoints
 {
     private const int MaxUses = 1000;
@@ -27,6 +27,8 @@ internal static class SubjectEndpoints
         routes.MapGet("/subjects/{subject}", DescribeAsync).WithName("getSubject").WithSummary("Describe a subject");
         routes.MapGet("/subjects/{subject}/versions", ListVersionsAsync)
             .WithName("listVersions").WithSummary("List a subject's versions, newest first");
+        routes.MapPost("/subjects/{subject}/versions", RegisterAsync).Accepts<NewVersion>(JsonBody.MediaType)
+            .WithName("registerVersion").WithSummary("Register a schema, or check its compatibility");
         routes.MapGet("/subjects/{subject}/versions/{version}", GetVersionAsync)
             .WithName("getVersion").WithSummary("Get one version's schema");
         routes.MapGet("/schemas/{id}", GetSchemaAsync)
@@ -45,7 +47,7 @@ internal static class SubjectEndpoints
 
     internal static async Task<SubjectSummary> DescribeAsync(ApiCall call, string subject)
     {
-        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        ISchemaService<ParsedSchema> registry = RegistryAccess.Of(call);
         int[] all = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         int[]? live = await OptionalAsync(registry.ListVersionsAsync(call.Context, subject));
         int latest = (live ?? all).Max();
@@ -64,7 +66,7 @@ internal static class SubjectEndpoints
     internal static async Task<Page<VersionSummary>> ListVersionsAsync(
         ApiCall call, string subject, string? after, int? limit)
     {
-        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        ISchemaService<ParsedSchema> registry = RegistryAccess.Of(call);
         int[] numbers = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         Page<int> page = Paging.Of(
             numbers, number => number.ToString("D10", CultureInfo.InvariantCulture), after, limit, descending: true);
@@ -78,7 +80,7 @@ internal static class SubjectEndpoints
 
     internal static async Task<VersionDetail> GetVersionAsync(ApiCall call, string subject, string version)
     {
-        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        ISchemaService<ParsedSchema> registry = RegistryAccess.Of(call);
         int[] all = await registry.ListVersionsAsync(call.Context, subject, withDeleted: true);
         int[] live = await OptionalAsync(registry.ListVersionsAsync(call.Context, subject)) ?? all;
         int number = version == "latest" ? live.Max()
@@ -89,9 +91,26 @@ internal static class SubjectEndpoints
         return new VersionDetail(number, previous, found.IsDeleted, SchemaText.Of(found.Schema));
     }
 
+    internal static async Task<RegistrationResult> RegisterAsync(ApiCall call, string subject, bool? dryRun)
+    {
+        // A schema is longer than the strings of other admin requests.
+        using var body = new JsonBody(call);
+        await body.ReceiveAsync(Math.Min(SchemaLimits.MaxTotalBytes, call.Limits.MaxRequestBytes));
+        SchemaView schema = body.Parse(ApiJson.Default.NewVersion, hasRecords: true).ToView();
+        ISchemaService<ParsedSchema> registry = RegistryAccess.Of(call);
+        if (dryRun == true)
+        {
+            (int? existing, string[] conflicts) = await registry.PreviewAsync(call.Context, subject, schema);
+            return new RegistrationResult(existing, Id: null, conflicts);
+        }
+
+        (int version, int id) = await registry.RegisterAsync(call.Context, subject, schema);
+        return new RegistrationResult(version, id, []);
+    }
+
     internal static async Task<SchemaUses> GetSchemaAsync(ApiCall call, int id)
     {
-        ISchemaReader<ParsedSchema> registry = RegistryAccess.Of(call);
+        ISchemaService<ParsedSchema> registry = RegistryAccess.Of(call);
         SchemaView schema = await registry.GetSchemaAsync(call.Context, id);
         var uses = await registry.ListUsesAsync(call.Context, id);
         return new SchemaUses(

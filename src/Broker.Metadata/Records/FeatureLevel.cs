@@ -114,6 +114,9 @@ public static class FeatureLevel
     /// <summary>The schema registry's topic, the routed call that writes it, and schema validation.</summary>
     public const int SchemaRegistry = 9;
 
+    /// <summary>A subject's validateFields and compatibilityPolicy, and schemas that 1.0.0 cannot parse.</summary>
+    public const int SchemaPolicies = 10;
+
     /// <summary>A committed offset stores its topic's id.</summary>
     public const int OffsetTopicIds = 9;
 

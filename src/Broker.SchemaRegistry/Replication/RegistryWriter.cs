@@ -103,7 +103,10 @@ internal sealed class RegistryWriter(
 
     private (List<Action>, (byte[], byte[]?)[]) Plan(RegistryState state, Write[] writes, Guid token)
     {
-        var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes());
+        var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes())
+        {
+            CheckNewer = log.CheckNewer,
+        };
         List<Action> completions = [];
         foreach (Write write in writes.Where(each => !each.IsOver).TakeWhile(_ => draft.Bytes < MaxBatchBytes))
         {

@@ -42,24 +42,28 @@ internal static class RequestJson
         };
     }
 
-    public static (CompatibilityLevel? Level, bool? Normalize) ReadConfig(JsonElement body)
+    public static SubjectConfig ReadConfig(JsonElement body, string subject)
     {
         if (Array.Find(UnsupportedConfigs, name => !IsEmpty(Member(body, name))) is { } unsupported)
             throw new RegistryException(NotPermitted, $"The config '{unsupported}' is not supported.");
 
-        bool? normalize = Member(body, "normalize")?.ValueKind switch
+        var config = new SubjectConfig(subject)
         {
-            null => null,
-            JsonValueKind.True => true,
-            JsonValueKind.False => false,
-            _ => throw new RegistryException(InvalidCompatibility, "'normalize' must be true or false."),
+            Normalize = Flag(body, "normalize"),
+            ValidateFields = Flag(body, "validateFields"),
+            IsLenient = Member(body, "compatibilityPolicy") is null
+                ? null
+                : Choice(body, "compatibilityPolicy", ConfigNames.Policies, InvalidCompatibility) == 1,
         };
         string name = Member(body, "compatibility") is null && Member(body, "compatibilityLevel") is not null
             ? "compatibilityLevel"
             : "compatibility";
-        return Member(body, name) is null && normalize is not null
-            ? (null, normalize)
-            : ((CompatibilityLevel)Choice(body, name, ConfigNames.Levels, InvalidCompatibility), normalize);
+        return Member(body, name) is null && config.HasConfig
+            ? config
+            : config with
+            {
+                Compatibility = (CompatibilityLevel)Choice(body, name, ConfigNames.Levels, InvalidCompatibility),
+            };
     }
 
     public static RegistryMode ReadMode(JsonElement body) =>
@@ -122,6 +126,14 @@ internal static class RequestJson
         null => null,
         { ValueKind: JsonValueKind.String } value => value.GetString(),
         _ => throw new RegistryException(error, $"'{name}' must be a JSON string."),
+    };
+
+    private static bool? Flag(JsonElement parent, string name) => Member(parent, name)?.ValueKind switch
+    {
+        null => null,
+        JsonValueKind.True => true,
+        JsonValueKind.False => false,
+        _ => throw new RegistryException(InvalidCompatibility, $"'{name}' must be true or false."),
     };
 
     private static int? Number(JsonElement parent, string name) => Member(parent, name) switch

@@ -42,6 +42,10 @@ internal static class ResponseJson
             json.WriteString(levelName, level.Name());
         if (config.Normalize is { } normalize)
             json.WriteBoolean("normalize", normalize);
+        if (config.ValidateFields is { } validateFields)
+            json.WriteBoolean("validateFields", validateFields);
+        if (config.IsLenient is { } isLenient)
+            json.WriteString("compatibilityPolicy", ConfigNames.Policies[isLenient ? 1 : 0]);
         json.WriteEndObject();
     }
 

@@ -155,17 +155,18 @@ internal sealed class RestRoutes(RestCall call, CallContext caller, RegistryServ
 
     private async Task SetConfigAsync(string? subject)
     {
-        (CompatibilityLevel? level, bool? normalize) = await call.ReadAsync(RequestJson.ReadConfig);
-        SubjectConfig config = await registry.SetConfigAsync(caller, subject, level, normalize);
+        SubjectConfig change = await call.ReadAsync(body => RequestJson.ReadConfig(body, subject ?? ""));
+        SubjectConfig config = await registry.SetConfigAsync(caller, change);
         await call.RespondAsync(json => ResponseJson.WriteConfig(json, config, "compatibility"));
     }
 
     private async Task<SchemaInfo> FormatAsync(SchemaInfo schema)
     {
         call.Hold(schema);
-        return call.Text("format").Equals("serialized", StringComparison.OrdinalIgnoreCase)
-            ? await registry.SerializeAsync(caller, schema)
-            : schema;
+        SchemaInfo formatted = await registry.FormatAsync(caller, schema, call.Text("format"));
+        if (formatted.Text.Length > schema.Text.Length)
+            call.Hold(formatted);
+        return formatted;
     }
 
     private async Task RespondAsync(VersionInfo version)

@@ -11,6 +11,9 @@ internal sealed class Candidate
 {
     private const int MaxConflicts = 100;
 
+    /// <summary>Characters of the names and subjects of direct references, which one record of the log holds.</summary>
+    private const int MaxReferencesLength = 200_000;
+
     /// <summary>A small request can refer to large schemas, and many requests may wait for the log.</summary>
     private const int MaxRetainedBytes = 128 << 10;
 
@@ -18,9 +21,12 @@ internal sealed class Candidate
     private readonly string _text;
     private readonly string? _warning;
     private readonly bool _isNormalized;
+    private readonly bool _isDescriptor;
+    private readonly SchemaIdentities _identities = new();
 
     /// <summary>Saves the work when a registration is planned again after another broker's write.</summary>
-    private readonly Dictionary<(UInt128 Other, bool IsForward), IReadOnlyList<Incompatibility>> _checked = [];
+    private readonly Dictionary<(UInt128 Other, bool IsForward, bool IsLenient), IReadOnlyList<Incompatibility>>
+        _checked = [];
 
     /// <exception cref="RegistryException">The schema or a reference is invalid.</exception>
     public Candidate(RegistryState state, string subject, SchemaRequest request)
@@ -31,9 +37,12 @@ internal sealed class Candidate
         StoredReference[] sorted = [.. references.OrderBy(each => each.Name, StringComparer.Ordinal)];
         if (references.DistinctBy(each => each.Name).Count() != references.Length)
             throw SchemaParser.Invalid("two references have the same name.");
+        if (references.Sum(each => each.Name.Length + each.Subject.Length) > MaxReferencesLength)
+            throw SchemaParser.Invalid($"its references have over {MaxReferencesLength} characters. Use fewer.");
 
         ParsedSchema parsed = SchemaParser.Parse(state, request.Format, request.Text, references);
-        _warning = parsed.Warning;
+        (_warning, NewerFeature) = (parsed.Warning, parsed.NewerFeature);
+        _isDescriptor = parsed is ProtobufSchema { IsFromDescriptor: true };
         _parsed = parsed.EstimatedBytes <= MaxRetainedBytes ? parsed : null;
         _text = _isNormalized ? parsed.Normalized : parsed.Canonical;
         UInt128 normalized = HashOf(request.Format, parsed.Normalized, sorted);
@@ -54,15 +63,26 @@ internal sealed class Candidate
     /// <summary>Without an id and a text.</summary>
     public StoredSchema Schema { get; }
 
+    /// <inheritdoc cref="ParsedSchema.NewerFeature"/>
+    public string? NewerFeature { get; }
+
     public StoredSchema ToStored(int id) => (Schema with { Id = id }).WithText(_text);
 
-    /// <summary>The latest version of the subject that has this schema. Absent metadata matches any.</summary>
-    public SubjectVersion? FindIn(RegistryState state, Deleted deleted) => state.Equivalents(Schema)
-        .Where(each => (_isNormalized || each.Hash == Schema.Hash)
-            && (Schema.Metadata is null || each.Metadata == Schema.Metadata))
-        .SelectMany(each => state.UsesOf(each.Id, Subject))
-        .Where(each => each.Matches(deleted))
-        .MaxBy(each => (!each.IsDeleted, each.Version));
+    /// <summary>The version for a lookup: the closest match, and of those the latest.</summary>
+    public SubjectVersion? FindIn(RegistryState state, Deleted deleted, CancellationToken token) =>
+        FindText(state, deleted)
+        ?? FindSpellings(state, deleted, SchemaMatch.None, token).FirstOrDefault()
+        ?? FindSpellings(state, deleted, SchemaMatch.Generated, token).FirstOrDefault();
+
+    /// <summary>
+    /// The version that a registration would repeat. It is stricter than a lookup, so that a new reference or a new
+    /// hint for code generators can be registered.
+    /// </summary>
+    public SubjectVersion? FindRepeated(RegistryState state, CancellationToken token) =>
+        FindText(state, Deleted.Exclude)
+        ?? FindSpellings(state, Deleted.Exclude, _isDescriptor ? SchemaMatch.Generated : SchemaMatch.None, token)
+            .FirstOrDefault(each => Schema.References.Length == 0
+                || OwnReferences(Schema).SetEquals(OwnReferences(state.Schemas[each.Id])));
 
     /// <summary>Checks the schema as a registration does. Empty if it is compatible.</summary>
     /// <param name="only">The version to check against, in place of those that the level selects.</param>
@@ -73,7 +93,8 @@ internal sealed class Candidate
         if (_warning is not null)
             throw SchemaParser.Invalid(_warning);
 
-        CompatibilityLevel level = state.EffectiveConfig(Subject).Compatibility!.Value;
+        SubjectConfig config = state.EffectiveConfig(Subject);
+        (CompatibilityLevel level, bool isLenient) = (config.Compatibility!.Value, config.IsLenient == true);
         bool backward = level is not (CompatibilityLevel.Forward or CompatibilityLevel.ForwardTransitive);
         bool forward = level is not (CompatibilityLevel.Backward or CompatibilityLevel.BackwardTransitive);
         bool isTransitive = level is CompatibilityLevel.BackwardTransitive or CompatibilityLevel.ForwardTransitive
@@ -85,6 +106,14 @@ internal sealed class Candidate
 
         List<Conflict> conflicts = [];
         ParsedSchema? own = _parsed;
+        if (config.ValidateFields == true)
+        {
+            IEnumerable<SubjectVersion> before = state.VersionsOf(Subject, Deleted.Exclude).Reverse()
+                .SkipWhile(each => each.Version > only?.Version);
+            own = Parse(state);
+            conflicts.AddRange(ReservedFields.Check(state, own, Schema.Metadata, before).Take(MaxConflicts));
+        }
+
         foreach (SubjectVersion version in earlier.TakeWhile(_ => conflicts.Count < MaxConflicts))
         {
             token.ThrowIfCancellationRequested();
@@ -99,11 +128,12 @@ internal sealed class Candidate
         void Check(SubjectVersion version, bool isForward)
         {
             StoredSchema other = state.Schemas[version.Id];
-            if (!_checked.TryGetValue((other.Hash, isForward), out IReadOnlyList<Incompatibility>? found))
+            if (!_checked.TryGetValue((other.Hash, isForward, isLenient), out IReadOnlyList<Incompatibility>? found))
             {
                 ParsedSchema old = parser.Get(state, other);
-                own ??= SchemaParser.Parse(state, Schema.Format, _text, Schema.References);
-                _checked[(other.Hash, isForward)] = found = isForward ? old.CheckCanRead(own) : own.CheckCanRead(old);
+                own ??= Parse(state);
+                _checked[(other.Hash, isForward, isLenient)] = found =
+                    isForward ? old.CheckCanRead(own, isLenient) : own.CheckCanRead(old, isLenient);
             }
 
             conflicts.AddRange(found.Select(each => new Conflict(version.Version, isForward, each.Path, each.Reason)));
@@ -112,6 +142,42 @@ internal sealed class Candidate
 
     public static RegistryException MissingReference(string name, string subject, int version) => SchemaParser.Invalid(
         $"reference '{name}' needs version {version} of subject '{subject}', which does not exist or is deleted.");
+
+    private SubjectVersion? FindText(RegistryState state, Deleted deleted) => state.Equivalents(Schema)
+        .Where(each => (_isNormalized || each.Hash == Schema.Hash) && FitsMetadata(each))
+        .SelectMany(each => state.UsesOf(each.Id, Subject))
+        .Where(each => each.Matches(deleted))
+        .MaxBy(each => (!each.IsDeleted, each.Version));
+
+    /// <summary>A cancelled search has not been in vain: the identities of stored schemas are kept.</summary>
+    private IEnumerable<SubjectVersion> FindSpellings(
+        RegistryState state, Deleted deleted, SchemaMatch match, CancellationToken token)
+    {
+        match |= _isNormalized ? SchemaMatch.Normalized : SchemaMatch.None;
+        foreach (SubjectVersion version in state.VersionsOf(Subject, deleted).Reverse().OrderBy(each => each.IsDeleted))
+        {
+            token.ThrowIfCancellationRequested();
+            StoredSchema other = state.Schemas[version.Id];
+            if (other.Format == Schema.Format && FitsMetadata(other)
+                && _identities.Get(match, () => Parse(state)) is { } own
+                && own == SchemaIdentities.Of(state, other, match))
+            {
+                yield return version;
+            }
+        }
+    }
+
+    private bool FitsMetadata(StoredSchema other) => Schema.Metadata is null || other.Metadata == Schema.Metadata;
+
+    private ParsedSchema Parse(RegistryState state) =>
+        _parsed ?? SchemaParser.Parse(state, Schema.Format, _text, Schema.References);
+
+    /// <summary>Clients differ in whether they register the built-in imports.</summary>
+    private static HashSet<StoredReference> OwnReferences(StoredSchema schema) =>
+    [
+        .. schema.References.Where(each => !ProtobufSchema.IsBuiltInImport(each.Name)
+            && !each.Name.StartsWith("google/protobuf/", StringComparison.Ordinal)),
+    ];
 
     private static StoredReference Resolve(RegistryState state, SchemaFormat format, ReferenceInfo reference)
     {

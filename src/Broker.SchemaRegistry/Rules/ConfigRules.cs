@@ -24,12 +24,18 @@ internal static class ConfigRules
         new(ModeNotConfigured, $"{Describe(subject)} has no mode of its own.");
 
     /// <summary>Null values remain as they are.</summary>
-    public static SubjectConfig SetConfig(Draft draft, string subject, CompatibilityLevel? level, bool? normalize)
+    public static SubjectConfig SetConfig(Draft draft, SubjectConfig change)
     {
-        RequireWritable(draft.State, subject);
-        SubjectConfig own = draft.State.OwnConfig(subject);
-        return Store(
-            draft, own with { Compatibility = level ?? own.Compatibility, Normalize = normalize ?? own.Normalize });
+        RequireWritable(draft.State, change.Subject);
+        if (change.HasPolicies && draft.CheckNewer("Setting validateFields or compatibilityPolicy") is { } tooEarly)
+        {
+            // Until then, the defaults apply everywhere.
+            change = change is { ValidateFields: true } or { IsLenient: true }
+                ? throw new RegistryException(NotPermitted, tooEarly)
+                : change with { ValidateFields = null, IsLenient = null };
+        }
+
+        return Store(draft, change.Or(draft.State.OwnConfig(change.Subject)));
     }
 
     /// <summary>Returns the config that applied before.</summary>
@@ -37,9 +43,9 @@ internal static class ConfigRules
     {
         RequireWritable(draft.State, subject);
         SubjectConfig own = draft.State.OwnConfig(subject), before = draft.State.EffectiveConfig(subject);
-        if (subject != "" && own is { Compatibility: null, Normalize: null })
+        if (subject != "" && !own.HasConfig)
             throw NoSubject(subject);
-        Store(draft, own with { Compatibility = null, Normalize = null });
+        Store(draft, new(subject) { Mode = own.Mode });
         return before;
     }
 

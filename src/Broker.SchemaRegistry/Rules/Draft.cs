@@ -28,6 +28,9 @@ internal sealed class Draft
 
     public RegistryState State { get; private set; }
 
+    /// <inheritdoc cref="Server.Routing.Schemas.ISchemaLog.CheckNewer"/>
+    public Func<string, string?> CheckNewer { get; init; } = _ => null;
+
     public bool IsEmpty => _changes.Count == 0;
 
     /// <summary>An upper bound of the size of the changes in the log.</summary>

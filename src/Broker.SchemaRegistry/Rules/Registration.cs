@@ -13,12 +13,12 @@ internal static class Registration
     public const int MaxFollowedId = 2_000_000_000;
 
     /// <summary>The version that makes the request a repetition, or null.</summary>
-    public static SubjectVersion? FindExisting(RegistryState state, Candidate candidate)
+    public static SubjectVersion? FindExisting(RegistryState state, Candidate candidate, CancellationToken token)
     {
         (int? id, int? version) = (candidate.Request.Id, candidate.Request.Version);
         if (id is null || version is null)
         {
-            return candidate.FindIn(state, Deleted.Exclude) is { } found
+            return candidate.FindRepeated(state, token) is { } found
                 && found.Id == (id ?? found.Id) && found.Version == (version ?? found.Version)
                     ? found
                     : null;
@@ -34,7 +34,7 @@ internal static class Registration
         Draft draft, Candidate candidate, SchemaParser parser, CancellationToken token)
     {
         (RegistryState state, string subject) = (draft.State, candidate.Subject);
-        if (FindExisting(state, candidate) is { } existing)
+        if (FindExisting(state, candidate, token) is { } existing)
             return (existing, state.Schemas[existing.Id]);
 
         bool isImport = ConfigRules.RequireWritable(state, subject) == RegistryMode.Import;
@@ -50,6 +50,9 @@ internal static class Registration
             if (state.FindVersion(target, number) is not { } found || found.Id != id || (found.IsDeleted && !isImport))
                 throw Candidate.MissingReference(name, target, number);
         }
+
+        if (candidate.NewerFeature is { } feature && draft.CheckNewer($"A schema with {feature}") is { } tooEarly)
+            throw new RegistryException(InvalidSchema, tooEarly);
 
         int version = ChooseVersion(state, candidate, isImport);
         if (!isImport && candidate.FindConflicts(state, parser, only: null, token) is [_, ..] conflicts)

@@ -77,7 +77,9 @@ internal sealed class SchemaParser(long maxBytes)
             if (!names.Add(reference.Name))
                 continue;
 
-            StoredSchema schema = state.Schemas[reference.Id];
+            // A waiting registration can outlast a schema that it refers to.
+            StoredSchema schema = state.Schemas.GetValueOrDefault(reference.Id)
+                ?? throw Candidate.MissingReference(reference.Name, reference.Subject, reference.Version);
             if (names.Count > SchemaLimits.MaxReferences || (bytes += schema.Length) > SchemaLimits.MaxTotalBytes)
             {
                 throw Invalid($"its direct and indirect references exceed {SchemaLimits.MaxReferences} schemas or "

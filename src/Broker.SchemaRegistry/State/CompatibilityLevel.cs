@@ -31,6 +31,8 @@ internal static class ConfigNames
 
     public static readonly string[] Modes = ["READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"];
 
+    public static readonly string[] Policies = ["STRICT", "LENIENT"];
+
     public static string Name(this CompatibilityLevel level) => Levels[(int)level];
 
     public static string Name(this RegistryMode mode) => Modes[(int)mode];

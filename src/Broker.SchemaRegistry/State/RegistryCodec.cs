@@ -13,6 +13,9 @@ internal static class RegistryCodec
     private const sbyte FormatVersion = 1;
     private const sbyte Unset = -1;
 
+    /// <summary>Only for a config that needs its two further settings, from feature level 10.</summary>
+    private const sbyte PolicyFormatVersion = 2;
+
     private static readonly SchemaFormat[] Formats = [SchemaFormat.Avro, SchemaFormat.Protobuf, SchemaFormat.Json];
 
     private enum Kind : sbyte
@@ -27,7 +30,7 @@ internal static class RegistryCodec
     public static (byte[] Key, byte[]? Value) Encode(Change change)
     {
         using ProtocolWriter key = new(), value = new();
-        value.WriteInt8(FormatVersion);
+        value.WriteInt8(change.Record is SubjectConfig { HasPolicies: true } ? PolicyFormatVersion : FormatVersion);
         switch (change.Record)
         {
             case Head head:
@@ -56,8 +59,14 @@ internal static class RegistryCodec
                 key.WriteInt8((sbyte)Kind.Config);
                 key.WriteString(config.Subject, flexible: true);
                 value.WriteInt8((sbyte?)config.Compatibility ?? Unset);
-                value.WriteInt8(config.Normalize is { } normalize ? (sbyte)(normalize ? 1 : 0) : Unset);
+                WriteFlag(value, config.Normalize);
                 value.WriteInt8((sbyte?)config.Mode ?? Unset);
+                if (config.HasPolicies)
+                {
+                    WriteFlag(value, config.ValidateFields);
+                    WriteFlag(value, config.IsLenient);
+                }
+
                 break;
             case RetiredId retired:
                 key.WriteInt8((sbyte)Kind.Retired);
@@ -77,7 +86,9 @@ internal static class RegistryCodec
             return new(keyed, IsRemoval: true);
 
         var reader = new ProtocolReader(bytes);
-        if (reader.ReadInt8() is var format and not FormatVersion)
+        sbyte format = reader.ReadInt8();
+        bool hasPolicies = format == PolicyFormatVersion && keyed is SubjectConfig;
+        if (format != FormatVersion && !hasPolicies)
             throw new ProtocolException($"record format {format} is unknown");
         RegistryRecord record = keyed switch
         {
@@ -86,8 +97,10 @@ internal static class RegistryCodec
             SubjectConfig config => config with
             {
                 Compatibility = (CompatibilityLevel?)ReadOptional(ref reader),
-                Normalize = ReadOptional(ref reader) is { } normalize ? normalize != 0 : null,
+                Normalize = ReadFlag(ref reader),
                 Mode = (RegistryMode?)ReadOptional(ref reader),
+                ValidateFields = hasPolicies ? ReadFlag(ref reader) : null,
+                IsLenient = hasPolicies ? ReadFlag(ref reader) : null,
             },
             RetiredId retired => retired with { Hash = ReadHash(ref reader) },
             _ => new Head(
@@ -159,6 +172,11 @@ internal static class RegistryCodec
 
     private static sbyte? ReadOptional(ref ProtocolReader reader) =>
         reader.ReadInt8() is var value and not Unset ? value : null;
+
+    private static void WriteFlag(ProtocolWriter writer, bool? flag) =>
+        writer.WriteInt8(flag is { } set ? (sbyte)(set ? 1 : 0) : Unset);
+
+    private static bool? ReadFlag(ref ProtocolReader reader) => ReadOptional(ref reader) is { } set ? set != 0 : null;
 
     private static void WriteHash(ProtocolWriter writer, UInt128 hash)
     {

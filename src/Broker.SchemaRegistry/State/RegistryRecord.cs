@@ -81,9 +81,30 @@ internal sealed record SubjectConfig(string Subject) : RegistryRecord
 
     public bool? Normalize { get; init; }
 
+    public bool? ValidateFields { get; init; }
+
+    /// <summary>Whether the compatibility policy is LENIENT or STRICT.</summary>
+    public bool? IsLenient { get; init; }
+
     public RegistryMode? Mode { get; init; }
 
+    /// <summary>Whether it has a setting that record format 1 lacks.</summary>
+    public bool HasPolicies => ValidateFields is not null || IsLenient is not null;
+
+    /// <summary>Whether it has a setting other than the mode.</summary>
+    public bool HasConfig => Compatibility is not null || Normalize is not null || HasPolicies;
+
     public override int Bytes => 110 + BytesOf(Subject);
+
+    /// <summary>With the settings of <paramref name="other"/> where it has none of its own.</summary>
+    public SubjectConfig Or(SubjectConfig other) => this with
+    {
+        Compatibility = Compatibility ?? other.Compatibility,
+        Normalize = Normalize ?? other.Normalize,
+        ValidateFields = ValidateFields ?? other.ValidateFields,
+        IsLenient = IsLenient ?? other.IsLenient,
+        Mode = Mode ?? other.Mode,
+    };
 }
 
 /// <summary>An id whose schema was permanently deleted. Only that schema can be imported with it.</summary>

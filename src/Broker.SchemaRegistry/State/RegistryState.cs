@@ -114,14 +114,11 @@ internal sealed record RegistryState
     /// <summary>With the global settings and the defaults filled in.</summary>
     public SubjectConfig EffectiveConfig(string subject)
     {
-        (SubjectConfig own, SubjectConfig global) = (OwnConfig(subject), OwnConfig(""));
-        return own with
+        SubjectConfig global = OwnConfig(""), merged = OwnConfig(subject).Or(global);
+        return merged with
         {
-            Compatibility = own.Compatibility ?? global.Compatibility ?? CompatibilityLevel.Backward,
-            Normalize = own.Normalize ?? global.Normalize,
-            Mode = global.Mode == RegistryMode.ReadOnlyOverride
-                ? global.Mode
-                : own.Mode ?? global.Mode ?? RegistryMode.ReadWrite,
+            Compatibility = merged.Compatibility ?? CompatibilityLevel.Backward,
+            Mode = global.Mode == RegistryMode.ReadOnlyOverride ? global.Mode : merged.Mode ?? RegistryMode.ReadWrite,
         };
     }
 

@@ -12,6 +12,28 @@ public sealed class RestRoutesTests(OneBroker broker) : IClassFixture<OneBroker>
     private RestClient Rest => broker.Rest;
 
     [Fact]
+    public async Task Formats_and_policies_are_honored()
+    {
+        await Rest.RegisterAsync("inner", AvroOf("Inner"));
+        await Rest.TextAsync(
+            "POST /subjects/outer/versions",
+            """{"schema":"[\"Inner\"]","references":[{"name":"Inner","subject":"inner","version":1}]}""");
+        int id = await Rest.RegisterAsync("extended", "message M { option (a) = 1; extensions 5; }", "PROTOBUF");
+
+        Assert.Equal(
+            $"[{AvroOf("Inner")}]", await Rest.TextAsync("GET /subjects/outer/versions/1/schema?format=resolved"));
+        Assert.EndsWith("M {\n}\n", await Rest.TextAsync($"GET /schemas/ids/{id}/schema?format=ignore_extensions"));
+
+        await Rest.TextAsync("PUT /config/outer", """{"validateFields":true}""");
+        await Rest.TextAsync("PUT /config/outer", """{"compatibilityPolicy":"lenient"}""");
+        await Rest.RefusedAsync(42203, "PUT /config/outer", """{"compatibilityPolicy":"LOGICAL"}""");
+        Assert.EndsWith(
+            ""","validateFields":true,"compatibilityPolicy":"LENIENT"}""",
+            await Rest.TextAsync("DELETE /config/outer"));
+        await Rest.RefusedAsync(40408, "GET /config/outer");
+    }
+
+    [Fact]
     public async Task A_subject_is_registered_read_checked_and_deleted()
     {
         string first = AvroOf("Life", "a:int"), bad = Body(AvroOf("Life", "a:int", "price:int"));

@@ -29,6 +29,9 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
 
     private TopicImage? Topic => Image.FindTopic(InternalTopics.Schemas);
 
+    public string? CheckNewer(string feature) =>
+        FeatureLevelPlanner.Require(Image, FeatureLevel.SchemaPolicies, feature)?.Message;
+
     public async Task<(long End, RouteError? Error)> FindEndAsync()
     {
         if (Topic is null && !await router.Leaders.Cluster.BarrierAsync(Self.Timeout, CancellationToken.None))

@@ -89,11 +89,12 @@ export async function get(route, signal, parse = JSON.parse) {
 }
 
 /**
- * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route @param {object} [body]
+ * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route
+ * @param {object | string} [body] A string is JSON already.
  * @returns {Promise<any>}
  */
 export async function send(method, route, body) {
-    const response = await request(route, { method, body: JSON.stringify(body) });
+    const response = await request(route, { method, body: typeof body === "string" ? body : JSON.stringify(body) });
     return JSON.parse(await response.text() || "null");
 }
 

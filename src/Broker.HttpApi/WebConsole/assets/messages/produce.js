@@ -3,7 +3,6 @@
 import { path, send } from "../core/api.js";
 import { fromHex, toBase64 } from "../core/bytes.js";
 import { h } from "../core/dom.js";
-import { parseExact } from "../core/exact.js";
 import { hasSchemas } from "../shell/session.js";
 import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, parsePairs, select, textArea } from "../ui/forms.js";
@@ -12,13 +11,22 @@ import { toast } from "../ui/widgets.js";
 const FORMATS = { text: "Text", json: "JSON", hex: "Hex", base64: "Base64", tombstone: "Null (tombstone)" };
 const WITH_SCHEMA = { schema: "JSON with a schema" };
 
-/** @param {"key" | "value"} name @param {string} json @param {Values} values */
-const withSchema = (name, json, values) => ({
-    [name]: parseExact(json),
+/** @param {"key" | "value"} name @param {Values} values */
+const withSchema = (name, values) => ({
     [`${name}Encoding`]: "schema",
     [`${name}Subject`]: values[`${name}Subject`].trim() || undefined,
     [`${name}Message`]: values[`${name}Message`].trim() || undefined,
 });
+
+/**
+ * The JSON of a record, with its keys and values for schemas as they were typed: parsing would round long numbers.
+ * @param {Record<string, unknown>} record @param {Values} values
+ */
+function withTypedJson(record, values) {
+    const names = ["key", "value"].filter(name => record[`${name}Encoding`] === "schema");
+    for (const name of names) JSON.parse(values[name]);
+    return `{${names.map(name => `"${name}":${values[name]},`).join("")}${JSON.stringify(record).slice(1)}`;
+}
 
 /** @param {string} topic @param {"key" | "value"} name @param {string} label */
 const schemaFields = (topic, name, label) => h("div.pair", { key: `${name} schema` },
@@ -53,12 +61,13 @@ export const produce = (topic, produced) => openForm({
     submit: async values => {
         const { key, keyFormat, value, format, partition, headers } = values;
         const record = {
-            ...key && keyFormat === "schema" ? withSchema("key", key, values) : { key: key || null },
-            ...format === "schema" ? withSchema("value", value, values) : encode(format, value),
+            ...key && keyFormat === "schema" ? withSchema("key", values) : { key: key || null },
+            ...format === "schema" ? withSchema("value", values) : encode(format, value),
             partition: optionalNumber(partition),
             headers: parsePairs(headers),
         };
-        const { offsets: [written] } = await send("POST", path`/topics/${topic.name}/records`, { records: [record] });
+        const body = `{"records":[${withTypedJson(record, values)}]}`;
+        const { offsets: [written] } = await send("POST", path`/topics/${topic.name}/records`, body);
         toast(`Written to partition ${written.partition} at offset ${written.offset}`);
         produced();
     },

@@ -4,7 +4,8 @@ import { h } from "../core/dom.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
-import { badge, heading, link } from "../ui/widgets.js";
+import { badge, button, heading, link } from "../ui/widgets.js";
+import { registerSchema } from "./register.js";
 import { typeName } from "./schema.js";
 
 /** @param {AbortSignal} lifetime */
@@ -12,7 +13,7 @@ export function subjectListPage(lifetime) {
     /** @type {PagedList<Subject>} */
     const list = new PagedList(lifetime, "/subjects");
     return () => [
-        heading("Schemas"),
+        heading("Schemas", button("Register schema", () => registerSchema(), { class: "primary" })),
         h("div.row", {}, list.search("Search subjects"), list.toggle("Deleted subjects", "deleted")),
         list.view(subjects => table(subjects, subject => subject.name, [
             ["Subject", ({ name, deleted }) => [link(path`/schemas/${name}`, name), " ", deleted && badge("Deleted")]],
@@ -20,6 +21,6 @@ export function subjectListPage(lifetime) {
             ["Compatibility", subject => subject.compatibility],
             numeric("Versions", subject => subject.versionCount),
             numeric("Latest version", subject => subject.latestVersion),
-        ]), empty("No schemas yet", ["Register one with ", h("code", {}, "broker schema register"), "."])),
+        ]), empty("No schemas yet", ["Register one here, or with ", h("code", {}, "broker schema register"), "."])),
     ];
 }

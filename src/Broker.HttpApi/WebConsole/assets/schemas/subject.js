@@ -8,8 +8,9 @@ import { numberInput, valuesOf } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { loaded } from "../ui/states.js";
 import { table } from "../ui/table.js";
-import { badge, card, figures, heading, link, muted } from "../ui/widgets.js";
+import { badge, button, card, figures, heading, link, muted } from "../ui/widgets.js";
 import { difference } from "./diff.js";
+import { registerSchema } from "./register.js";
 import { schemaCard, schemaLines, typeName } from "./schema.js";
 
 /**
@@ -61,7 +62,11 @@ export function subjectPage(lifetime, name, version = "latest") {
     }
 
     return () => [
-        heading(name, subject.data?.deleted && badge("Deleted", "warn"), link("/schemas", "Schemas")),
+        heading(name, [
+            subject.data?.deleted && badge("Deleted", "warn"),
+            button("New version", () => registerSchema(name, selected.data?.shown.schema),
+                { class: "primary", disabled: !selected.data && !selected.error }),
+        ], link("/schemas", "Schemas")),
         loaded(subject, ({ type, versionCount, compatibility, mode }) => [
             figures({
                 Format: typeName(type),

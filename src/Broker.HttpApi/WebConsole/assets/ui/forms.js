@@ -27,8 +27,8 @@ export const numberInput = (label, name, props = {}) => input(label, name, { typ
 export const timeInput = name => input("Local time", name, { type: "datetime-local", step: 1, required: true });
 
 /** @param {string} label @param {string} name @param {Props} props */
-export const textArea = (label, name, props = {}) =>
-    labelled(label, h("textarea", { name, rows: 3, spellcheck: "false", ...props }));
+export const textArea = (label, name, props = {}, initial = "") =>
+    labelled(label, h("textarea", { name, rows: 3, spellcheck: "false", ...props }, initial));
 
 /** @param {string} label @param {string} name @param {Values} options Labels by value; the first is selected. */
 export const select = (label, name, options) => labelled(label,

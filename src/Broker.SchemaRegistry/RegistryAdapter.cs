@@ -4,8 +4,8 @@ using Broker.Server.Security;
 
 namespace Broker.SchemaRegistry;
 
-/// <summary>Serves the reads of other extensions, such as the HTTP API.</summary>
-internal sealed class RegistryReader(RegistryService service) : ISchemaReader<ParsedSchema>
+/// <summary>Serves other extensions, such as the HTTP API.</summary>
+internal sealed class RegistryAdapter(RegistryService service) : ISchemaService<ParsedSchema>
 {
     public Task<string[]> ListSubjectsAsync(CallContext call, bool withDeleted) =>
         service.ListSubjectsAsync(call, Filter(withDeleted));
@@ -35,6 +35,26 @@ internal sealed class RegistryReader(RegistryService service) : ISchemaReader<Pa
         select (use.Subject, use.Version, use.IsDeleted);
 
     public ValueTask<ParsedSchema> GetParsedAsync(CallContext call, int id) => service.GetParsedAsync(call, id);
+
+    public async Task<(int Version, int Id)> RegisterAsync(CallContext call, string subject, SchemaView schema)
+    {
+        VersionInfo registered = await service.RegisterAsync(call, subject, RequestOf(schema));
+        return (registered.Version, registered.Schema.Id);
+    }
+
+    public async Task<(int? Existing, string[] Conflicts)> PreviewAsync(
+        CallContext call, string subject, SchemaView schema)
+    {
+        var (existing, conflicts) = await service.PreviewAsync(call, subject, RequestOf(schema));
+        return (existing, [.. conflicts.Select(conflict => conflict.ToString())]);
+    }
+
+    private static SchemaRequest RequestOf(SchemaView schema) => SchemaFormats.TryParse(schema.Type, out var format)
+        ? new(format, schema.Text)
+        {
+            References = [.. schema.References.Select(one => new ReferenceInfo(one.Name, one.Subject, one.Version))],
+        }
+        : throw new RegistryException(RegistryException.InvalidSchema, "'type' must be AVRO, PROTOBUF or JSON.");
 
     private static Deleted Filter(bool withDeleted) => withDeleted ? Deleted.Include : Deleted.Exclude;
 

@@ -3,11 +3,11 @@ using Broker.Server.Security;
 namespace Broker.Server.Routing.Schemas;
 
 /// <summary>
-/// How other extensions read the schema registry. Every method authorizes its caller, and fails with
+/// How other extensions use the schema registry. Every method authorizes its caller, and fails with
 /// <see cref="SchemaRequestException"/>. Thread-safe.
 /// </summary>
 /// <typeparam name="TParsed">The parsed schema of Broker.Schemas, on which the server does not depend.</typeparam>
-internal interface ISchemaReader<TParsed>
+internal interface ISchemaService<TParsed>
 {
     Task<string[]> ListSubjectsAsync(CallContext call, bool withDeleted);
 
@@ -25,13 +25,19 @@ internal interface ISchemaReader<TParsed>
     Task<IEnumerable<(string Subject, int Version, bool IsDeleted)>> ListUsesAsync(CallContext call, int id);
 
     ValueTask<TParsed> GetParsedAsync(CallContext call, int id);
+
+    /// <summary>Adds a version, unless the subject has the schema. The view's id is ignored.</summary>
+    Task<(int Version, int Id)> RegisterAsync(CallContext call, string subject, SchemaView schema);
+
+    /// <summary>The version that already has the schema, or else why a registration would be incompatible.</summary>
+    Task<(int? Existing, string[] Conflicts)> PreviewAsync(CallContext call, string subject, SchemaView schema);
 }
 
-/// <summary>The extension that provides an <see cref="ISchemaReader{TParsed}"/>.</summary>
+/// <summary>The extension that provides an <see cref="ISchemaService{TParsed}"/>.</summary>
 internal interface ISchemaSource<TParsed>
 {
     /// <summary>Null before the extension has started, and after it is disposed.</summary>
-    ISchemaReader<TParsed>? Reader { get; }
+    ISchemaService<TParsed>? Schemas { get; }
 }
 
 internal sealed record VersionView(bool IsDeleted, SchemaView Schema);

@@ -1,0 +1,172 @@
+using Broker.SchemaRegistry.State;
+using Broker.SchemaRegistry.Tests.Support;
+using Broker.Schemas;
+using Broker.Schemas.Tests;
+using Google.Protobuf;
+using static Broker.SchemaRegistry.RegistryException;
+using static Broker.SchemaRegistry.Tests.Support.RegistryBench;
+using static Broker.SchemaRegistry.Tests.Support.Samples;
+
+namespace Broker.SchemaRegistry.Tests.Rules;
+
+public sealed class CandidateTests : IDisposable
+{
+    private const string Bin = "{'type':'record','name':'depot.Bin','fields':[{'name':'row','type':'int'}]}";
+
+    private readonly RegistryBench _bench = new();
+
+    private RegistryService Service => _bench.Service;
+
+    public void Dispose() => _bench.Dispose();
+
+    [Theory]
+    [InlineData(SchemaFormat.Avro)]
+    [InlineData(SchemaFormat.Protobuf)]
+    public async Task Every_file_is_found_by_the_text_that_a_library_prints_for_it(SchemaFormat format)
+    {
+        await Service.SetConfigAsync(Caller, new("") { Compatibility = CompatibilityLevel.None });
+        await _bench.RegisterAsync("bin", Request(Bin));
+        for (int seed = 0; seed < Tier.Scale(300); seed++)
+        {
+            // The two versions differ in one value.
+            var (first, second) = (Generate(seed, value: 1), Generate(seed, value: 2));
+            string subject = $"seed-{seed}";
+            int id = await _bench.RegisterAsync(subject, first.File);
+            await RefusedAsync(SchemaNotFound, () => FindAsync(subject, second.Printed));
+            int next = await _bench.RegisterAsync(subject, second.File);
+
+            Assert.Equal(id, await FindAsync(subject, first.Printed));
+            Assert.Equal(next, await FindAsync(subject, second.Printed));
+            Assert.Equal(id, await _bench.RegisterAsync(subject, first.Printed));
+        }
+
+        (SchemaRequest File, SchemaRequest Printed) Generate(int seed, int value) =>
+            format == SchemaFormat.Avro ? AvroFile(new(seed), value) : ProtoFile(new(seed), value);
+    }
+
+    [Fact]
+    public async Task A_new_hint_or_reference_is_found_as_the_old_version_until_it_is_registered()
+    {
+        await _bench.RegisterAsync("bin", Request(Bin));
+        int id = await _bench.RegisterAsync("s", Request($"[{Bin},'string']"));
+        SchemaRequest[] variants =
+        [
+            Request($"[{Bin},{{'type':'string','avro.java.string':'String'}}]"),
+            Request("['depot.Bin','string']") with { References = [new("depot.Bin", "bin", 1)] },
+        ];
+        foreach (SchemaRequest variant in variants)
+        {
+            Assert.Equal(id, await FindAsync("s", variant));
+            int added = await _bench.RegisterAsync("s", variant);
+            Assert.NotEqual(id, added);
+            Assert.Equal(added, await FindAsync("s", variant));
+        }
+
+        Assert.Equal(id, await FindAsync("s", Request($"[{Bin},'string']")));
+    }
+
+    [Fact]
+    public async Task Nothing_that_an_older_broker_cannot_read_is_stored_before_the_upgrade_is_final()
+    {
+        SchemaRequest newer = Request("edition = '2024'; local message M {}", SchemaFormat.Protobuf);
+        SubjectConfig policies = new("s") { ValidateFields = true, IsLenient = false };
+        _bench.Log.IsFinalized = false;
+        await RefusedAsync(InvalidSchema, () => _bench.RegisterAsync("s", newer));
+        await RefusedAsync(NotPermitted, () => Service.SetConfigAsync(Caller, policies));
+        SubjectConfig old = await Service.SetConfigAsync(Caller, new("s") { Normalize = true, IsLenient = false });
+        Assert.Equal("01FF01FF", Convert.ToHexString(RegistryCodec.Encode(new(old)).Value!));
+
+        _bench.Log.IsFinalized = true;
+        await _bench.RegisterAsync("s", newer);
+        await Service.SetConfigAsync(Caller, policies);
+        using var restarted = new RegistryBench(_bench.Log);
+        Assert.True(await restarted.Service.GetConfigAsync(Caller, "s", defaultToGlobal: false)
+            is { Normalize: true, ValidateFields: true, IsLenient: false });
+    }
+
+    [Fact]
+    public async Task Reserved_fields_stay_reserved_and_unused()
+    {
+        static SchemaRequest Reserving(string names) =>
+            Record("R") with { Metadata = $$$"""{"properties":{"confluent:reserved":"{{{names}}}"}}""" };
+        await Service.SetConfigAsync(Caller, new("") { ValidateFields = true });
+        await _bench.RegisterAsync("s", Reserving("a, b"));
+        await _bench.RegisterAsync("s", Record("R", "c:int=0"));
+
+        await RefusedAsync(Incompatible, () => _bench.RegisterAsync("s", Reserving("a")));
+        await RefusedAsync(Incompatible, () => _bench.RegisterAsync("s", Record("R", "b:int=0")));
+        await RefusedAsync(
+            InvalidSchema, () => _bench.RegisterAsync("j", Request("{'properties':{'$$a':{}}}", SchemaFormat.Json)));
+        await Service.SetConfigAsync(Caller, new("s") { ValidateFields = false });
+        await _bench.RegisterAsync("s", Record("R", "b:int=0"));
+    }
+
+    [Theory]
+    [InlineData("{}", "{'properties':{'a':{'type':'string'}}}", true)]
+    [InlineData("{}", "{'properties':{'a':{'type':'string','default':''}},'required':['a']}", true)]
+    [InlineData("{'properties':{'a':{}}}", "{'additionalProperties':false}", true)]
+    [InlineData("{'additionalProperties':true}", "{'additionalProperties':{'type':'string'}}", true)]
+    [InlineData("{}", "{'properties':{'a':{'type':'string'}},'required':['a']}", false)]
+    [InlineData("{'properties':{'a':{}}}", "{'properties':{'a':{'type':'string'}}}", false)]
+    [InlineData("{'additionalProperties':{'type':'null'}}", "{'properties':{'a':{'type':'string'}}}", false)]
+    public async Task The_lenient_policy_lets_properties_come_and_go(string before, string after, bool passes)
+    {
+        await _bench.RegisterAsync("s", Request(before, SchemaFormat.Json));
+        Assert.NotEmpty(await Service.CheckAsync(Caller, "s", Request(after, SchemaFormat.Json), null));
+        await Service.SetConfigAsync(Caller, new("s") { IsLenient = true });
+        Assert.Equal(passes, await Service.CheckAsync(Caller, "s", Request(after, SchemaFormat.Json), null) is []);
+    }
+
+    private static SchemaRequest Request(string text, SchemaFormat format = SchemaFormat.Avro) =>
+        new(format, text.Replace('\'', '"'));
+
+    private static string Pick(Random random, params string[] items) => items[random.Next(items.Length)];
+
+    private static (SchemaRequest, SchemaRequest) AvroFile(Random random, int value)
+    {
+        int names = 0;
+        string text = "{'type':'record','name':'depot.Load','fields':[{'name':'bin','type':BIN}," +
+            $"{{'name':'w','type':'double','default':{value}{Pick(random, ".50", "e2", "")}}},{Fields(2)}]}}";
+        return (
+            Request(text.Replace("BIN", "'Bin'")) with { References = [new("depot.Bin", "bin", 1)] },
+            Request(Avro.Schema.Parse(Request(text.Replace("BIN", Bin)).Text).ToString()));
+
+        string Fields(int depth) => string.Join(',', Enumerable.Range(0, random.Next(1, 4)).Select(i =>
+            $"{{'name':'f{i}','type':{Pick(random, Type(depth), $"['null',{Type(depth)}],'default':null")}" +
+            Pick(random, "}", ",'order':'ascending'}", ",'z':1.50,'a':[]}", $",'aliases':['g{i}'],'doc':'é'}}")));
+
+        string Name() => $"'name':'{Pick(random, "", "yard.")}N{names++}'" +
+            Pick(random, "", ",'namespace':'dock'", $",'aliases':['Old{names}']", ",'doc':'named'");
+
+        string Type(int depth) => random.Next(depth > 0 ? 7 : 4) switch
+        {
+            0 => Pick(random, "'depot.Bin'", "{'type':'string'}", "{'type':'long','doc':'dropped'}"),
+            1 => "{'scale':2,'precision':9,'logicalType':'decimal','type':'bytes'}",
+            2 => $"{{'type':'fixed',{Name()},'size':8,'logicalType':'decimal','precision':9}}",
+            3 => $"{{'symbols':['A','B'],{Name()},'type':'enum','default':'B'}}",
+            4 => $"{{'type':'array','name':'dropped','items':{Type(depth - 1)}}}",
+            5 => $"{{'type':'map','doc':'dropped','values':{Type(depth - 1)}}}",
+            _ => $"{{'type':'record',{Name()},'fields':[{Fields(depth - 1)}]}}",
+        };
+    }
+
+    private static (SchemaRequest, SchemaRequest) ProtoFile(Random random, int value)
+    {
+        IEnumerable<string> fields = Enumerable.Range(1, random.Next(1, 5)).Select(i =>
+            $"{Pick(random, "string", "repeated Span", "map<string, .yard.Span>")} f_{i} = {i} [" +
+            Pick(random, "", "(secret) = true,", "deprecated = true,") + Pick(random, "(span)", "(yard.span)") +
+            Pick(random, $".low = {value}];", $" = {{ unit: 'm', low: {value} }}];", $" = {{ low: {value} }}];"));
+        SchemaRequest file = Request(
+            $$"""
+            syntax = 'proto3'; package yard; import 'google/protobuf/descriptor.proto';
+            message Gate { {{string.Join('\n', fields)}} }
+            message Span { uint32 low = 1; string unit = 2; }
+            extend google.protobuf.FieldOptions { Span span = 51001; bool secret = 51002; }
+            """,
+            SchemaFormat.Protobuf);
+        return (file, file with { Text = ProtobufNetParser.Parse(file.Text).ToByteString().ToBase64() });
+    }
+
+    private async Task<int> FindAsync(string subject, SchemaRequest schema) =>
+        (await Service.FindAsync(Caller, subject, schema, Deleted.Exclude)).Schema.Id;
+}
