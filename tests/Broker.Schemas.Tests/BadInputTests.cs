@@ -125,6 +125,8 @@ public sealed class BadInputTests
             {
                 Assert.True(Record.Exception(() => Parse(format, text).Normalized) is null or SchemaException);
                 Assert.True(Record.Exception(() => schema.Normalized) is null or SchemaException);
+                Assert.True(Record.Exception(() => schema.IdentityOf(SchemaMatch.None)) is null or SchemaException);
+                Assert.True(Record.Exception(() => schema.Resolve()) is null or SchemaException);
                 Assert.Empty(schema.CheckCanRead(schema));
             });
         }
@@ -315,6 +317,7 @@ public sealed class BadInputTests
             var normalized = ParsedSchema.Parse(format, schema.Normalized);
             Assert.Equal(schema.Canonical, ParsedSchema.Parse(format, schema.Canonical).Canonical);
             Assert.Equal(schema.Normalized, normalized.Canonical);
+            Assert.Equal(schema.IdentityOf(SchemaMatch.Normalized), normalized.IdentityOf(SchemaMatch.Normalized));
             Assert.Empty(normalized.CheckCanRead(schema));
             Assert.InRange(schema.CheckCanRead(original).Count + original.CheckCanRead(schema).Count, 0, 200);
             Exercise(schema, payload);

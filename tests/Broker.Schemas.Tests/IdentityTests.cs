@@ -69,6 +69,7 @@ public sealed class IdentityTests
     [InlineData(
         "(span).any = { [a/yard.Span] { low: 1 } }", "CA3E13 3211 0A0B612F796172642E5370616E 12020801",
         SchemaMatch.None)]
+    [InlineData("(tags) = [1, 2]", "D23E020102", SchemaMatch.None)]
     [InlineData("(lint) = true", "", SchemaMatch.Generated)]
     [InlineData("(secret) = false", "", null)]
     [InlineData("(undefined) = 1", "", null)]

@@ -25,7 +25,21 @@ internal sealed class ProtoOptionParser(ProtoLexer lexer, Definitions definition
         while (option.Name.Count < SchemaLimits.MaxDeclarationDepth && lexer.Accept("."));
 
         lexer.Expect("=");
-        Assign(ProtoBuiltIns.Descriptor(typeName), option, options, custom, start);
+        var type = ProtoBuiltIns.Descriptor(typeName);
+        bool mayRepeat = option.Name[0].IsExtension ||
+            type.ByName.GetValueOrDefault(option.Name[0].NamePart_) is { IsRepeated: true };
+        if (!mayRepeat || !lexer.Accept("["))
+        {
+            Assign(type, option, options, custom, start);
+            return;
+        }
+
+        // Confluent's parser takes a list, as in tags = ["a", "b"], where protoc wants the option repeated.
+        for (; !lexer.Accept("]"); lexer.Accept(","))
+        {
+            definitions.Add(16L * option.CalculateSize());
+            Assign(type, option.Clone(), options, custom, start);
+        }
     }
 
     /// <summary>Parses a field's default into the text that a descriptor holds.</summary>
