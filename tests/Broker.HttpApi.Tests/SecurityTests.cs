@@ -22,6 +22,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["resetQueueOffsets"] = "{'topic':'walk','to':'latest'}",
         ["startReassignment"] = "{'replicas':[1]}",
         ["setUser"] = "{'password':'p'}",
+        ["registerVersion"] = "{'schema':'true','type':'JSON'}",
         ["createAcls"] = $"{{'acls':[{Acl("viewer", "All Topic *")}]}}",
         ["createQueue"] = "{'name':'new'}",
         ["receive"] = "{'topic':'walk'}",

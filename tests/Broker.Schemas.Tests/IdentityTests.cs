@@ -92,6 +92,7 @@ public sealed class IdentityTests
         "repeated .yard.Gate.MEntry m = 1; message N {} " +
         "message MEntry { option map_entry = true; bool key = 1; .yard.Span value = 2; }",
         SchemaMatch.None)]
+    [InlineData("Span s = 1 [lazy = true];", "Span s = 1;", SchemaMatch.Generated)]
     [InlineData("reserved 3, 1 to 2;", "reserved 1 to 3;", SchemaMatch.None)]
     [InlineData("bool a = 1; bool b = 2;", "bool b = 2; bool a = 1;", SchemaMatch.Normalized)]
     [InlineData("message A {} message B {}", "message B {} message A {}", null)]

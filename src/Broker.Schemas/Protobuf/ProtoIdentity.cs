@@ -39,6 +39,9 @@ internal sealed class ProtoIdentity(ProtoFile file, ProtoSymbols symbols, Digest
         });
     }
 
+    private static bool IsDroppedByJava(ProtoField? owner, string option) => owner?.Message?.WellKnown is not null &&
+        option is "lazy" or "unverified_lazy" or "weak" or "deprecated_legacy_json_field_conflicts";
+
     private IEnumerable<T> Sort<T>(IEnumerable<T> items, Func<T, string> name) =>
         _sorted ? items.OrderBy(name, StringComparer.Ordinal) : items;
 
@@ -157,7 +160,8 @@ internal sealed class ProtoIdentity(ProtoFile file, ProtoSymbols symbols, Digest
             return;
         }
 
-        digest.Add(all.Describe((owner, name, field) => !_generated || IsInDescriptor(owner, name, field)));
+        digest.Add(all.Describe((owner, name, field) =>
+            !_generated || (IsInDescriptor(owner, name, field) && !IsDroppedByJava(owner, name))));
     }
 
     /// <summary>
