@@ -245,7 +245,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private TransactionCoordinators NewTransactions(
         NodeParts parts, NodeControl control, BrokerOptions options, BrokerEnvironment environment)
     {
-        var markers = new LocalMarkers(Partitions, environment.Time);
+        var markers = new LocalMarkers(Partitions, control.View, environment.Time);
         parts.Peers.Mesh.Serve(MarkerWriter.Call, (_, requests, _) => new(markers.WriteAsync(requests)));
         return new TransactionCoordinators(control.View, new TransactionResources
         {
