@@ -376,7 +376,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
-        AdminTable.Start(services, control, router, parts.Extensions.Find<IBackups>()?.Catalog, work);
+        AdminTable.Start(services, control, router, parts.Extensions.Find<IBackups>()?.Catalog, Reports, work);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, tunnels, Reports);
         parts.Extensions.Start(Host);

@@ -30,10 +30,13 @@ public sealed class RestoreTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         });
 
         await Field("New name").FillAsync("orders-old");
+        await Field("Leave out missing or corrupt records").CheckAsync();
         await Button("Preview").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("Backup point");
         await ScreenshotAsync("plan");
-        await Button("Restore").ClickAsync();
+        IRequest sent = await Page.RunAndWaitForRequestAsync(
+            () => Button("Restore").ClickAsync(), request => request.Method == "POST");
+        Assert.Contains("\"acceptDataLoss\":true", sent.PostData);
         await Expect(Link("orders-old")).ToBeVisibleAsync();
         await UntilAsync(async () =>
             await (await Page.APIRequest.GetAsync($"{Address}api/v1/restores")).TextAsync() == """{"restores":[]}""");

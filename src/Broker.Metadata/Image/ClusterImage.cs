@@ -59,7 +59,10 @@ public sealed record ClusterImage
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>
     public bool BalancesByDefault { get; init; }
 
-    /// <summary>The cluster was created at a level that keeps hourly and daily backup points.</summary>
+    /// <summary>
+    /// The cluster was created at a level whose defaults keep hourly and daily backup points, download them for
+    /// verification, and limit small uploads.
+    /// </summary>
     public bool KeepsBackupHistory { get; init; }
 
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>

@@ -23,9 +23,14 @@ internal sealed record BackupOptions
 
     public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(7);
 
-    public long VerifyBytesPerSecond { get; init; } = 1 << 20;
+    /// <summary>-1 for the cluster's default; see <see cref="At"/>.</summary>
+    public long VerifyBytesPerSecond { get; init; } = -1;
 
     public TimeSpan RetentionExtension { get; init; }
+
+    /// <summary>With the effective verification rate. Downloads may be billed, so an older cluster opts in.</summary>
+    public BackupOptions At(ClusterImage image) =>
+        VerifyBytesPerSecond >= 0 ? this : this with { VerifyBytesPerSecond = image.KeepsBackupHistory ? 1 << 20 : 0 };
 }
 
 /// <summary>The settings of continuous backup.</summary>
@@ -56,8 +61,9 @@ internal static class BackupSettings
         "How often the metadata leader downloads and checks all that the backup points need.");
 
     private static readonly Setting<long> VerifyRate = SettingKind.Long(
-        "backup.verify.bytes.per.second", 1 << 20, 0, long.MaxValue,
-        "The rate of that check. With 0, it checks only that the data objects exist.");
+        "backup.verify.bytes.per.second", -1, -1, long.MaxValue,
+        "The rate of that check. With 0, it checks only that the data objects exist; "
+        + "-1: the [default](backup.md#verify), 1 MiB or 0.");
 
     public static Setting<TimeSpan> RetentionExtension { get; } = SettingKind.Milliseconds(
         "log.retention.extension.ms", 0, 0, 1_000_000_000_000,

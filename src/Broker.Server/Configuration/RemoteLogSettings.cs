@@ -17,9 +17,11 @@ internal sealed record RemoteLogOptions
 
     public long CopyBytesPerSecond { get; init; } = long.MaxValue;
 
-    public int SmallUploadsPerMinute { get; init; } = 10;
+    /// <summary>-1 for the cluster's default.</summary>
+    public int SmallUploadsPerMinute { get; init; } = -1;
 
-    public bool CopiesOrigin { get; init; } = true;
+    /// <summary>Null for the default, which is true unless version 1.0.0 made the copy.</summary>
+    public bool? CopiesOrigin { get; init; }
 }
 
 /// <summary>The settings behind <see cref="RemoteLogOptions"/>.</summary>
@@ -52,13 +54,14 @@ internal static class RemoteLogSettings
         "The rate at which a broker uploads the records of tiered topics.");
 
     private static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
-        "remote.log.origin.copy.enable", Defaults.CopiesOrigin,
-        "Whether a copy of a cluster copies the original's tiered objects into its own prefix.");
+        "remote.log.origin.copy.enable", true,
+        "Whether a copy of a cluster copies the original's tiered objects into its own prefix. "
+        + "A copy that 1.0.0 made does so only if this is set.");
 
     private static readonly Setting<int> SmallUploads = SettingKind.Integer(
-        "remote.log.small.uploads.per.minute", Defaults.SmallUploadsPerMinute, 0, 1_000_000,
+        "remote.log.small.uploads.per.minute", Defaults.SmallUploadsPerMinute, -1, 1_000_000,
         "How many small objects a broker uploads a minute, if "
-        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit.");
+        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit; -1: the default, 10 or 0.");
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
         [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate, CopyOrigin, SmallUploads];
@@ -77,7 +80,7 @@ internal static class RemoteLogSettings
         TaskInterval = values.Get(TaskInterval),
         ConcurrentUploads = values.Get(ConcurrentUploads),
         CopyBytesPerSecond = values.Get(CopyRate),
-        CopiesOrigin = values.Get(CopyOrigin),
+        CopiesOrigin = values.Given.ContainsKey(CopyOrigin.Key) ? values.Get(CopyOrigin) : null,
         SmallUploadsPerMinute = values.Get(SmallUploads),
     };
 }

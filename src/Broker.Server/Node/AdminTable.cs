@@ -3,6 +3,7 @@ using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Controller;
+using Broker.Server.Monitoring;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -18,10 +19,11 @@ namespace Broker.Server.Node;
 internal static class AdminTable
 {
     public static void Start(
-        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, NodeWork work)
+        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, BrokerReports reports,
+        NodeWork work)
     {
         QueueDeleter deleter = AddQueues(services, control, router, work);
-        AddRestores(services, control, router, backups, deleter, work);
+        AddRestores(services, control, router, backups, deleter, reports, work);
         AddChecks(services, control, router);
         AddDrains(services, control);
         services.Admin.Open();
@@ -58,13 +60,13 @@ internal static class AdminTable
 
     private static void AddRestores(
         NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, QueueDeleter deleter,
-        NodeWork work)
+        BrokerReports reports, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         TopicRestorer restorer = new(
             cluster, backups, changes, PrepareQueueAsync, services.TopicService, services.LiveOptions, services.Ids,
-            authorizer, services.Time);
+            authorizer, reports, services.Time);
         RunningRestores running = new(
             cluster, control.Watch, backups, changes, new(router.Requests, router.Leaders), authorizer, services.Time);
         services.Admin.Add(RestoreOperations.Plan, restorer.PlanAsync);

@@ -8,6 +8,8 @@ using Broker.Server.Extensions;
 using Broker.Server.Queues;
 using Broker.Server.Transactions;
 using Broker.Storage;
+using Broker.Tiering.Retaining;
+using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Backups;
 
@@ -16,7 +18,8 @@ namespace Broker.Tiering.Backups;
 /// round whose leader has gone silent, so that no pause or pin outlasts it.
 /// </summary>
 internal sealed class BackupAgent(
-    IClusterView cluster, StorageHost host, UploadResources resources, TimeSpan maxPause, TimeProvider time)
+    IClusterView cluster, StorageHost host, UploadResources resources, RepairRequests repairs, TimeSpan maxPause,
+    TimeProvider time)
 {
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan UploadPoll = TimeSpan.FromSeconds(2);
@@ -94,6 +97,8 @@ internal sealed class BackupAgent(
         {
             BackupPoint? previous =
                 request.Previous == 0 ? null : await resources.Archive.ReadPointAsync(request.Previous, stopping);
+            repairs.IsErasing = cluster.Image.Level >= FeatureLevel.VerifiedBackups
+                && request.Number <= await resources.Archive.ReadMarkAsync(RecordErasure.Key, stopping);
             _uploader = NewUploader(request.Number, previous);
         }
 
@@ -110,7 +115,7 @@ internal sealed class BackupAgent(
     private PointUploader NewUploader(long number, BackupPoint? previous)
     {
         ClusterImage image = cluster.Image;
-        int age = image.DeletedTopics == _deletedTopics
+        int age = image.DeletedTopics == _deletedTopics && !repairs.IsErasing
             ? Math.Min(host.Options.Backup.RetainedPoints, BackupOptions.DefaultRetainedPoints)
             : 0;
         _deletedTopics = image.DeletedTopics;
@@ -119,6 +124,7 @@ internal sealed class BackupAgent(
         return new PointUploader(resources, number, previous)
         {
             Packs = image.Level >= FeatureLevel.PackedBackups,
+            Erases = repairs.IsErasing,
             Repacked = Packer.WithGarbage(live, number - age),
         };
     }
@@ -220,7 +226,7 @@ internal sealed class BackupAgent(
 
     private PartitionBackup? ReusableOf(Round round, PartitionId id) =>
         round.Uploader.Previous?.Partitions.GetValueOrDefault(id) is { } previous && !_extended.ContainsKey(id)
-        && !previous.Objects.Any(round.Uploader.NeedsUpload) ? previous : null;
+        && !round.Uploader.Erases && !previous.Objects.Any(round.Uploader.NeedsUpload) ? previous : null;
 
     private async Task ExtendQueuesAsync(Round round)
     {

@@ -44,6 +44,15 @@ internal sealed class BackupArchive(IObjectStore store)
         return read.Status == StoreStatus.NotFound ? null : PointCodec.Decode(read.OrThrow(), NameOf(KeyOf(number)));
     }
 
+    /// <summary>The latest point that is not corrupt; null if there is none.</summary>
+    public async Task<BackupPoint?> FindReadableAsync(CancellationToken cancellation)
+    {
+        BackupPoint? point = null;
+        foreach ((long number, _) in Enumerable.Reverse(await ListPointsAsync(cancellation)))
+            point ??= await FindPointAsync(number, cancellation);
+        return point;
+    }
+
     /// <param name="number">Null for the latest point.</param>
     public async Task<BackupPoint> ReadPointAsync(long? number, CancellationToken cancellation)
     {
@@ -91,6 +100,23 @@ internal sealed class BackupArchive(IObjectStore store)
         PartitionSnapshot.Decode(
             partition.SnapshotObject is { } stored ? await ReadAsync(stored, cancellation) : partition.Snapshot)
         ?? throw new BackupException($"The snapshot of {partition.Id} has an unsupported format: upgrade.");
+
+    /// <summary>Reads an object that holds one point number; 0 if it is missing or corrupt.</summary>
+    public async Task<long> ReadMarkAsync(string key, CancellationToken cancellation)
+    {
+        using BinaryReader? reader = await FindSealedAsync(key, cancellation);
+        return reader?.ReadInt64() ?? 0;
+    }
+
+    public async Task WriteMarkAsync(string key, long point, CancellationToken cancellation) =>
+        (await store.PutAsync(key, BinaryFields.Seal(writer => writer.Write(point)), cancellation)).ThrowIfFailed();
+
+    /// <summary>Null if the object is missing or corrupt.</summary>
+    public async Task<BinaryReader?> FindSealedAsync(string key, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await store.GetAsync(key, cancellation);
+        return read.Status == StoreStatus.NotFound ? null : BinaryFields.Unseal(read.OrThrow(), NameOf(key));
+    }
 
     public string NameOf(string key) => $"{store.Url}/{key}";
 }

@@ -104,7 +104,7 @@ internal sealed class BackupService : IBackupCluster
         {
             IsLost = _repairs.IsLost,
         };
-        _agent = new BackupAgent(_host.Cluster, _host, resources, _options.MaxPause, _time);
+        _agent = new BackupAgent(_host.Cluster, _host, resources, _repairs, _options.MaxPause, _time);
         _stopping = stopping;
         _host.Mesh.Serve(BackupRequest.Call, (_, request, _) => HandleAsync(request));
         try
@@ -192,7 +192,7 @@ internal sealed class BackupService : IBackupCluster
 
             long latest = await _archive.LatestNumberAsync(stopping);
             if (_latest?.Number != latest)
-                _latest = latest == 0 ? null : await _archive.FindPointAsync(latest, stopping);
+                _latest = latest == 0 ? null : await _archive.FindReadableAsync(stopping);
             if (_latest?.Cluster == _host.Cluster.Image.ClusterId)
                 _monitor.Learn((_latestOwn = _latest).Time);
             else if (_latest is not null)
@@ -202,6 +202,10 @@ internal sealed class BackupService : IBackupCluster
             bool isVerified = _host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups;
             BackupPoint? previous = !isVerified && _latest?.Objects.Any(_repairs.IsLost) == true ? null : _latest;
             TimeSpan failing = _failingSince is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
+
+            // An earlier point than the latest may have lost objects, so it serves only to carry partitions.
+            if (previous is { IsComplete: true } && previous.Number != latest && failing < CarryDelay)
+                previous = null;
             var request = new BackupRequest(NewId(), latest + 1, previous?.Number ?? 0, _monitor.Latest)
             {
                 MayCarry = previous is { IsComplete: false } || failing >= CarryDelay,

@@ -44,6 +44,9 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     /// <summary>The packs of the previous point whose objects move to new ones, so that their garbage goes.</summary>
     public HashSet<Guid> Repacked { get; init; } = [];
 
+    /// <summary>No chunk may hold a batch before the log start.</summary>
+    public bool Erases { get; init; }
+
     public bool NeedsUpload(BackupObject stored) =>
         resources.IsLost(stored) || Repacked.Contains(stored.Id) || !_packer.IsStored(stored);
 
@@ -58,6 +61,15 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     public async Task<PartitionBackup> UploadAsync(PartitionCut cut, LogBase snapshot, CancellationToken cancellation)
     {
         PartitionBackup outline = cut.Outline;
+
+        // What an erasure has left out must not return.
+        if (snapshot.Segments.IsEmpty && snapshot.LogStartOffset > snapshot.NextOffset
+            && (Erases || previous?.Partitions.GetValueOrDefault(outline.Id)?.First > outline.First))
+        {
+            snapshot = await resources.Disk.RunAsync(() => SkipDeleted(cut, snapshot));
+            outline = outline with { First = snapshot.Index + 1 };
+        }
+
         Uploaded known = _uploaded.GetOrAdd(outline.Id, id => new Uploaded(previous?.Partitions.GetValueOrDefault(id)));
         known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
         known.Segments.RemoveAll(copy => copy.Objects.Any(NeedsUpload));
@@ -65,7 +77,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
 
         // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.
-        if (outline.OmitsTiered && cut.Manifest?.End == outline.EndOffset)
+        if (Erases || (outline.OmitsTiered && cut.Manifest?.End == outline.EndOffset))
             known.Chunks.RemoveAll(chunk => chunk.First < outline.First);
         foreach (BaseSegment segment in snapshot.Segments.Except([.. known.Segments.Select(copy => copy.Segment)]))
             known.Segments.Add(await CopyAsync(cut.Replica.Log, segment, cancellation));
@@ -83,6 +95,35 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
             Segments = [.. known.Segments.OrderBy(copy => copy.Segment.FirstIndex)],
             Chunks = [.. known.Chunks],
         };
+    }
+
+    // A log keeps the deleted entries from the index record before its start.
+    private static LogBase SkipDeleted(PartitionCut cut, LogBase snapshot)
+    {
+        const int ReadBytes = 64 << 10;
+        while (snapshot.Index < snapshot.Checkpoint.Index)
+        {
+            using var slices = new LogSlices();
+            ReadOutcome outcome = cut.Replica.Log.ReadFrames(
+                snapshot.Index + 1, snapshot.Checkpoint.Index, ReadBytes, cut.Truncations, slices);
+            if (outcome != ReadOutcome.Ok || slices.Entries == 0)
+                break;
+
+            foreach (LogEntry entry in slices.Frames)
+            {
+                if (entry.NextOffset > snapshot.LogStartOffset)
+                    return snapshot;
+                snapshot = snapshot with
+                {
+                    Index = entry.Index,
+                    Term = entry.Term,
+                    LogStartIndex = entry.Index + 1,
+                    Epochs = [],
+                };
+            }
+        }
+
+        return snapshot;
     }
 
     private static (byte[] Frames, LogIndex Last, Term LastTerm) ReadFrames(

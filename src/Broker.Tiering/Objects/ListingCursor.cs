@@ -10,14 +10,14 @@ internal sealed class ListingCursor(IObjectStore store, string prefix, Func<Task
     private int _at;
 
     /// <summary>Null if the key is not listed, or was passed already.</summary>
-    public async Task<long?> SizeOfAsync(string key, CancellationToken cancellation)
+    public async Task<ObjectInfo?> FindAsync(string key, CancellationToken cancellation)
     {
         while (true)
         {
             for (; _at < _page?.Objects.Count; _at++)
             {
                 if (string.CompareOrdinal(_page.Objects[_at].Key, key) is >= 0 and int order)
-                    return order == 0 ? _page.Objects[_at].Size : null;
+                    return order == 0 ? _page.Objects[_at] : null;
             }
 
             if (_page is { NextPageToken: null })

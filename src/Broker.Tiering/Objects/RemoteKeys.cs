@@ -16,6 +16,9 @@ internal static class RemoteKeys
     /// <summary>The deleted topics whose objects are waiting for their grace period.</summary>
     public const string TopicCleanup = "cleanup/deleted-topics";
 
+    /// <summary>Marks a copy that copies its origin's objects by default. Those that 1.0.0 made lack it.</summary>
+    public const string CopiesOrigin = "backup/copy-origin";
+
     public static string CleanupPrefixOf(TopicId topic) => $"cleanup/{topic.Value:N}/";
 
     /// <summary>The garbage of a partition that is waiting for its grace period. This key is overwritten.</summary>

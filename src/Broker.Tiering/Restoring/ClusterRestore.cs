@@ -8,8 +8,8 @@ using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Objects;
 using Broker.Tiering.Stores;
-using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Restoring;
 
@@ -26,6 +26,9 @@ internal sealed record RestoreRequest
 
     /// <summary>Restores an unproven point, and partitions whose backup has lost objects.</summary>
     public bool AcceptsLoss { get; init; }
+
+    /// <summary>Downloads all tiered objects to find the corrupt ones, however long that takes.</summary>
+    public bool VerifiesTiered { get; init; }
 }
 
 internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas, long Bytes, long TotalBytes);
@@ -293,15 +296,16 @@ internal sealed class ClusterRestore
     // They do not stop the restore: the manifest keeps listing such an object, so it can still be put back.
     private async Task FindTieredLossesAsync(CancellationToken cancellation)
     {
-        List<RestoreLoss> losses = [.. Losses];
+        var losses = new TieredLosses(_source);
         var tiered = Plan.Point.Partitions.RemoveRange(
             Plan.Point.Partitions.Keys.Where(id => !Plan.Original.FindTopic(id.Topic)!.Settings.IsTiered));
         using var expiry = new CancellationTokenSource(TieredCheckTimeout, _environment.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, cancellation);
         try
         {
-            await PresenceCheck.RunAsync(
-                _source, Plan.Point with { Partitions = tiered }, Add, () => Task.CompletedTask, either.Token);
+            await (_request.VerifiesTiered
+                ? losses.DownloadAsync([.. tiered.Values], cancellation)
+                : losses.ListAsync(Plan.Point with { Partitions = tiered }, either.Token));
         }
         catch (Exception failure) when (
             failure is OperationCanceledException or StoreException && !cancellation.IsCancellationRequested)
@@ -309,13 +313,7 @@ internal sealed class ClusterRestore
             IsHistoryUnchecked = true;
         }
 
-        Losses = losses;
-
-        void Add(NeededObject lost)
-        {
-            if (lost.Entry is { } entry)
-                losses.Add(new(lost.Partition, LossKind.Tiered, entry.First, entry.Next, [lost.Key]));
-        }
+        Losses = [.. Losses, .. losses.Found];
     }
 
     private void CheckSpace()
@@ -355,7 +353,11 @@ internal sealed class ClusterRestore
 
         _files.Write(RecoveryFiles.Restoring, record.Encode());
         if (record.Source.Length > 0)
+        {
             (await StoreOwnership.SetOriginAsync(_store, record.Source, cancellation)).ThrowIfFailed();
+            await new BackupArchive(_store).WriteMarkAsync(RemoteKeys.CopiesOrigin, Plan.Point.Number, cancellation);
+        }
+
         if (claim?.Cluster != record.Cluster)
             (await StoreOwnership.TransferAsync(_store, record.Cluster, cancellation)).ThrowIfFailed();
         long number = record.Point ?? (await _source.ReadPointAsync(null, cancellation)).Number;

@@ -39,13 +39,10 @@ internal sealed class LogDownload(
 
         // An earlier run has installed the snapshot, and written the entries up to here.
         LogIndex held = target.Log.LastIndex;
-        foreach (SegmentCopy copy in backup.Segments)
-        {
-            if (held == LogIndex.Zero)
-                await StageAsync(copy, cancellation);
-            else
-                downloaded(copy.Segment.Length);
-        }
+        if (held == LogIndex.Zero)
+            await StageSegmentsAsync(cancellation);
+        else
+            downloaded(backup.Segments.Sum(copy => copy.Segment.Length));
 
         if (backup.First > backup.Last)
             target.Install(snapshot with { NextOffset = backup.EndOffset });
@@ -55,7 +52,7 @@ internal sealed class LogDownload(
         if (target.Log.LastIndex != backup.Last || target.Log.NextOffset != backup.EndOffset)
             throw new BackupException($"The backup of {backup.Id} is incomplete.");
 
-        void AppendChunk(byte[] frames)
+        void AppendChunk(BackupObject _, byte[] frames)
         {
             foreach (LogEntry entry in LogEntries.In(frames))
             {
@@ -71,31 +68,37 @@ internal sealed class LogDownload(
         }
     }
 
-    private Task StageAsync(SegmentCopy copy, CancellationToken cancellation)
+    private async Task StageSegmentsAsync(CancellationToken cancellation)
     {
-        long position = 0;
-        return ReadAllAsync(copy.Objects, bytes =>
+        var isHere = backup.Segments.SelectMany(copy => copy.Objects).ToLookup(each => target.Parts.Find(each) != null);
+        downloaded(isHere[true].Sum(each => (long)each.Length));
+        await ReadAllAsync(isHere[false], target.Parts.Add, cancellation);
+        foreach (SegmentCopy copy in backup.Segments)
         {
-            if (!target.Log.Stage(copy.Segment, position, bytes))
-                throw new BackupException($"A compacted segment of {backup.Id} is corrupt in the backup.");
-            position += bytes.Length;
-        }, cancellation);
+            long position = 0;
+            foreach (BackupObject stored in copy.Objects)
+            {
+                if (!target.Log.Stage(copy.Segment, position, target.Parts.Take(stored)))
+                    throw new BackupException($"A compacted segment of {backup.Id} is corrupt in the backup.");
+                position += stored.Length;
+            }
+        }
     }
 
     private async Task ReadAllAsync(
-        IEnumerable<BackupObject> objects, Action<byte[]> take, CancellationToken cancellation)
+        IEnumerable<BackupObject> objects, Action<BackupObject, byte[]> take, CancellationToken cancellation)
     {
-        Queue<Task<byte[]>> reads = new();
+        Queue<(BackupObject Object, Task<byte[]> Bytes)> reads = new();
         using IEnumerator<BackupObject> next = objects.GetEnumerator();
         while (true)
         {
             while (reads.Count < ReadAhead && next.MoveNext())
-                reads.Enqueue(archive.ReadAsync(next.Current, cancellation));
-            if (!reads.TryDequeue(out Task<byte[]>? read))
+                reads.Enqueue((next.Current, archive.ReadAsync(next.Current, cancellation)));
+            if (!reads.TryDequeue(out var read))
                 return;
 
-            byte[] bytes = await read;
-            take(bytes);
+            byte[] bytes = await read.Bytes;
+            take(read.Object, bytes);
             downloaded(bytes.Length);
         }
     }

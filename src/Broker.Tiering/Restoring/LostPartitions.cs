@@ -8,12 +8,13 @@ using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Stores;
+using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.Restoring;
 
 /// <summary>
-/// Takes the partitions without a surviving replica from the backup, for <c>broker recover</c>. The survivor gets each
-/// as a lagging replica, which the recovery then treats like any other.
+/// Takes partitions from the backup for <c>broker recover</c>: those without a surviving replica, and those whose local
+/// replica is older. The survivor gets each as a lagging replica, which the recovery then treats like any other.
 /// </summary>
 internal sealed class LostPartitions
 {
@@ -23,7 +24,8 @@ internal sealed class LostPartitions
     private readonly RecoveryFiles _files;
     private readonly PartitionId? _interrupted;
     private readonly PartitionId[] _lost;
-    private readonly List<string> _losses = [];
+    private readonly List<string> _notes = [];
+    private readonly HashSet<TopicPartition> _replaced = [];
     private BackupArchive? _archive;
 
     public LostPartitions(ClusterRecovery recovery, BrokerOptions options, BrokerEnvironment environment)
@@ -45,15 +47,23 @@ internal sealed class LostPartitions
         ];
     }
 
-    /// <summary>Whether a partition is lost, and the broker is configured for backups.</summary>
-    public bool MayBeInBackup =>
-        _lost.Length > 0 && _options is { RemoteStorage.IsEnabled: true, Backup.IsEnabled: true };
+    /// <summary>Whether the broker is configured for backups, and its replicas may still change.</summary>
+    public bool CanUseBackup =>
+        !_recovery.HasBegun && _options is { RemoteStorage.IsEnabled: true, Backup.IsEnabled: true };
+
+    /// <summary>Whether the backup may be the only copy of a partition.</summary>
+    public bool MayBeInBackup => _lost.Length > 0 && CanUseBackup;
 
     /// <summary>The latest readable point, after <see cref="PlanAsync"/>.</summary>
     public BackupPoint? Point { get; private set; }
 
-    /// <summary>What the downloaded partitions lack.</summary>
-    public IReadOnlyList<string> Losses => _losses;
+    /// <summary>The terms and indexes of another cluster's point say nothing about the surviving logs.</summary>
+    public bool MayReplaceLogs => Point?.Cluster == _recovery.Image.ClusterId;
+
+    /// <summary>What the partitions lack, and which surviving logs were replaced.</summary>
+    public IReadOnlyList<string> Notes => _notes;
+
+    public bool IsReplaced(PartitionPreview partition) => _replaced.Contains(new(partition.Topic, partition.Partition));
 
     public bool IsInBackup(PartitionPreview partition) =>
         new PartitionId(_recovery.Image.Topics[partition.Topic].Id, partition.Partition) is var id
@@ -63,8 +73,17 @@ internal sealed class LostPartitions
     public async Task PlanAsync(BackupArchive archive, CancellationToken cancellation)
     {
         _archive = archive;
-        foreach ((long number, _) in Enumerable.Reverse(await archive.ListPointsAsync(cancellation)))
-            Point ??= await archive.FindPointAsync(number, cancellation);
+        Point = await archive.FindReadableAsync(cancellation);
+        if (MayReplaceLogs && Point?.DecodeImage() is { } later)
+        {
+            _notes.AddRange(
+                from topic in later.Topics.Values
+                where later.Index > _recovery.Image.Index && !InternalTopics.IsInternal(topic.Name)
+                    && topic.Partitions.Count > (_recovery.Image.FindTopic(topic.Id)?.Partitions.Count ?? 0)
+                select $"The backup has partitions of {topic.Name} that the local metadata lacks. Run 'broker backup "
+                    + $"pin' now, and 'broker topic restore {topic.Name} --point {Point.Number}' after the recovery");
+        }
+
         if (Point is null && _recovery.Image.RemoteStorageClaim is { Generation: > 1 }
             && (await StoreOwnership.ReadAsync(archive.Store, cancellation)).OrThrow() is null)
         {
@@ -81,37 +100,88 @@ internal sealed class LostPartitions
     {
         PartitionBackup[] backups =
             [.. _lost.Select(id => Point?.Partitions.GetValueOrDefault(id)).OfType<PartitionBackup>()];
-        if (backups.Length == 0 && _interrupted is null)
+        if (Point is null && _interrupted is null)
             return;
 
         (ClusterImage image, DataDirectory directory) = (_recovery.Image, _recovery.Directory);
         using var storage =
             new NodeStorage(directory, _environment, DerivedDefaults.Apply(_options, _environment.Limits));
-        if (_interrupted is { } partial)
+
+        // The interruption may have come just before a surviving log was moved.
+        if (_interrupted is { } partial && directory.Partitions().Contains(partial))
+            _notes.Add($"The interrupted download of {CarriedCuts.NameOf(image, partial)} is in {SetAside(partial)}");
+
+        foreach (PartitionBackup backup in backups.OrderBy(each => each.Id != _interrupted))
+            await WriteAsync(backup, replaces: false);
+
+        foreach (PartitionId id in MayReplaceLogs ? directory.Partitions().Except(_lost) : [])
         {
-            using RestoredLog target = LogOf(partial);
-            target.Delete();
+            if (image.FindPartition(id) is not null && Point!.Partitions.TryGetValue(id, out PartitionBackup? backup)
+                && await IsBetterAsync(backup, LogOf(id), cancellation))
+            {
+                await WriteAsync(backup, replaces: true);
+            }
         }
 
-        foreach (PartitionBackup backup in backups)
+        _files.Delete(RecoveryFiles.Downloading);
+
+        async Task WriteAsync(PartitionBackup backup, bool replaces)
         {
-            starting(CarriedCuts.NameOf(image, backup.Id), backup.Bytes);
+            TopicPartition name = CarriedCuts.NameOf(image, backup.Id);
+            starting(name, backup.Bytes);
             _files.Write(RecoveryFiles.Downloading, BinaryFields.Encode(writer => writer.WritePartitionId(backup.Id)));
+            if (replaces && _replaced.Add(name))
+                _notes.Add($"{name} is taken from the newer backup. Its surviving log is in {SetAside(backup.Id)}");
             using RestoredLog target = LogOf(backup.Id);
-            target.Delete();
+            storage.Resources.Journal.Forget(backup.Id);
             if (await new LogDownload(_archive!, backup, target, _ => { }).TryRunAsync(cancellation) is null)
             {
                 var salvage = new LogSalvage(_archive!, backup, Point!.Time);
                 ImmutableArray<RestoreLoss> losses = await salvage.SurveyAsync(cancellation);
                 await salvage.WriteAsync(target, losses, cancellation);
-                _losses.AddRange(losses.Select(loss => loss.Describe(image)));
+                _notes.AddRange(losses.Select(loss => loss.Describe(image)));
             }
 
             target.Finish();
+            _files.Delete(RecoveryFiles.Downloading);
         }
 
-        _files.Delete(RecoveryFiles.Downloading);
+        string SetAside(PartitionId id)
+        {
+            string path = storage.SetAside(id);
+            storage.Resources.Journal.Forget(id);
+            return path;
+        }
 
         RestoredLog LogOf(PartitionId id) => new(directory, storage.Resources, image.FindTopic(id.Topic)!, id);
+    }
+
+    /// <summary>Whether the backup would win an election against the log, and is intact. Closes the log.</summary>
+    private async Task<bool> IsBetterAsync(PartitionBackup backup, RestoredLog local, CancellationToken cancellation)
+    {
+        Offset start;
+        using (local)
+        {
+            if ((backup.LastTerm, backup.Last).CompareTo((local.Log.LastTerm, local.Log.LastIndex)) <= 0)
+                return false;
+            start = local.Log.SendableOffset;
+        }
+
+        string? problem = backup.OmitsTiered && !_recovery.Image.FindTopic(backup.Id.Topic)!.Settings.IsTiered
+            ? "it is tiered, unlike the topic in the local metadata"
+            : null;
+        await new ObjectWalk(_archive!, (lost, _) => problem ??= $"{lost.Name} is corrupt or missing")
+        {
+            IsWanted = each => problem is null && !(each.Entry?.Next <= start),
+            Check = each => each.DownloadAsync(_archive!, cancellation),
+        }.RunAsync(backup, cancellation);
+        if (problem is not null)
+        {
+            _notes.Add(
+                $"{CarriedCuts.NameOf(_recovery.Image, backup.Id)} keeps its surviving log. Its backup is newer, but "
+                + $"{problem}. Run 'broker backup pin' now to keep it for 'broker topic restore'");
+        }
+
+        return problem is null;
     }
 }

@@ -15,6 +15,8 @@ internal sealed class RestoredLog(DataDirectory directory, LogResources resource
     public PartitionLog Log => _log ??= PartitionLog.Open(
         resources, directory.MakePartition(id), id, directory.Incarnation, ReplicaPort.OptionsOf(topic.Settings));
 
+    public SegmentParts Parts { get; } = new(resources.FileSystem, directory.PartitionPath(id));
+
     /// <summary>A snapshot takes effect when the log is next opened.</summary>
     public void Install(LogBase snapshot)
     {

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;
@@ -29,6 +30,8 @@ internal static class BackupErasure
 
         HashSet<long> pins = await new PointPins(archive).ListAsync(cancellation);
         pins.UnionWith(latest.DecodeImage().TopicRestores.Values.Select(restore => restore.Point));
+        var holds = await new PointPins(archive).ListHoldsAsync(latest, cancellation);
+        pins.UnionWith(holds.Where(hold => hold.IsNeeded).Select(hold => hold.Point));
         ILookup<bool, long> earlier = (await archive.ListPointsAsync(cancellation)).Select(each => each.Number)
             .Where(number => number < oldest.Number).ToLookup(pins.Contains);
         return ([.. earlier[false]], [.. earlier[true]]);
@@ -37,8 +40,11 @@ internal static class BackupErasure
     public static async Task RunAsync(
         BackupArchive archive, BackupPoint oldest, long[] points, CancellationToken cancellation)
     {
-        long[] left = await new PointPins(archive).DeleteUnpinnedAsync(points, cancellation);
-        await BackupSweep.DeleteObjectsAsync(archive, left, oldest.Number, cancellation);
+        BackupPoint latest = await archive.ReadPointAsync(null, cancellation);
+        if (latest.DecodeImage().Level >= FeatureLevel.VerifiedBackups)
+            await new ExpectedPoints(archive).RecordPruneAsync(oldest.Number, cancellation);
+        long[] left = await new PointPins(archive).DeleteUnpinnedAsync(points, latest, cancellation);
+        await BackupSweep.DeleteObjectsAsync(archive, left, oldest.Number, latest, cancellation);
 
         // A restore of an older point can bring a topic back, so the later points count too.
         HashSet<TopicId> deleted = [.. oldest.DecodeImage().DeletedTopics.Keys];

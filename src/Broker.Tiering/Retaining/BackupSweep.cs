@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Objects;
 
@@ -5,7 +6,7 @@ namespace Broker.Tiering.Retaining;
 
 // A point refers only to objects of its predecessor and to objects with its own number. So the points that need an
 // object are consecutive, and it is garbage unless the first retained point from its number on refers to it. The
-// listing is in that order, so one point and one page are in memory at a time.
+// listing is in that order, so one point and one page are in memory at a time, besides the latest point.
 
 /// <summary>Deletes old backup points, and the objects that no retained point needs.</summary>
 internal static class BackupSweep
@@ -22,17 +23,21 @@ internal static class BackupSweep
         // A partial point keeps the last complete one. If it is corrupt, a later sweep asks its successor.
         if (await archive.FindPointAsync(first, cancellation) is not { } oldest)
             return;
+        if (latest.DecodeImage().Level >= FeatureLevel.VerifiedBackups)
+            await new ExpectedPoints(archive).RecordSweepAsync(points, retention, latest.Number, cancellation);
         IEnumerable<long> expired =
             numbers.Except(retention.Select(points, latest.Number)).Where(number => number != oldest.LastComplete);
-        long[] left = await new PointPins(archive).DeleteUnpinnedAsync(expired, cancellation);
-        await DeleteObjectsAsync(archive, left, first, cancellation);
+        long[] left = await new PointPins(archive).DeleteUnpinnedAsync(expired, latest, cancellation);
+        await DeleteObjectsAsync(archive, left, first, latest, cancellation);
     }
 
     /// <param name="points">All that are retained, ascending.</param>
     /// <param name="upTo">The objects of later points are left alone.</param>
     public static async Task DeleteObjectsAsync(
-        BackupArchive archive, long[] points, long upTo, CancellationToken cancellation)
+        BackupArchive archive, long[] points, long upTo, BackupPoint latest, CancellationToken cancellation)
     {
+        // A point can skip a corrupt predecessor, which an operator may put back later.
+        HashSet<string> current = [.. latest.Objects.Select(each => each.Key)];
         (long Number, HashSet<string>? Keys) needed = (0, null);
         await foreach (var page in archive.Store.ListPagesAsync(BackupObject.Prefix, cancellation))
         {
@@ -50,7 +55,7 @@ internal static class BackupSweep
                 }
 
                 // The objects of an unreadable point stay, since its successors may need them.
-                if (needed.Keys?.Contains(key) == false)
+                if (needed.Keys?.Contains(key) == false && !current.Contains(key))
                     garbage.Add(key);
             }
 

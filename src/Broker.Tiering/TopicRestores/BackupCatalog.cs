@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -8,6 +9,7 @@ using Broker.Server.Services.Admin.Restoring;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
+using Broker.Tiering.Retaining;
 
 namespace Broker.Tiering.TopicRestores;
 
@@ -63,16 +65,75 @@ internal sealed class BackupCatalog : IBackupCatalog
         return null;
     }
 
-    public async Task<long> BytesOfAsync(TopicRestore restore, CancellationToken cancellation)
+    public async Task<FoundPoint?> FindPredecessorAsync(string topic, FoundPoint point, CancellationToken cancellation)
+    {
+        if (point.Image.DeletedTopics.IsEmpty)
+            return null;
+
+        TopicId id = point.Image.Topics[topic].Id;
+        long[] numbers = [.. (await _archive.ListPointsAsync(cancellation)).Select(each => each.Number)
+            .Where(each => each < point.Number)];
+        return await SearchAsync(0, numbers.Length, LastDeletionIn(point.Image));
+
+        // Between two points with the same last deletion, no topic has disappeared.
+        async Task<FoundPoint?> SearchAsync(int low, int end, long? deletionAtEnd)
+        {
+            if (low == end)
+                return null;
+
+            int middle = (low + end) / 2;
+            BackupPoint? read = await _archive.FindPointAsync(numbers[middle], cancellation);
+            ClusterImage? image = read?.DecodeImage();
+            (TopicId? named, long? deletion) = (image?.FindTopic(topic)?.Id, LastDeletionIn(image));
+            if (named != id && (deletion is null || deletion != deletionAtEnd)
+                && await SearchAsync(middle + 1, end, deletionAtEnd) is { } later)
+            {
+                return later;
+            }
+
+            return named is { } other && other != id && !image!.TopicRestores.ContainsKey(other)
+                ? new FoundPoint(read!.Number, read.Time, image, read.Carried, read.IsUnproven)
+                : await SearchAsync(low, middle, named is null || named == id ? deletion : null);
+        }
+
+        static long? LastDeletionIn(ClusterImage? image) => image?.DeletedTopics.Values.DefaultIfEmpty().Max();
+    }
+
+    public async Task HoldAsync(long point, TopicId topic, CancellationToken cancellation) =>
+        await new PointPins(_archive)
+            .HoldAsync(await _archive.ReadPointAsync(point, cancellation), topic, cancellation);
+
+    public async Task SurveyAsync(TopicRestore restore, Action<string> lost, CancellationToken cancellation)
+    {
+        (BackupPoint point, ClusterImage image) = await _points.ReadAsync(restore.Point, cancellation);
+        foreach (PartitionBackup backup in PartitionsOf(point, restore.Source))
+        {
+            foreach (RestoreLoss loss in await new LogSalvage(_archive, backup, point.Time).SurveyAsync(cancellation))
+            {
+                lost(loss.Kind != LossKind.State ? loss.Describe(image)
+                    : $"{CarriedCuts.NameOf(image, backup.Id)} lacks its log start, queue state and any tiered "
+                        + $"records: {loss.Keys[0]} is corrupt or missing");
+            }
+
+            var tiered = new TieredLosses(_archive);
+            await tiered.DownloadAsync([backup], cancellation);
+            foreach (RestoreLoss loss in tiered.Found)
+                lost((loss with { Kind = LossKind.Records }).Describe(image));
+        }
+    }
+
+    public async Task<long[]> BytesOfAsync(TopicRestore restore, CancellationToken cancellation)
     {
         (BackupPoint point, _) = await _points.ReadAsync(restore.Point, cancellation);
-        long bytes = 0;
+        ConcurrentQueue<long> sizes = new();
+        var losses = new LossPolicy(restore.AcceptsLoss, _ => { });
         await Concurrently.ForEachAsync(PartitionsOf(point, restore.Source), Width, async backup =>
         {
-            RemoteManifest? manifest = (await _archive.ReadSnapshotAsync(backup, cancellation)).Manifest;
-            Interlocked.Add(ref bytes, backup.Bytes + (manifest?.BytesBetween(manifest.Start, manifest.End) ?? 0));
+            RemoteManifest? manifest =
+                (await losses.ReadAsync(_archive.ReadSnapshotAsync(backup, cancellation)))?.Manifest;
+            sizes.Enqueue(backup.Bytes + (manifest?.BytesBetween(manifest.Start, manifest.End) ?? 0));
         });
-        return bytes;
+        return [.. sizes];
     }
 
     public async Task<ILookup<string, ReadPosition>> OffsetsOfAsync(

@@ -12,32 +12,49 @@ using Broker.Tiering.Restoring;
 namespace Broker.Tiering.TopicRestores;
 
 /// <summary>Reads what a <c>read_committed</c> consumer would get from a partition's backup, from both tiers.</summary>
-internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup backup, PartitionSnapshot snapshot)
+/// <param name="snapshot">Null if it is lost. The markers in the log then decide the transactions.</param>
+internal sealed class CommittedBatches(
+    BackupArchive archive, PartitionBackup backup, PartitionSnapshot? snapshot, LossPolicy losses)
 {
     private readonly LogPiece[] _pieces = LogPiece.Of(backup);
 
-    public StoredState State { get; } = StoredState.Read(backup.Id, snapshot.Base.Checkpoint);
+    public StoredState State { get; } =
+        snapshot is null ? new([], backup.EndOffset, [], []) : StoredState.Read(backup.Id, snapshot.Base.Checkpoint);
 
-    public Offset Start =>
-        Offset.Min(backup.EndOffset, Offset.Max(snapshot.Base.LogStartOffset, Tiered?.Start ?? Offset.Zero));
+    public Offset Start => snapshot is null
+        ? Offset.Zero
+        : Offset.Min(backup.EndOffset, Offset.Max(snapshot.Base.LogStartOffset, Tiered?.Start ?? Offset.Zero));
 
     private RemoteManifest? Tiered =>
-        snapshot.Manifest is { IsRetired: false, Entries.IsEmpty: false } manifest ? manifest : null;
+        snapshot?.Manifest is { IsRetired: false, Entries.IsEmpty: false } manifest ? manifest : null;
 
     /// <summary>The batches that end after an offset. Each entry is valid until the next is requested.</summary>
     public async IAsyncEnumerable<LogEntry> ReadAsync(Offset from, [EnumeratorCancellation] CancellationToken token)
     {
         from = Offset.Max(from, Start);
         var pages = new ManifestPages(archive.Store);
-        await foreach (RemoteEntry tiered in
-            pages.WalkAsync(backup.Id, Tiered?.Entries ?? [], each => each.Next > from, token))
+        var pending = new Stack<RemoteEntry>((Tiered?.Entries ?? []).Reverse());
+        while (pending.TryPop(out RemoteEntry? tiered))
         {
-            if (tiered.IsPage)
+            if (tiered.Next <= from)
                 continue;
-            (ObjectIndex index, byte[] bytes) =
-                await RemoteObjects.DownloadAsync(archive.Store, backup.Id, tiered, token);
-            foreach (LogEntry entry in LogEntries.In(bytes.AsMemory(0, (int)tiered.Bytes)).Where(Filter(index.Aborted)))
-                yield return entry;
+            if (tiered.IsPage)
+            {
+                if (await losses.ReadAsync(pages.ReadAsync(backup.Id, tiered, token)) is { IsDefault: false } children)
+                {
+                    foreach (RemoteEntry child in children.Reverse())
+                        pending.Push(child);
+                    continue;
+                }
+            }
+            else if (await losses.ReadAsync(RemoteObjects.DownloadAsync(archive.Store, backup.Id, tiered, token))
+                is ({ } index, { } bytes))
+            {
+                IEnumerable<LogEntry> entries = LogEntries.In(bytes.AsMemory(0, (int)tiered.Bytes));
+                foreach (LogEntry entry in entries.Where(Filter(index.Aborted)))
+                    yield return entry;
+            }
+
             from = tiered.Next;
         }
 
@@ -46,7 +63,7 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
             Filter([.. await ScanOmittedAsync(rest, from, token), .. State.Aborted, .. State.Open]);
         foreach (LogPiece piece in rest)
         {
-            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, token)).Where(isWanted))
+            foreach (LogEntry entry in (await EntriesOfAsync(piece, token)).Where(isWanted))
                 yield return entry;
         }
 
@@ -59,6 +76,9 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
         }
     }
 
+    private async Task<IEnumerable<LogEntry>> EntriesOfAsync(LogPiece piece, CancellationToken token) =>
+        await losses.ReadAsync(archive.ReadAsync(piece.Object, token)) is { } bytes ? piece.EntriesIn(bytes) : [];
+
     private bool IsCommitted(in LogEntry entry, Dictionary<ProducerId, Queue<AbortedTransaction>> aborted)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
@@ -68,7 +88,7 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
             return true;
 
         // No transaction commits between a queue's checkpoint and the end of its cut.
-        if (entry.Index > snapshot.Base.Checkpoint.Index)
+        if (entry.Index > snapshot?.Base.Checkpoint.Index)
             return false;
         Queue<AbortedTransaction>? own = aborted.GetValueOrDefault(header.ProducerId);
         while (own?.Count > 0 && own.Peek().Last < entry.Offset)
@@ -83,8 +103,8 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
         while (low < high)
         {
             int middle = (low + high + 1) / 2;
-            byte[] bytes = await archive.ReadAsync(_pieces[middle].Object, token);
-            bool startsBefore = _pieces[middle].EntriesIn(bytes).Take(1).Any(entry => entry.Offset <= from);
+            IEnumerable<LogEntry> entries = await EntriesOfAsync(_pieces[middle], token);
+            bool startsBefore = entries.Take(1).Any(entry => entry.Offset <= from);
             (low, high) = startsBefore ? (middle, high) : (low, middle - 1);
         }
 
@@ -98,7 +118,7 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
         var scan = new AbortScan();
         foreach (LogPiece piece in pieces.TakeWhile(_ => from < State.OmittedBelow))
         {
-            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, token)))
+            foreach (LogEntry entry in await EntriesOfAsync(piece, token))
             {
                 from = entry.NextOffset;
                 if (entry.Kind == EntryKind.Data && entry.Offset < State.OmittedBelow)
@@ -106,6 +126,7 @@ internal sealed class CommittedBatches(BackupArchive archive, PartitionBackup ba
             }
         }
 
-        return scan.Ended;
+        var open = scan.Open.Select(each => new AbortedTransaction(each.Key, each.Value, new(long.MaxValue), default));
+        return snapshot is null ? [.. scan.Ended, .. open] : scan.Ended;
     }
 }

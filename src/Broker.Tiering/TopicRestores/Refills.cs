@@ -127,8 +127,9 @@ internal sealed class Refills(StorageHost host, BackupArchive archive, PointCach
             await _turns.EnterAsync(cancellation);
             try
             {
-                var batches =
-                    new CommittedBatches(archive, backup, await archive.ReadSnapshotAsync(backup, cancellation));
+                var losses = new LossPolicy(restore.AcceptsLoss, error => UploadLog.LossAccepted(_logger, id, error));
+                var batches = new CommittedBatches(
+                    archive, backup, await losses.ReadAsync(archive.ReadSnapshotAsync(backup, cancellation)), losses);
                 var refill = new PartitionRefill(job.Replica, job.Term, cancellation);
                 await refill.AppendRecordsAsync(batches, backup.EndOffset, point.Time.ToUnixTimeMilliseconds());
                 await refill.AppendShareStateAsync(batches.State, NameOf);

@@ -140,6 +140,28 @@ internal sealed class ManifestWriter(
         return CommitAsync(basis, Draft(basis), cancellation);
     }
 
+    /// <summary>Also replaces the object that holds the log start by one without the deleted batches.</summary>
+    public async Task EraseAsync(CancellationToken cancellation)
+    {
+        RemoteManifest basis = Committed!;
+        ManifestDraft draft = Draft(basis);
+        Offset start = draft.Manifest.Start;
+        if (await shared.Pages.FindAsync(Id, draft.Manifest, start, cancellation) is { } old && old.First < start)
+        {
+            _mayHaveOrphans = true;
+            var reupload = new Reupload(Id, draft, shared.Uploader, shared.Pages, async (_, _) =>
+                await RemoteObjects.ExtractAsync(
+                    shared.Store, Id, old with { First = start }, [old], shared.Options.ObjectBytes, cancellation));
+            await reupload.RunAsync(new MissingRange(old.First, old.Next, old), start, cancellation);
+        }
+        else if (start == basis.Start)
+        {
+            return;
+        }
+
+        await CommitAsync(basis, draft, cancellation);
+    }
+
     /// <summary>Deletes the evicted records, but no unfinished jobs. Without any, gives up all objects.</summary>
     public async Task RetireAsync(CancellationToken cancellation)
     {

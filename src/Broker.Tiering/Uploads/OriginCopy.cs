@@ -45,9 +45,9 @@ internal sealed class OriginCopy(PartitionId id, Partition partition, UploadReso
             {
                 if (await IsOwnAsync(own, entry, cancellation))
                     continue;
-                if (!shared.Options.CopiesOrigin)
+                if (!shared.CopiesOrigin)
                 {
-                    _loss = "remote.log.origin.copy.enable is false";
+                    _loss = "remote.log.origin.copy.enable is not set to true";
                     return;
                 }
 
@@ -62,7 +62,7 @@ internal sealed class OriginCopy(PartitionId id, Partition partition, UploadReso
     private async Task<bool> IsOwnAsync(ListingCursor own, RemoteEntry entry, CancellationToken cancellation) =>
         entry.IsPage
             ? (await shared.OwnStore.HeadAsync(RemoteKeys.Of(id, entry), cancellation)).IsOk
-            : await own.SizeOfAsync(RemoteKeys.Of(id, entry), cancellation) is not null;
+            : await own.FindAsync(RemoteKeys.Of(id, entry), cancellation) is not null;
 
     /// <summary>Returns the error if the origin has lost the object.</summary>
     private async Task<string?> TryCopyAsync(RemoteEntry entry, CancellationToken cancellation)

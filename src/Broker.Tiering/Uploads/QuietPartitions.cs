@@ -9,11 +9,12 @@ namespace Broker.Tiering.Uploads;
 /// </summary>
 internal sealed class QuietPartitions(RemoteLogOptions options, bool hasBackups, TimeProvider time)
 {
+    private const int DefaultRate = 10;
     private const int SavedMinutes = 2;
     private const int SmallShareOfObject = 8;
     private const int UploadsPerSweep = 5;
 
-    private double _turns = SavedMinutes * options.SmallUploadsPerMinute;
+    private double _turns = SavedMinutes * RateOf(options);
     private long _countedAt = time.GetTimestamp();
     private bool _isOn;
 
@@ -22,15 +23,16 @@ internal sealed class QuietPartitions(RemoteLogOptions options, bool hasBackups,
 
     public bool MustWait(long bytes) => _isOn && bytes < options.ObjectBytes / SmallShareOfObject;
 
-    // An operator who has shortened the interval wants prompt uploads.
+    // An operator who has shortened the interval wants prompt uploads, and an older cluster opts in.
     public void Update(ClusterImage image, DiskPressure pressure) => _isOn = hasBackups
-        && options is { SmallUploadsPerMinute: > 0, UploadInterval.TotalMinutes: >= 1 }
+        && options is { SmallUploadsPerMinute: not 0, UploadInterval.TotalMinutes: >= 1 }
+        && (options.SmallUploadsPerMinute > 0 || image.KeepsBackupHistory)
         && image.Level >= FeatureLevel.PackedBackups && pressure == DiskPressure.None;
 
     /// <summary>Gives the turns that are due to those who have waited longest.</summary>
     public void Grant(IReadOnlyCollection<TieredLeader> leaders)
     {
-        int rate = options.SmallUploadsPerMinute;
+        int rate = RateOf(options);
         _turns = Math.Min(_turns + (time.GetElapsedTime(_countedAt).TotalMinutes * rate), SavedMinutes * rate);
         _countedAt = time.GetTimestamp();
         SweepPause = TimeSpan.FromMinutes(_isOn ? (double)leaders.Count * UploadsPerSweep / rate : 0);
@@ -41,4 +43,7 @@ internal sealed class QuietPartitions(RemoteLogOptions options, bool hasBackups,
             _turns--;
         }
     }
+
+    private static int RateOf(RemoteLogOptions options) =>
+        options.SmallUploadsPerMinute < 0 ? DefaultRate : options.SmallUploadsPerMinute;
 }

@@ -45,6 +45,7 @@ internal sealed class TieredLeader : IDisposable
 
     // Records below it are uploaded without waiting for a full object.
     private Offset _flushTo;
+    private Offset _erasedBelow;
     private MissingRange? _reuploaded;
     private TimeSpan _sweepPause;
 
@@ -162,6 +163,10 @@ internal sealed class TieredLeader : IDisposable
         {
             _reuploads.Start(cancellation => ReuploadAsync(lost, cancellation), _ended.Token);
         }
+        else if (isReady && IsErasureDue())
+        {
+            _reuploads.Start(EraseAsync, _ended.Token);
+        }
         else if (isReady && IsMergeDue(manifest))
         {
             _merges.Start(_writer.MergeAsync, _ended.Token);
@@ -207,6 +212,9 @@ internal sealed class TieredLeader : IDisposable
     private bool CanReupload(MissingRange missing) => Uploads && missing != _reuploaded && _reuploads.IsReady()
         && Offset.Max(missing.First, _replica.Log.DeletedBelow) >= _partition.Replica.LocalStart;
 
+    private bool IsErasureDue() => _shared.Repairs.IsErasing && _replica.Log.DeletedBelow > _erasedBelow
+        && _reuploads.IsReady(_shared.Options.TaskInterval);
+
     private bool IsUploadDue() => LagBytes is > 0 and long lag && (lag >= _shared.Options.ObjectBytes || MustFlush());
 
     private bool MustFlush() => _writer.NextOffset < _flushTo || _replica.HasFullMember;
@@ -227,6 +235,13 @@ internal sealed class TieredLeader : IDisposable
     {
         await _writer.ReuploadAsync(missing, cancellation);
         _reuploaded = missing;
+    }
+
+    private async Task EraseAsync(CancellationToken cancellation)
+    {
+        Offset deleted = _replica.Log.DeletedBelow;
+        await _writer.EraseAsync(cancellation);
+        _erasedBelow = deleted;
     }
 
     private async Task ExpireAsync(CancellationToken cancellation)

@@ -42,4 +42,7 @@ internal static partial class UploadLog
         "{Partition}: offsets {From} up to {Start} are neither on this disk nor reachable in the bucket, so the log "
         + "now starts at {Start}. Objects below that offset are kept.")]
     public static partial void RecordsMissing(ILogger logger, PartitionId partition, Offset from, Offset start);
+
+    [LoggerMessage(LogLevel.Warning, "{Partition}: the restore leaves out a lost object. {Reason}")]
+    public static partial void LossAccepted(ILogger logger, PartitionId partition, string reason);
 }

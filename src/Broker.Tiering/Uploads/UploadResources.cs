@@ -62,6 +62,8 @@ internal sealed class UploadResources
     /// </summary>
     public string? Origin { get; set; }
 
+    public bool CopiesOrigin { get; set; }
+
     public Turns Sweeps { get; } = new(ConcurrentCleanups);
 
     public Turns Checks { get; } = new(ConcurrentChecks);

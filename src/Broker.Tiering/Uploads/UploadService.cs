@@ -10,6 +10,7 @@ using Broker.Server.Timing;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Manifests;
+using Broker.Tiering.Objects;
 using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Verifying;
@@ -141,6 +142,8 @@ internal sealed class UploadService
         async Task LookUpAsync(CancellationToken token)
         {
             StoreResult<string> url = await OwnerObjects.ReadAsync(_shared.OwnStore, OwnerObjects.Origin, token);
+            _shared.CopiesOrigin = url.IsOk && (_shared.Options.CopiesOrigin
+                ?? await new BackupArchive(_shared.OwnStore).ReadMarkAsync(RemoteKeys.CopiesOrigin, token) > 0);
             _shared.Origin = url.Status == StoreStatus.NotFound ? null : url.OrThrow();
             _knowsOrigin = true;
         }

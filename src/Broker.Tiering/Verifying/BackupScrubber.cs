@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Microsoft.Extensions.Logging;
 
@@ -36,11 +37,20 @@ internal sealed partial class BackupScrubber(
     private readonly string?[] _failures = new string?[3];
     private ScrubState _state = new(latest().Cluster);
     private ScrubState? _stored;
+    private volatile long[] _vanished = [];
+
+    // The lost objects that exist, as they were at their last download.
+    private Dictionary<string, ObjectInfo> _corrupt = [];
+
+    /// <summary>The points that should be retained but are gone, ascending.</summary>
+    public IReadOnlyList<long> Vanished => _vanished;
 
     public ScrubState State => Volatile.Read(ref _state);
 
     /// <summary>Why a loop fails, unless that is an outage, which the store reports itself.</summary>
     public string? Failure => Array.Find(_failures, each => each is not null);
+
+    private bool Downloads => options().VerifyBytesPerSecond > 0;
 
     private TimeSpan Period => options().Interval / 2;
 
@@ -93,8 +103,7 @@ internal sealed partial class BackupScrubber(
 
     private async Task LoadAsync(CancellationToken stop)
     {
-        StoreResult<byte[]> read = await archive.Store.GetAsync(ScrubState.Key, stop);
-        if (read.Status == StoreStatus.NotFound || ScrubState.Decode(read.OrThrow()) is not { } stored)
+        if (await ScrubState.FindAsync(archive, stop) is not { } stored)
             return;
 
         // A restored or recovered cluster reuses the objects, so it keeps the findings and begins a new pass.
@@ -133,30 +142,36 @@ internal sealed partial class BackupScrubber(
 
     private async Task ListAsync(CancellationToken stop)
     {
-        (BackupPoint point, int requests) = (latest(), 0);
-        LostObject[] known = [.. State.Lost.Values];
-        await PresenceCheck.RunAsync(
-            archive, point, lost => Update(state => state.With(lost, point.Number)), ThrottleAsync, stop);
+        var points = await archive.ListPointsAsync(stop);
+        _vanished =
+            [.. (await new ExpectedPoints(archive).FindVanishedAsync(points, stop)).Select(each => each.Number)];
+        await CheckPointsAsync(points, stop);
 
-        // An operator may have put objects back.
-        foreach (LostObject lost in known)
+        (BackupPoint point, ScrubState before, int requests) = (latest(), State, 0);
+        var overwrites = new OverwriteCheck(archive, points, before.Listed) { ReadsOnePoint = !Downloads };
+        await PresenceCheck.RunAsync(archive, point, Report, AddUnlessLost, ThrottleAsync, stop);
+        DateTimeOffset listed = points is [.., var last] ? last.Written : before.Listed;
+        await foreach (NeededObject corrupt in overwrites.FindCorruptAsync(bytes => BeforeReadAsync(bytes, stop), stop))
         {
-            try
-            {
-                await ThrottleAsync();
-                await lost.Object.LookUpAsync(archive, stop);
-                await PauseForAsync(lost.Object.Length, stop);
-                await lost.Object.DownloadAsync(archive, stop);
-                Update(state => state with { Lost = state.Lost.Remove(lost.Object.Name) });
-            }
-            catch (IOException failure) when (NeededObject.IsLoss(failure))
-            {
-                // The finding stands.
-            }
+            // The next listing continues with what exceeds the limits.
+            listed = before.Listed;
+            Report(corrupt);
+            if (!State.Lost.ContainsKey(corrupt.Name))
+                break;
         }
 
+        Update(state => state with { Listed = listed });
+        await FindReturnedAsync(before.Lost.Values.Select(each => each.Object), ThrottleAsync, stop);
         TimeSpan usual = (options().Interval * IntervalsPerListing) - Period, rest = RestPerRequest * requests;
         await Task.Delay(usual > rest ? usual : rest, time, stop);
+
+        void Report(NeededObject lost) => Update(state => state.With(lost, point.Number));
+
+        void AddUnlessLost(NeededObject needed, DateTimeOffset modified)
+        {
+            if (!before.Lost.ContainsKey(needed.Name))
+                overwrites.Add(needed, modified);
+        }
 
         Task ThrottleAsync()
         {
@@ -165,13 +180,53 @@ internal sealed partial class BackupScrubber(
         }
     }
 
+    // A point that is younger than its successor was overwritten.
+    private async Task CheckPointsAsync(List<(long Number, DateTimeOffset Written)> points, CancellationToken stop)
+    {
+        foreach (((long number, DateTimeOffset written), var next) in points.Zip(points.Skip(1)))
+        {
+            if (written < State.Listed || !(Downloads || written > next.Written))
+                continue;
+
+            await BeforeReadAsync(0, stop);
+            await ContentCheck.ReadPointAsync(archive, number, Update, stop);
+        }
+    }
+
+    // An operator may have put objects back.
+    private async Task FindReturnedAsync(IEnumerable<NeededObject> losses, Func<Task> throttle, CancellationToken stop)
+    {
+        Dictionary<string, ObjectInfo> corrupt = [];
+        foreach (NeededObject lost in losses)
+        {
+            try
+            {
+                await throttle();
+                ObjectInfo found = corrupt[lost.Name] = await lost.LookUpAsync(archive, stop);
+                if (!Downloads && found == _corrupt.GetValueOrDefault(lost.Name))
+                    continue;
+
+                await PauseForAsync(lost.Length, stop);
+                await lost.DownloadAsync(archive, stop);
+                Update(state => state with { Lost = state.Lost.Remove(lost.Name) });
+            }
+            catch (IOException failure) when (NeededObject.IsLoss(failure))
+            {
+                // The finding stands.
+            }
+        }
+
+        _corrupt = corrupt;
+    }
+
     private async Task DownloadAsync(CancellationToken stop)
     {
         if (State.Point == 0)
         {
             if ((time.GetUtcNow() - State.Completed).Duration() < options().VerifyInterval)
                 return;
-            Update(state => state with { Point = ScrubState.Latest, Checked = null, HasOverflowed = false });
+            Update(state =>
+                state with { Point = ScrubState.Latest, Checked = null, Reached = null, HasOverflowed = false });
         }
 
         await new ContentCheck(archive, latest, Update, CheckAsync, () => Task.Delay(RequestPause, time, stop))
@@ -181,12 +236,15 @@ internal sealed partial class BackupScrubber(
 
         async Task CheckAsync(NeededObject needed)
         {
-            await Task.Delay(RequestPause, time, stop);
-            await PauseForAsync(needed.Length, stop);
-            await (options().VerifyBytesPerSecond > 0
-                ? needed.DownloadAsync(archive, stop)
-                : needed.LookUpAsync(archive, stop));
+            await BeforeReadAsync(needed.Length, stop);
+            await (Downloads ? needed.DownloadAsync(archive, stop) : needed.LookUpAsync(archive, stop));
         }
+    }
+
+    private async Task BeforeReadAsync(int bytes, CancellationToken stop)
+    {
+        await Task.Delay(RequestPause, time, stop);
+        await PauseForAsync(bytes, stop);
     }
 
     // In steps, so that a raised rate takes effect soon.

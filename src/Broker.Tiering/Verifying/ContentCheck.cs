@@ -14,6 +14,18 @@ internal sealed class ContentCheck(
     Func<NeededObject, Task> check,
     Func<Task> throttle)
 {
+    /// <summary>Records whether the point is corrupt. Null if it is, or has expired.</summary>
+    public static async Task<BackupPoint?> ReadPointAsync(
+        BackupArchive archive, long number, Action<Func<ScrubState, ScrubState>> update, CancellationToken cancellation)
+    {
+        BackupPoint? point = await archive.FindPointAsync(number, cancellation);
+        if (point is not null)
+            update(state => state with { CorruptPoints = state.CorruptPoints.Remove(number) });
+        else if ((await archive.Store.HeadAsync(BackupArchive.KeyOf(number), cancellation)).IsOk)
+            update(state => state with { CorruptPoints = state.CorruptPoints.Add(number) });
+        return point;
+    }
+
     public async Task RunAsync(ScrubState from, CancellationToken cancellation)
     {
         BackupPoint newer = latest();
@@ -21,7 +33,7 @@ internal sealed class ContentCheck(
         {
             // A pass can outlast a point by far, so each partition is taken from the latest at its turn.
             foreach (PartitionId id in RestOf(newer, from.Checked))
-                await CheckAsync(latest(), id, null, ScrubState.Latest, cancellation);
+                await CheckAsync(latest(), id, null, ScrubState.Latest, from, cancellation);
         }
 
         foreach ((long number, _) in Enumerable.Reverse(await archive.ListPointsAsync(cancellation)))
@@ -29,16 +41,11 @@ internal sealed class ContentCheck(
             if (number > from.Point || number > newer.Number)
                 continue;
             await throttle();
-            if (await archive.FindPointAsync(number, cancellation) is not { } point)
-            {
-                if ((await archive.Store.HeadAsync(BackupArchive.KeyOf(number), cancellation)).IsOk)
-                    update(state => state with { CorruptPoints = state.CorruptPoints.Add(number) });
+            if (await ReadPointAsync(archive, number, update, cancellation) is not { } point)
                 continue;
-            }
 
-            update(state => state with { CorruptPoints = state.CorruptPoints.Remove(number) });
             foreach (PartitionId id in RestOf(point, number == from.Point ? from.Checked : null))
-                await CheckAsync(point, id, newer.Partitions.GetValueOrDefault(id), number, cancellation);
+                await CheckAsync(point, id, newer.Partitions.GetValueOrDefault(id), number, from, cancellation);
             newer = point;
         }
     }
@@ -48,11 +55,14 @@ internal sealed class ContentCheck(
 
     /// <param name="newer">Its objects have been checked.</param>
     private async Task CheckAsync(
-        BackupPoint point, PartitionId id, PartitionBackup? newer, long position, CancellationToken cancellation)
+        BackupPoint point, PartitionId id, PartitionBackup? newer, long position, ScrubState from,
+        CancellationToken cancellation)
     {
         if (point.Partitions.TryGetValue(id, out PartitionBackup? partition))
         {
             HashSet<BackupObject> stored = [.. newer?.Objects ?? []];
+            NeededObject? reached = from.Point == position && from.Reached?.Partition == id ? from.Reached : null;
+            stored.UnionWith(CheckedBefore(partition, reached));
             RemoteManifest? manifest = null;
             if (newer is not null && !(newer.SnapshotObject is { } same && same == partition.SnapshotObject))
             {
@@ -66,14 +76,30 @@ internal sealed class ContentCheck(
             await new ObjectWalk(archive, (lost, _) => update(state => state.With(lost, point.Number)))
             {
                 IsWanted = each => each.Entry is { } entry
-                    ? !IsCovered(entry, manifest)
+                    ? !IsCovered(entry, manifest) && !(entry.Next <= reached?.Entry?.Next)
                     : !stored.Contains(each.Stored!.Value),
-                Check = check,
+                Check = async each =>
+                {
+                    await check(each);
+                    update(state => state with
+                    {
+                        Point = position,
+                        Checked = state.Point == position ? state.Checked : null,
+                        Reached = each,
+                    });
+                },
                 Throttle = throttle,
             }.RunAsync(partition, cancellation);
         }
 
-        update(state => state with { Point = position, Checked = id });
+        update(state => state with { Point = position, Checked = id, Reached = null });
+    }
+
+    // The walk takes the backup's own objects in their order, and then the tiered ones.
+    private static BackupObject[] CheckedBefore(PartitionBackup partition, NeededObject? reached)
+    {
+        BackupObject[] own = [.. partition.Objects.Where(each => each != partition.SnapshotObject)];
+        return reached is null ? [] : reached.Stored is { } last ? own[..(Array.IndexOf(own, last) + 1)] : own;
     }
 
     // The newer manifest has dropped what ends before its start, also within a page that both list.

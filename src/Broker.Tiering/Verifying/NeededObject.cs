@@ -41,12 +41,27 @@ internal sealed record NeededObject(PartitionId Partition, BackupObject? Stored,
         ? archive.ReadAsync(Stored!.Value, cancellation)
         : RemoteObjects.ReadAsync(archive.Store, Partition, Entry, cancellation);
 
-    /// <summary>Throws unless it exists with its size.</summary>
-    public async Task LookUpAsync(BackupArchive archive, CancellationToken cancellation)
+    /// <summary>Downloads it. An outage throws.</summary>
+    public async Task<bool> IsIntactAsync(BackupArchive archive, CancellationToken cancellation)
     {
-        long size = (await archive.Store.HeadAsync(Key, cancellation)).OrThrow().Size;
-        int wanted = Stored?.StoredLength ?? Length;
+        try
+        {
+            await DownloadAsync(archive, cancellation);
+            return true;
+        }
+        catch (IOException failure) when (IsLoss(failure))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Throws unless it exists with its size.</summary>
+    public async Task<ObjectInfo> LookUpAsync(BackupArchive archive, CancellationToken cancellation)
+    {
+        ObjectInfo found = (await archive.Store.HeadAsync(Key, cancellation)).OrThrow();
+        (long size, int wanted) = (found.Size, Stored?.StoredLength ?? Length);
         if (size != wanted)
             throw new BackupException($"{archive.NameOf(Key)} has {size} bytes instead of {wanted}.") { IsLoss = true };
+        return found;
     }
 }

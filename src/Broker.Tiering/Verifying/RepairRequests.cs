@@ -14,14 +14,22 @@ namespace Broker.Tiering.Verifying;
 /// </summary>
 internal sealed class RepairRequests
 {
-    public static readonly PeerCall<IReadOnlyList<NeededObject>, NoBody> Call = new(
-        PeerMethods.RepairBackup, new(lost => Encode(lost), bytes => Decode(bytes)), PeerCodec.Empty)
+    private static readonly PeerCodec<IReadOnlyList<NeededObject>> Codec =
+        new(lost => Encode(lost), bytes => Decode(bytes));
+
+    /// <summary>The response has the tiered objects whose records are on the broker's disk.</summary>
+    public static readonly PeerCall<IReadOnlyList<NeededObject>, IReadOnlyList<NeededObject>> Call = new(
+        PeerMethods.RepairBackup, Codec, Codec)
     {
         RequiredLevel = FeatureLevel.VerifiedBackups,
     };
 
     private volatile HashSet<Guid> _stored = [];
     private volatile Dictionary<PartitionId, ConcurrentQueue<RemoteEntry>> _tiered = [];
+    private volatile bool _isErasing;
+
+    /// <summary>Leaders should also replace the objects that hold deleted records.</summary>
+    public bool IsErasing { get => _isErasing; set => _isErasing = value; }
 
     public void Replace(IReadOnlyList<NeededObject> lost)
     {

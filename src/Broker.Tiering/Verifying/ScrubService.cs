@@ -3,29 +3,26 @@ using Broker.Replication;
 using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Retaining;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Tiering.Verifying;
 
-/// <summary>Runs the scrub while this broker leads the metadata, reports it, and distributes its repairs.</summary>
+/// <summary>Runs the scrub while this broker leads the metadata, and reports it.</summary>
 /// <param name="latest">The latest point of this cluster; null unless this broker leads and knows it.</param>
 internal sealed class ScrubService(
     StorageHost host, BackupArchive archive, RepairRequests repairs, Func<BackupPoint?> latest, ILogger logger)
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
 
+    private readonly RepairDispatch _dispatch = new(host, repairs, logger);
     private volatile BackupScrubber? _scrubber;
 
     public void Start()
     {
-        host.Mesh.Serve(RepairRequests.Call, (_, lost) =>
-        {
-            repairs.Replace(lost);
-            return default;
-        });
+        _dispatch.Serve();
         host.Health.Add("backup_incomplete", Severity.Warning, DescribeLatest);
-        host.Health.Add("backup_history_incomplete", Severity.Warning, DescribeHistory);
+        host.Health.Add("backup_history_incomplete", Severity.Warning, () => DescribeHistory() ?? DescribeVanished());
         host.Health.Add("backup_unverified", Severity.Warning, () => _scrubber?.Failure is { } failure
             ? $"The backup cannot be verified: {failure}. Check the permissions and the storage class."
             : null);
@@ -48,8 +45,8 @@ internal sealed class ScrubService(
 
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             _scrubber = new BackupScrubber(
-                archive, () => known = latest() ?? known, () => host.Options.Backup,
-                () => host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups, RepairAsync, host.Time, logger);
+                archive, () => known = latest() ?? known, () => host.Options.Backup.At(host.Cluster.Image),
+                () => host.Cluster.Image.Level >= FeatureLevel.VerifiedBackups, _dispatch.RunAsync, host.Time, logger);
             Task running = _scrubber.RunAsync(ending.Token);
             try
             {
@@ -65,14 +62,6 @@ internal sealed class ScrubService(
         }
     }
 
-    private Task RepairAsync(NeededObject[] lost, CancellationToken cancellation)
-    {
-        repairs.Replace(lost);
-        ClusterImage image = host.Cluster.Image;
-        return Waiting.AllAsync(image.Brokers.Keys.Where(id => id != host.Options.Id && image.IsAlive(id)).Select(
-            async id => await host.Mesh.SendAsync(id, RepairRequests.Call, lost, CallTimeout, cancellation)));
-    }
-
     private string? DescribeLatest(Func<string, bool> canSeeTopic)
     {
         if (_scrubber?.State.LostIn(LossScope.LatestPoint) is not [{ Object: var first }, ..] lost)
@@ -82,7 +71,7 @@ internal sealed class ScrubService(
             ? $" of {topic.Name}-{first.Partition.Index}"
             : "";
         return $"The latest backup point needs {lost.Length} missing or corrupt objects, such as "
-            + $"{archive.NameOf(first.Key)}{partition}. The leaders upload what their disks still have. Put the rest "
+            + $"{archive.NameOf(first.Key)}{partition}. The brokers upload what their disks still have. Put the rest "
             + "back, or delete their records; 'broker backup verify' lists them.";
     }
 
@@ -93,4 +82,9 @@ internal sealed class ScrubService(
             ? $"Older backup points, such as {points.Max}, need missing or corrupt objects; see 'broker backup verify "
                 + $"--point {points.Max}'. Put the objects back, let these points expire, or run 'broker backup prune'."
             : null;
+
+    private string? DescribeVanished() => _scrubber?.Vanished is [.., long last] points
+        ? $"{points.Count} backup points have vanished, such as {archive.NameOf(BackupArchive.KeyOf(last))}. Check the "
+            + $"bucket's lifecycle rules. To accept the loss, delete {ExpectedPoints.Key} there."
+        : null;
 }

@@ -35,6 +35,12 @@ internal sealed record ScrubState(ClusterId Cluster)
     /// <summary>The last partition of that point that was checked.</summary>
     public PartitionId? Checked { get; init; }
 
+    /// <summary>The last object that was checked in the partition after it.</summary>
+    public NeededObject? Reached { get; init; }
+
+    /// <summary>By the store's clock: objects that were overwritten before this time have been checked.</summary>
+    public DateTimeOffset Listed { get; init; } = DateTimeOffset.UnixEpoch;
+
     /// <summary>A finding was dropped during this pass.</summary>
     public bool HasOverflowed { get; init; }
 
@@ -44,10 +50,10 @@ internal sealed record ScrubState(ClusterId Cluster)
 
     public ImmutableSortedSet<long> CorruptPoints { get; init; } = [];
 
-    /// <summary>Null if the bytes are corrupt.</summary>
-    public static ScrubState? Decode(byte[] bytes)
+    /// <summary>Null if it is missing or corrupt.</summary>
+    public static async Task<ScrubState?> FindAsync(BackupArchive archive, CancellationToken cancellation)
     {
-        using BinaryReader? reader = BinaryFields.Unseal(bytes, Key);
+        using BinaryReader? reader = await archive.FindSealedAsync(Key, cancellation);
         return reader is null ? null : new ScrubState(new ClusterId(reader.ReadGuid()))
         {
             Completed = reader.ReadTime(),
@@ -59,6 +65,8 @@ internal sealed record ScrubState(ClusterId Cluster)
                     new LostObject(NeededObject.Read(reader), reader.ReadInt64(), (LossScope)reader.ReadByte()))
                 .ToImmutableSortedDictionary(each => each.Object.Name, each => each, StringComparer.Ordinal),
             CorruptPoints = [.. reader.ReadList(reader.ReadInt64)],
+            Reached = reader.BaseStream.ReadByte() > 0 ? NeededObject.Read(reader) : null,
+            Listed = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadTime() : default,
         };
     }
 
@@ -78,6 +86,9 @@ internal sealed record ScrubState(ClusterId Cluster)
             writer.Write((byte)each.Scope);
         });
         writer.WriteList(CorruptPoints, writer.Write);
+        writer.Write(Reached is not null);
+        Reached?.Write(writer);
+        writer.WriteTime(Listed);
     });
 
     public LostObject[] LostIn(LossScope scope) => [.. Lost.Values.Where(each => each.Scope == scope)];

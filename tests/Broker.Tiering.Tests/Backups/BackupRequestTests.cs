@@ -31,6 +31,7 @@ public sealed class BackupRequestTests
         NeededObject[] lost = [new(id, new BackupObject(2, id.Topic.Value, 3, 4), null)];
         Assert.Equal(175, RepairRequests.Call.Method.Number);
         Assert.Equal(Repair, Convert.ToHexString(RepairRequests.Call.Request.Encode(lost).Span));
+        Assert.Equal(Repair, Convert.ToHexString(RepairRequests.Call.Response.Encode(lost).Span));
         Assert.Equal(lost, RepairRequests.Call.Request.Decode(Convert.FromHexString(Repair)));
     }
 

@@ -62,6 +62,9 @@ internal sealed class BackupSite : IDisposable
         return [.. records.OrderBy(each => each.Partition).ThenBy(each => each.Offset)];
     }
 
+    public static PartitionBackup BackupOf(BackupPoint point, string topic) =>
+        point.Partitions[new PartitionId(point.DecodeImage().Topics[topic].Id, 0)];
+
     public string PathOf(params string[] names) => Path.Combine([_root, .. names]);
 
     public IObjectStore Open(string bucket)
@@ -111,6 +114,32 @@ internal sealed class BackupSite : IDisposable
             await Archive.LatestNumberAsync(Token) is var latest && latest >= wanted
             && (point = await Archive.FindPointAsync(latest, Token))?.Carried.Count == carried);
         return point!;
+    }
+
+    /// <summary>Waits for a point in which the topic's first partition is tiered up to an offset.</summary>
+    public async Task<BackupPoint> NextTieredPointAsync(string topic, long end)
+    {
+        BackupPoint point = null!;
+        await UntilAsync("the upload", async () =>
+            (await Archive.ReadSnapshotAsync(BackupOf(point = await NextPointAsync(), topic), Token))
+                .Manifest?.End.Value == end);
+        return point;
+    }
+
+    /// <summary>Whether any object has the text. No cluster may be running.</summary>
+    public bool Holds(string text) => Directory.GetDirectories(PathOf(Bucket))
+        .Where(path => Path.GetFileName(path)[0] != '.')
+        .SelectMany(path => Directory.GetFiles(path, "*", SearchOption.AllDirectories))
+        .Any(file => File.ReadAllText(file).Contains(text));
+
+    /// <summary>Flips a bit and keeps the modification time. A second call undoes it.</summary>
+    public void Corrupt(string key, int? position = null)
+    {
+        string path = PathOf(Bucket, key);
+        (byte[] bytes, DateTime modified) = (File.ReadAllBytes(path), File.GetLastWriteTimeUtc(path));
+        bytes[position ?? 0] ^= 1;
+        File.WriteAllBytes(path, bytes);
+        File.SetLastWriteTimeUtc(path, modified);
     }
 
     public void Dispose()

@@ -54,18 +54,13 @@ public sealed class RequestCostTests
         Assert.Equal(level == 10, await TieredObjectsAsync() < Partitions);
 
         await cluster[1].KillAsync();
-        Assert.True(HoldsSecret());
+        Assert.True(site.Holds("erase me"));
         await BackupErasure.RunAsync(
             site.Archive, point, (await BackupErasure.PlanAsync(site.Archive, point, Token)).Deleted, Token);
-        Assert.False(HoldsSecret());
+        Assert.False(site.Holds("erase me"));
         Assert.Empty((await new BackupVerifier(site.Archive, isQuick: false).VerifyAsync(point, Token)).Problems);
 
         async Task<int> TieredObjectsAsync() =>
             (await site.Archive.Store.ListAllAsync("topics/", Token)).OrThrow().Count;
-
-        bool HoldsSecret() => Directory.GetDirectories(site.PathOf(Bucket))
-            .Where(path => Path.GetFileName(path)[0] != '.')
-            .SelectMany(path => Directory.GetFiles(path, "*", SearchOption.AllDirectories))
-            .Any(file => File.ReadAllBytes(file).AsSpan().IndexOf("erase me"u8) >= 0);
     }
 }

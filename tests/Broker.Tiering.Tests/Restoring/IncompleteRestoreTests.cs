@@ -1,5 +1,6 @@
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Recovery;
 using Broker.Testing;
 using Broker.Tiering.Backups;
@@ -49,6 +50,7 @@ public sealed class IncompleteRestoreTests
         }
 
         point = await SplitAsync(site, point);
+        await AssertSegmentsResumeAsync(site, point, written["compacted"]);
         BackupObject[] lost =
         [
             .. BackupOf(point, "first").Chunks.Take(3).Select(chunk => chunk.Object),
@@ -59,11 +61,7 @@ public sealed class IncompleteRestoreTests
             .. BackupOf(point, "compacted").Segments[1..4].Select(copy => copy.Objects[0]),
         ];
         foreach (BackupObject stored in lost)
-        {
-            byte[] bytes = (await site.Archive.Store.GetAsync(stored.Key, Token)).OrThrow();
-            bytes[stored.Position ?? 0] ^= 1;
-            await site.Archive.Store.PutAsync(stored.Key, bytes, Token);
-        }
+            site.Corrupt(stored.Key, stored.Position);
 
         ClusterRestore refused = await site.PlanAsync("new", 1, 1, new() { Force = true });
         string listed =
@@ -88,6 +86,19 @@ public sealed class IncompleteRestoreTests
         Assert.Equal(
             written["jobs"].Select(job => job.Value),
             await ClusterRestoreTests.ReceiveAsync(reader, written["jobs"].Count));
+
+        // A topic restore leaves out the same records.
+        await Task.WhenAll(topics.Select(async topic =>
+        {
+            TopicRestorePlan plan = await reader.Restores.StartAsync(
+                new(topic) { NewName = topic + 2, Point = point.Number, AcceptDataLoss = true }, Token);
+            RestoreLoss[] losses = [.. restore.Losses.Where(loss => loss.Partition == BackupOf(point, topic).Id)];
+            Assert.Equal(losses.Length, plan.Notes.Count);
+            Assert.All(losses, (loss, i) => Assert.Contains(loss.Keys[0], plan.Notes[i]));
+            await reader.Restores.WaitAsync(topic + 2, null, Token);
+            Assert.Equal(written[topic], await ReadAsync(reader, topic + 2));
+        }));
+
         var verifier = new BackupVerifier(site.Archive, isQuick: false);
         await UntilAsync("an intact backup", async () =>
             (await verifier.VerifyAsync(await site.NextPointAsync(), Token)).Problems.Count == 0);
@@ -138,9 +149,10 @@ public sealed class IncompleteRestoreTests
     }
 
     [Fact]
-    public async Task A_recovery_takes_the_partitions_without_a_survivor_from_the_backup()
+    public async Task A_recovery_takes_the_lost_and_lagging_partitions_from_the_backup()
     {
         using var site = new BackupSite();
+        string[] replicated = ["lagging", "corrupt"];
         await using TestCluster cluster = await site.StartAsync("old", 3);
         await cluster.CreateTopicAsync("orders", new TopicSettings { Partitions = 3, ReplicationFactor = 1 }, Token);
         await using (BrokerClient client = await cluster.ConnectAsync(Token))
@@ -148,10 +160,26 @@ public sealed class IncompleteRestoreTests
         {
             for (int i = 0; i < 3; i++)
                 await producer.SendAsync(new("orders", "k", $"{i}") { Partition = i }, Token);
+            foreach (string topic in replicated)
+            {
+                await cluster.CreateTopicAsync(topic, 1, Token);
+                await producer.SendAsync(topic, "k", "replicated", Token);
+                var id = new PartitionId(cluster[1].Node.Cluster!.Image.Topics[topic].Id, 0);
+                await UntilAsync("the replica", () => Task.FromResult(
+                    cluster[1].Node.Services!.Partitions.Find(id)
+                        is Server.Partitions.Partition { HighWatermark.Value: 1 }));
+            }
+
+            await site.NextPointAsync();
+            await cluster[1].StopAsync();
+            foreach (string topic in replicated)
+                await producer.SendAsync(topic, "k", "missed", Token);
         }
 
-        await site.NextPointAsync();
+        await site.NextPointAsync(carried: 1);
         await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
+        BackupObject chunk = BackupOf(await site.Archive.ReadPointAsync(null, Token), "corrupt").Chunks[0].Object;
+        site.Corrupt(chunk.Key, chunk.Position);
         using (var cancel = new CancellationTokenSource())
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => RecoverAsync(cancel.Cancel, cancel.Token));
         await RecoverAsync(() => { }, Token);
@@ -160,6 +188,8 @@ public sealed class IncompleteRestoreTests
         await UntilAsync("the recovery", () => Task.FromResult(cluster[1].Node.IsReady || !cluster[1].IsRunning));
         await using BrokerClient reader = await cluster.ConnectAsync(Token);
         Assert.Equal(["0", "1", "2"], (await ReadAsync(reader, "orders", 3)).Select(each => each.Value));
+        Assert.Equal(["replicated", "missed"], (await ReadAsync(reader, "lagging")).Select(each => each.Value));
+        Assert.Equal(["replicated"], (await ReadAsync(reader, "corrupt")).Select(each => each.Value));
 
         async Task RecoverAsync(Action downloading, CancellationToken cancellation)
         {
@@ -168,11 +198,72 @@ public sealed class IncompleteRestoreTests
             await lost.PlanAsync(site.Archive, cancellation);
             Assert.Equal(2, recovery.Preview().Partitions.Count(lost.IsInBackup));
             await lost.AcceptAsync((_, _) => downloading(), cancellation);
+            Assert.Contains(lost.Notes, note => note.Contains("corrupt-0 keeps its surviving log"));
         }
     }
 
-    private static PartitionBackup BackupOf(BackupPoint point, string topic) =>
-        point.Partitions[new PartitionId(point.DecodeImage().Topics[topic].Id, 0)];
+    [Fact]
+    public async Task Corrupt_tiered_objects_are_listed_and_a_pass_resumes_at_any_object()
+    {
+        using var site = new BackupSite();
+        (site.Settings["remote.log.object.bytes"], site.Settings["backup.verify.bytes.per.second"]) = ("1024", "0");
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await ClusterRestoreTests.CreateAsync(old, "tiered", ("remote.storage.enable", "true"));
+            await ClusterRestoreTests.CreateAsync(old, "plain");
+            await using var producer = client.CreateProducer<string, string>();
+            for (int i = 0; i < 20; i++)
+                await producer.SendAsync(i < 5 ? "tiered" : "plain", "k", new Random(i).GetHexString(3000), Token);
+            await site.NextTieredPointAsync("tiered", 5);
+        }
+
+        BackupPoint point = await SplitAsync(site, await site.Archive.ReadPointAsync(null, Token));
+        var pass = await PassAsync(new(point.Cluster) { Point = ScrubState.Latest });
+        foreach ((int done, var step) in pass.Index().Where(each => each.Item.Before.Point == ScrubState.Latest))
+        {
+            await site.Archive.Store.PutAsync(ScrubState.Key, step.Before.Encode(), Token);
+            var rest = await PassAsync((await ScrubState.FindAsync(site.Archive, Token))!);
+            Assert.Equal(pass.Skip(done).Select(each => each.Object), rest.Select(each => each.Object));
+        }
+
+        // One was reported, one is overwritten, and only a download finds the third.
+        NeededObject[] lost = [.. pass.Select(each => each.Object).Where(each => each.Entry is not null).Take(3)];
+        Array.ForEach(lost, each => site.Corrupt(each.Key));
+        await site.Archive.Store.PutAsync(ScrubState.Key, pass[0].Before.With(lost[0], 1).Encode(), Token);
+        File.SetLastWriteTimeUtc(site.PathOf(Bucket, lost[1].Key), DateTime.UtcNow);
+        foreach (int found in (int[])[2, 3])
+        {
+            var request = new RestoreRequest { VerifiesTiered = found == 3 };
+            ClusterRestore restore = await site.PlanAsync($"new{found}", 1, 1, request, $"copy{found}");
+            await restore.RunAsync(_ => { }, null, Token);
+            Assert.Equal(lost[..found].Select(each => each.Key), restore.Losses.Select(each => each.Keys[0]));
+        }
+
+        async Task<List<(ScrubState Before, NeededObject Object)>> PassAsync(ScrubState state)
+        {
+            List<(ScrubState, NeededObject)> steps = [];
+            await new ContentCheck(
+                site.Archive, () => point, change => state = change(state),
+                each => Task.Run(() => steps.Add((state, each)), Token), () => Task.CompletedTask)
+                .RunAsync(state, Token);
+            return steps;
+        }
+    }
+
+    // The first run stops at the last segment, and the second cannot download the first again.
+    private static async Task AssertSegmentsResumeAsync(BackupSite site, BackupPoint point, List<Stored> written)
+    {
+        BackupObject[] parts = [.. BackupOf(point, "compacted").Segments.Select(copy => copy.Objects[0])];
+        site.Corrupt(parts[^1].Key, parts[^1].Position);
+        await Assert.ThrowsAsync<BackupException>(() => site.RestoreAsync("resumed", 1, null, "copy"));
+        site.Corrupt(parts[^1].Key, parts[^1].Position);
+        site.Corrupt(parts[0].Key, parts[0].Position);
+        await using TestCluster resumed = await site.RestoreAsync("resumed", 1, null, "copy");
+        await using BrokerClient reader = await resumed.ConnectAsync(Token);
+        Assert.Equal(written, await ReadAsync(reader, "compacted"));
+        site.Corrupt(parts[0].Key, parts[0].Position);
+    }
 
     /// <summary>
     /// Writes the same as the latest point, with five entries to a chunk and each snapshot in an object.

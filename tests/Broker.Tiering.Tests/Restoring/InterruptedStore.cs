@@ -9,6 +9,9 @@ internal sealed class InterruptedStore(IObjectStore inner, int number, Func<Task
 
     public string Url => inner.Url;
 
+    /// <summary>Also before each multiple of the number.</summary>
+    public bool Repeats { get; init; }
+
     public bool WasInterrupted => _requests >= number;
 
     public Task<StoreResult> PutAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
@@ -39,7 +42,7 @@ internal sealed class InterruptedStore(IObjectStore inner, int number, Func<Task
 
     private async Task<T> CallAsync<T>(Func<Task<T>> request)
     {
-        if (Interlocked.Increment(ref _requests) == number)
+        if (Interlocked.Increment(ref _requests) is var count && (Repeats ? count % number == 0 : count == number))
             await interruption();
         return await request();
     }

@@ -7,6 +7,7 @@ using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Tests.Restoring;
 using Broker.Tiering.Tests.Stores;
+using Broker.Tiering.Uploads;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -64,6 +65,7 @@ public sealed class BackupSweepTests
         async Task AssertOnlyAsync(params long[] numbers)
         {
             Assert.Equal(numbers, (await _archive.ListPointsAsync(Token)).Select(each => each.Number));
+            Assert.Empty(await VanishedAsync());
             BackupPoint[] points = await Task.WhenAll(numbers.Select(each => _archive.ReadPointAsync(each, Token)));
             Assert.Equal(
                 points.SelectMany(point => point.Objects).Select(each => each.Key).ToHashSet(),
@@ -71,18 +73,22 @@ public sealed class BackupSweepTests
         }
     }
 
-    [Fact]
-    public async Task A_pin_that_races_with_a_sweep_either_fails_or_keeps_the_whole_point()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_pin_that_races_with_a_sweep_either_fails_or_keeps_the_whole_point(bool isRestore)
     {
         HashSet<bool> outcomes = [];
-        for (int request = 1; request <= 7; request++)
+        for (int request = 1; request <= 14; request++)
         {
             await WriteAsync(2 * request, null);
             BackupPoint point = await _archive.ReadPointAsync(null, Token);
             await WriteAsync(point.Number + 1, null);
             Exception? refusal = null;
             var store = new InterruptedStore(_archive.Store, request, async () =>
-                refusal = await Record.ExceptionAsync(() => new PointPins(_archive).PinAsync(point, Token)));
+                refusal = await Record.ExceptionAsync(() => isRestore
+                    ? new PointPins(_archive).HoldAsync(point, new(Guid.NewGuid()), Token)
+                    : new PointPins(_archive).PinAsync(point, Token)));
 
             await BackupSweep.RunAsync(new(store), await _archive.ReadPointAsync(null, Token), new(1), Token);
             outcomes.Add(refusal is null);
@@ -107,9 +113,68 @@ public sealed class BackupSweepTests
             PointRetention.Of(options, image) with { InUse = [] };
     }
 
+    [Fact]
+    public void Only_a_new_cluster_downloads_its_backup_and_limits_small_uploads_by_default()
+    {
+        ClusterImage upgraded = ClaimingCluster.NewImage(9) with { Level = FeatureLevel.Newest };
+        using var site = new Backups.BackupSite();
+        site.Settings.Clear();
+        Assert.Equal([(1 << 20, true), (0, false)], Effects());
+        site.Settings["backup.verify.bytes.per.second"] = site.Settings["remote.log.small.uploads.per.minute"] = "10";
+        Assert.Equal([(10, true), (10, true)], Effects());
+        site.Settings["backup.verify.bytes.per.second"] = site.Settings["remote.log.small.uploads.per.minute"] = "0";
+        Assert.Equal([(0, false), (0, false)], Effects());
+
+        IEnumerable<(long, bool)> Effects() => new[] { Image, upgraded }.Select(image =>
+        {
+            BrokerOptions options = site.OptionsOf("unused", 1, 1, "bucket");
+            var quiet = new QuietPartitions(options.RemoteLog, hasBackups: true, _time);
+            quiet.Update(image, DiskPressure.None);
+            return (options.Backup.At(image).VerifyBytesPerSecond, quiet.MustWait(1));
+        });
+    }
+
+    [Fact]
+    public async Task A_restore_that_no_point_knows_yet_keeps_its_point_for_an_hour()
+    {
+        await WriteAsync(1, null);
+        await new PointPins(_archive).HoldAsync(await _archive.ReadPointAsync(1, Token), new(Guid.NewGuid()), Token);
+        await WriteAsync(2, null);
+        await WriteAsync(3, null);
+        var plan = await BackupErasure.PlanAsync(_archive, await _archive.ReadPointAsync(3, Token), Token);
+        Assert.Equal([1], plan.Pinned);
+
+        _time.Advance(TimeSpan.FromHours(1));
+        await WriteAsync(4, null);
+        AssertHolds(3, 4);
+    }
+
+    [Fact]
+    public async Task A_vanished_point_is_found_until_it_would_have_expired()
+    {
+        _retention = new(2, Hours: 1);
+        for (int number = 1; number <= 5; number++)
+            await WriteAsync(number, null);
+        _bucket.Remove(BackupArchive.KeyOf(1));
+        _bucket.Remove(BackupArchive.KeyOf(4));
+        Assert.Equal([1, 4], await VanishedAsync());
+        await WriteAsync(6, null);
+        Assert.Equal([1], await VanishedAsync());
+
+        _time.Advance(TimeSpan.FromHours(2));
+        await WriteAsync(7, null);
+        Assert.Empty(await VanishedAsync());
+        await _archive.WritePointAsync(await _archive.ReadPointAsync(7, Token) with { Number = 9 }, Token);
+        Assert.Equal([8], await VanishedAsync());
+    }
+
+    private async Task<IEnumerable<long>> VanishedAsync() =>
+        (await new ExpectedPoints(_archive).FindVanishedAsync(await _archive.ListPointsAsync(Token), Token))
+            .Select(each => each.Number);
+
     private void AssertHolds(params long[] points) => Assert.Equal(
         points.Select(each => new BackupObject(each, Guid.Empty, 0, 0).Key).Concat(points.Select(BackupArchive.KeyOf)),
-        _bucket.Keys);
+        _bucket.Keys.Except([ExpectedPoints.Key]));
 
     // Each point has one object of its own.
     private async Task WriteAsync(long number, long? lastComplete, params BackupObject[] shared)

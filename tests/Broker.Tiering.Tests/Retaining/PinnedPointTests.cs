@@ -5,6 +5,7 @@ using Broker.Server.Partitions.Remote;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Objects;
+using Broker.Tiering.Restoring;
 using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Tests.Backups;
@@ -54,6 +55,17 @@ public sealed class PinnedPointTests
             await UntilAsync("the warning", () => Task.FromResult(TieredTopic.Reports(drill[1], Dependent)));
 
         site.Settings.Remove("remote.log.origin.copy.enable");
+
+        // A copy that 1.0.0 made lacks the mark.
+        ClusterRestore earlier = await site.PlanAsync("earlier", 1, 1, new() { Point = point.Number }, "old-copy");
+        await earlier.RunAsync(_ => { }, null, Token);
+        File.Delete(site.PathOf("old-copy", RemoteKeys.CopiesOrigin));
+        await using (TestCluster upgraded = await site.StartAsync("earlier", 1, "old-copy"))
+        {
+            await UntilAsync("the advice", () => Task.FromResult(
+                upgraded[1].Node.Services!.Health.Current().Any(each => each.Message.Contains("not set to true"))));
+        }
+
         await using TestCluster copy = await site.RestoreAsync("copy", 1, point.Number, "copy-bucket");
         await UntilAsync("independence", () => Task.FromResult(
             Directory.Exists(site.PathOf("copy-bucket", "topics"))

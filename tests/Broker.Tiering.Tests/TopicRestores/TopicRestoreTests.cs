@@ -2,8 +2,16 @@ using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Restoring;
+using Broker.Server.Partitions;
+using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Services;
+using Broker.Server.Services.Admin.Restoring;
+using Broker.Server.Transactions.Ending;
 using Broker.Testing;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Objects;
+using Broker.Tiering.Stores;
 using Broker.Tiering.Tests.Backups;
 using Broker.Tiering.Tests.Restoring;
 using Xunit;
@@ -82,6 +90,20 @@ public sealed class TopicRestoreTests
         Assert.Equal(new Offset(25), (await producer.SendAsync("plain2", "k", "new", Token)).Offset);
         await next.CommitAsync(Token);
 
+        RemoteEntry lost = (await site.Archive.ReadSnapshotAsync(point.Partitions[id], Token)).Manifest!.Entries[0];
+        site.Corrupt(RemoteKeys.Of(id, lost));
+        TopicRestorePlan partial = await client.Restores.StartAsync(
+            new("tiered") { NewName = "partial", Point = point.Number, AcceptDataLoss = true }, Token);
+        Assert.Contains(partial.Notes, note => note.Contains($"tiered-0 lacks offsets 0 to {lost.Next - 1}:"));
+        await client.Restores.WaitAsync("partial", null, Token);
+        Assert.Equal(written[1].Where(each => each.Offset >= lost.Next.Value), await ReadAsync(client, "partial"));
+
+        using (cluster[1].FillDisk())
+        {
+            await AssertRefusedAsync(ErrorCode.PolicyViolation, new("compacted") { NewName = "large" });
+            await client.Restores.PlanAsync(new("tiered") { NewName = "large" }, Token);
+        }
+
         async Task SendAsync(int key)
         {
             foreach (string topic in topics)
@@ -93,7 +115,7 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
-    public async Task A_transaction_marker_does_not_take_the_offset_of_a_restored_record()
+    public async Task A_transaction_marker_neither_waits_for_a_restore_nor_takes_the_offset_of_a_record()
     {
         using var site = new BackupSite();
         await using TestCluster cluster = await site.StartAsync("live", 1);
@@ -115,11 +137,20 @@ public sealed class TopicRestoreTests
         await UntilAsync("the replica", () => Task.FromResult(
             (partition = (Server.Partitions.Partition?)cluster[1].Node.Services!.Partitions.Find(IdOf("again")))
                 is { Status.IsLeaderReady: true }));
+        Assert.Single(await HoldsAsync());
+        var markers = new LocalMarkers(
+            (HostedPartitions)cluster[1].Node.Services!.Partitions, cluster[1].Node.Cluster!, TimeProvider.System);
+        await UntilAsync("the end of the transaction", async () => await markers.WriteAsync(
+            [new(IdOf("again"), partition!.Leader.Epoch.Value, 9, 0, IsCommit: true, 1, 1)]) is [EndOutcome.Ended]);
         await partition!.EndTransactionAsync(new(new ProducerId(9), 0, IsCommit: false, 1, 1, partition.Leader.Epoch));
         Array.ForEach(files, file => File.Move(site.PathOf(Path.GetFileName(file)), file));
 
         await client.Restores.WaitAsync("again", null, Token);
         Assert.Equal(await ReadAsync(client, "events"), await ReadAsync(client, "again"));
+        await UntilAsync("the release of the point", async () => (await HoldsAsync()).Count == 0);
+
+        async Task<List<ObjectInfo>> HoldsAsync() =>
+            (await site.Archive.Store.ListAllAsync("backup/holds/", Token)).OrThrow();
 
         PartitionId IdOf(string topic) => new(cluster[1].Node.Cluster!.Image.Topics[topic].Id, 0);
     }
@@ -146,5 +177,20 @@ public sealed class TopicRestoreTests
         await client.Restores.WaitAsync("jobs.dlq", null, Token);
         Assert.Equal("dead", Assert.Single(await ReadAsync(client, "jobs.dlq")).Value);
         Assert.Equal(point.DecodeImage().ConfigsOfGroup("jobs"), cluster[1].Node.Cluster!.Image.ConfigsOfGroup("jobs"));
+
+        Assert.Empty(plan.Notes);
+        await site.NextPointAsync();
+        TopicRestorePlan newer = await client.Restores.PlanAsync(new("jobs") { NewName = "other" }, Token);
+        Assert.Contains($"For the earlier one, restore point {plan.Point},", Assert.Single(newer.Notes));
+    }
+
+    [Fact]
+    public void A_restore_is_refused_if_a_broker_that_must_take_replicas_lacks_the_space()
+    {
+        Dictionary<BrokerId, long?> free = new() { [new(1)] = 1000, [new(2)] = 1000, [new(3)] = 150 };
+        Assert.Null(RestoreSpace.Check([([100, 100, 100], 1)], free));
+        Assert.Contains("broker 3", RestoreSpace.Check([([200], 2)], free));
+        Assert.Throws<AdminException>(() => RestoreSpace.Check([([100, 100, 100], 2)], free));
+        Assert.Throws<AdminException>(() => RestoreSpace.Check([([100], 3), ([100], 3)], free));
     }
 }

@@ -11,17 +11,44 @@ internal sealed class PruneBackupsCommand : BucketCommand
 {
     private readonly Option<bool> _yes = new("--yes") { Description = "Delete. Without it, print the plan" };
 
+    private readonly Option<bool> _records = new("--deleted-records")
+    {
+        Description = "First wait for a point without the deleted records of remaining topics, and erase those too",
+    };
+
     public PruneBackupsCommand()
-        : base("prune", "Delete the unpinned points before --point, and the data that only they hold") =>
+        : base("prune", "Delete the unpinned points before --point, and the data that only they hold")
+    {
         Options.Add(_yes);
+        Options.Add(_records);
+    }
 
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
     {
+        if (parsed.GetValue(_records) && bucket.Point is not null)
+            throw new UsageException("--deleted-records prunes up to a new point; omit --point");
+
         BackupPoint oldest = await bucket.Archive.ReadPointAsync(bucket.Point, token);
         (long[] points, long[] pinned) = await BackupErasure.PlanAsync(bucket.Archive, oldest, token);
         bool deletes = parsed.GetValue(_yes);
+        RecordErasure? erasure = null;
+        if (deletes && parsed.GetValue(_records))
+        {
+            Console.Error.WriteLine("waiting for the cluster to write three or more backup points");
+            erasure = new RecordErasure(bucket.Archive, bucket.Options, bucket.Environment.Time);
+            oldest = await erasure.RewriteAsync(token);
+            (points, pinned) = await BackupErasure.PlanAsync(bucket.Archive, oldest, token);
+        }
+
         if (deletes)
             await BackupErasure.RunAsync(bucket.Archive, oldest, points, token);
+        if (erasure is not null && await erasure.FinishAsync(oldest, token) is [_, ..] left)
+        {
+            throw new BackupException(
+                $"Deleted {points.Length} points, but the bucket may still have deleted records of "
+                + $"{CarriedCuts.Describe(oldest.DecodeImage(), left)}. Unpin older points, or wait for restores, "
+                + "compaction and retention, and repeat the command.");
+        }
         if (bucket.IsJson)
         {
             Json.Print(new JsonObject

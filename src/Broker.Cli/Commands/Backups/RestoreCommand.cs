@@ -41,6 +41,11 @@ internal sealed class RestoreCommand : BucketCommand
         Description = "Succeed without a restore if the data directory has a cluster, or the restored cluster runs",
     };
 
+    private readonly Option<bool> _verifyTiered = new("--verify-tiered")
+    {
+        Description = "Also download all tiered objects, and list the corrupt ones; one broker is enough",
+    };
+
     public RestoreCommand()
         : base("restore", "Restore a lost cluster from its bucket; run it on each new broker before the first start")
     {
@@ -49,6 +54,7 @@ internal sealed class RestoreCommand : BucketCommand
         Options.Add(_force);
         Options.Add(_ifNeeded);
         Options.Add(_acceptLoss);
+        Options.Add(_verifyTiered);
     }
 
     protected override async Task<int> RunAsync(ParseResult parsed, Bucket bucket, CancellationToken token)
@@ -59,6 +65,7 @@ internal sealed class RestoreCommand : BucketCommand
             Brokers = parsed.GetValue(_brokers) is { } ids ? CommonOptions.BrokerIds(ids, _brokers.Name) : [],
             Force = parsed.GetValue(_force),
             AcceptsLoss = parsed.GetValue(_acceptLoss),
+            VerifiesTiered = parsed.GetValue(_verifyTiered),
         };
         BrokerId self = bucket.Options.Id;
         using IObjectStore store = Open(bucket.Options, null);

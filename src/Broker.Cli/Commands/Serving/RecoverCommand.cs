@@ -15,6 +15,8 @@ namespace Broker.Cli.Commands.Serving;
 /// <summary><c>broker recover</c>: continues a cluster that has permanently lost a majority of its disks.</summary>
 internal sealed class RecoverCommand : Command
 {
+    private static readonly TimeSpan OptionalBackupTimeout = TimeSpan.FromSeconds(20);
+
     private readonly ConfigOptions _config = new();
 
     private readonly Option<string> _survivors = new("--survivors")
@@ -52,7 +54,7 @@ internal sealed class RecoverCommand : Command
         RecoveryPreview plan = recovery.Preview();
         var lost = new LostPartitions(recovery, options, environment);
         using IObjectStore? store =
-            lost.MayBeInBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
+            lost.CanUseBackup && !parsed.GetValue(_withoutBackup) ? BucketCommand.Open(options, null) : null;
         if (store is not null)
             await ReadBackupAsync(lost, store, token);
 
@@ -62,10 +64,12 @@ internal sealed class RecoverCommand : Command
 
         PrintPlan(plan, options.Id, survivors, lost);
         PrintWarnings(plan);
+        if (!accepted && lost.MayReplaceLogs)
+            Console.WriteLine("The backup replaces surviving logs that are older, unless you add --without-backup.");
         if (lost.MayBeInBackup && store is null)
             Console.WriteLine("The backup of the lost partitions expires with its points, unless you pin one.");
-        foreach (string loss in lost.Losses)
-            Console.WriteLine($"{loss}.");
+        foreach (string note in lost.Notes)
+            Console.WriteLine($"{note}.");
         Console.WriteLine();
         Console.WriteLine(
             !accepted ? "Nothing was changed. To recover, repeat the command with --accept-data-loss."
@@ -77,9 +81,20 @@ internal sealed class RecoverCommand : Command
 
     private static async Task ReadBackupAsync(LostPartitions lost, IObjectStore store, CancellationToken token)
     {
+        // With a replica of every partition, the recovery must not depend on the store.
+        using var expiry = CancellationTokenSource.CreateLinkedTokenSource(token);
+        if (!lost.MayBeInBackup)
+            expiry.CancelAfter(OptionalBackupTimeout);
         try
         {
-            await lost.PlanAsync(new BackupArchive(store), token);
+            await lost.PlanAsync(new BackupArchive(store), expiry.Token);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException
+            && !lost.MayBeInBackup && !token.IsCancellationRequested)
+        {
+            Console.Error.WriteLine(
+                $"warning: the backup cannot be read ({(failure is IOException ? failure.Message : "timed out")}). It "
+                + "may be newer than the surviving logs; to use it, fix the store and repeat the command.");
         }
         catch (IOException failure)
         {
@@ -141,6 +156,7 @@ internal sealed class RecoverCommand : Command
     private static string ActionFor(PartitionPreview partition, LostPartitions lost) => partition.Surviving.Count switch
     {
         _ when lost.IsInBackup(partition) => "LOST: take it from the backup",
+        _ when lost.IsReplaced(partition) => "take the newer backup",
         0 => "LOST: restart empty",
         1 => "keep the surviving log",
         _ => "keep the most recent log",

@@ -31,6 +31,11 @@ internal sealed class RestoreTopicCommand : ClientCommand
         Description = "Override a topic config, as NAME=VALUE; repeatable",
     };
 
+    private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
+    {
+        Description = "List the missing and corrupt objects, and restore without their records",
+    };
+
     private readonly Option<bool> _yes = new("--yes") { Description = "Restore. Without it, print the plan" };
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return once the restore has started" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
@@ -41,6 +46,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
         Arguments.Add(_name);
         foreach (Option option in (Option[])[_time, _point, _as, _groups, _factor, _configs, _yes, _noWait, _format])
             Options.Add(option);
+        Options.Add(_acceptLoss);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -51,6 +57,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
             Point = parsed.GetValue(_point),
             NewName = parsed.GetValue(_as),
             WithGroups = parsed.GetValue(_groups),
+            AcceptDataLoss = parsed.GetValue(_acceptLoss),
             ReplicationFactor = parsed.GetValue(_factor),
             Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], _configs.Name),
         };

@@ -16,6 +16,11 @@ public sealed record TopicRestoreRequest(string Topic)
     /// <summary>Also restores the positions of consumer and share groups. A queue always gets its own.</summary>
     public bool WithGroups { get; init; }
 
+    /// <summary>
+    /// Leaves out the records of missing and corrupt objects, instead of waiting for them. The plan's notes list them.
+    /// </summary>
+    public bool AcceptDataLoss { get; init; }
+
     /// <summary>Null for the original one.</summary>
     public int? ReplicationFactor { get; init; }
 

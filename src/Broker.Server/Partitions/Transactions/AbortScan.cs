@@ -15,6 +15,9 @@ internal sealed class AbortScan
     /// <summary>The aborted transactions whose markers were among the batches.</summary>
     public IReadOnlyList<AbortedTransaction> Ended => _aborted;
 
+    /// <summary>The transactions without a marker so far, each with its first offset.</summary>
+    public IReadOnlyDictionary<ProducerId, Offset> Open => _open;
+
     public static IEnumerable<ReadOnlyMemory<byte>> BatchesIn(ReadOnlyMemory<byte> batches)
     {
         while (!batches.IsEmpty)

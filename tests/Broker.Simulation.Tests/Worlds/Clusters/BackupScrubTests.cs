@@ -2,6 +2,8 @@ using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Routing;
 using Broker.Simulation.Worlds.Clusters;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
 using Tiers;
 using Xunit;
 
@@ -72,6 +74,73 @@ public sealed class BackupScrubTests
         Assert.Null(checker.Check());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1 << 20)]
+    public void Listings_find_vanished_points_and_overwritten_objects_between_passes(int rate)
+    {
+        BackupOptions rare =
+            Backup with { VerifyInterval = TimeSpan.FromDays(7), VerifyBytesPerSecond = rate, RetainedPoints = 200 };
+        using var world = new RoutedWorld(isTiered: true, backup: rare);
+        (MemoryBucket objects, var checker) = (world.World.Bucket!.Objects, new HealthyIsRestorable(world.World));
+        Fill(world, world.Create("events", isQueue: false), 40);
+        world.World.RunFor(TimeSpan.FromSeconds(20));
+        string point = BackupArchive.KeyOf(3);
+        AssertReported("backup_history_incomplete", point, vanishes: true);
+        AssertReported("backup_history_incomplete", point);
+        AssertReported("backup_incomplete", objects.Keys.First(key => key.EndsWith(".log", StringComparison.Ordinal)));
+        AssertReported("backup_history_incomplete", LatestOf(world).Objects.First().Key);
+
+        void AssertReported(string warning, string key, bool vanishes = false)
+        {
+            byte[] intact = objects.Find(key)!;
+            objects.Set(key, new byte[intact.Length]);
+            if (vanishes)
+                objects.Remove(key);
+            world.Until(() => checker.Warnings.Contains(warning));
+            objects.Set(key, intact);
+            world.World.RunFor(TimeSpan.FromSeconds(15));
+            Assert.Empty(checker.Warnings);
+        }
+    }
+
+    [Fact]
+    public void An_object_whose_records_only_a_follower_has_is_uploaded_again()
+    {
+        using var world = new RoutedWorld(isTiered: true, backup: Backup);
+        (SimulatedBucket bucket, var checker) = (world.World.Bucket!, new HealthyIsRestorable(world.World));
+        Destination topic = world.Create("events", isQueue: false, localMs: 15_000);
+        Fill(world, topic, 40);
+        (BrokerId holder, BrokerId other) = world.FollowersOf(topic);
+        world.World.Seat(holder).Stop();
+        world.Until(() => new[] { world.LeaderOf(topic), other }
+            .All(each => bucket.LocalStartOf(each, new(topic.Id, 0))?.Value > 20));
+        bucket.Objects.Remove(bucket.Objects.Keys.First(key => key.EndsWith(".log", StringComparison.Ordinal)));
+        world.Until(() => checker.Warnings.Contains("backup_incomplete"));
+
+        world.World.Seat(holder).Start();
+        world.World.RunFor(TimeSpan.FromSeconds(20));
+        Assert.Empty(checker.ProblemsOf(checker.Points[^1]));
+    }
+
+    [Fact]
+    public void A_partition_without_a_leader_is_carried_past_a_corrupt_point()
+    {
+        using var world = new RoutedWorld(isTiered: true, backup: Backup);
+        var checker = new HealthyIsRestorable(world.World);
+        Destination topic = world.Create("lonely", isQueue: false, replicas: 1);
+        Fill(world, topic, 10);
+        world.World.Seat(world.LeaderOf(topic)).Stop();
+        world.World.RunFor(TimeSpan.FromSeconds(3));
+        long corrupt = checker.Points[^1];
+        world.World.Bucket!.Objects.Find(BackupArchive.KeyOf(corrupt))![20] ^= 1;
+
+        world.World.RunFor(TimeSpan.FromSeconds(50));
+        Assert.DoesNotContain(corrupt, checker.Points);
+        Assert.Equal(10, LatestOf(world).Partitions[new(topic.Id, 0)].EndOffset.Value);
+        Assert.Empty(checker.ProblemsOf(checker.Points[^1]));
+    }
+
     internal static void Fill(RoutedWorld world, Destination topic, int records)
     {
         BrokerId entry = world.World.Seats[0].Id;
@@ -83,4 +152,7 @@ public sealed class BackupScrubTests
 
         world.World.RunFor(TimeSpan.FromSeconds(5));
     }
+
+    private static BackupPoint LatestOf(RoutedWorld world) =>
+        world.Finish(new BackupArchive(new MemoryStore(world.World.Bucket!.Objects)).ReadPointAsync(null, default));
 }

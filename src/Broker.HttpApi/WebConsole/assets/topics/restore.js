@@ -16,10 +16,12 @@ import { card } from "../ui/widgets.js";
  */
 
 const WITH_GROUPS = "Restore group offsets";
+const ACCEPT_LOSS = "Leave out missing or corrupt records";
 
 /** @param {Plan} plan */
 const planView = plan => h("div.stack", {},
-    h("p", {}, `Backup point ${plan.point}, taken at ${dateTime(Date.parse(plan.time))}. ${plan.notes.join(" ")}`),
+    h("p", {}, `Backup point ${plan.point}, taken at ${dateTime(Date.parse(plan.time))}.`),
+    ...plan.notes.map(note => h("p", {}, note)),
     table(plan.topics, topic => topic.name, [
         ["Topic", topic => topic.name],
         numeric("Partitions", topic => topic.partitions),
@@ -43,6 +45,7 @@ export function restoreTopic() {
                 input("Local time, or empty for its last backup", "time", { type: "datetime-local", step: 1 }),
                 input("New name", "newName", { placeholder: "The original name" }),
                 option(WITH_GROUPS),
+                option(ACCEPT_LOSS),
                 plan ? planView(plan) : null,
             ];
         },
@@ -53,6 +56,7 @@ export function restoreTopic() {
                 topic: values.topic.trim(),
                 newName: values.newName.trim() || undefined,
                 withGroups: WITH_GROUPS in values,
+                acceptDataLoss: ACCEPT_LOSS in values,
                 point: planned?.point,
                 time: !planned && values.time ? new Date(values.time).toISOString() : undefined,
             });

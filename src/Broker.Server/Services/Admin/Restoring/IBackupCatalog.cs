@@ -12,7 +12,17 @@ internal interface IBackupCatalog
     /// <summary>The latest point that has a topic of this name, among those up to a time or with a number.</summary>
     Task<FoundPoint?> FindAsync(string topic, DateTimeOffset? time, long? number, CancellationToken cancellation);
 
-    Task<long> BytesOfAsync(TopicRestore restore, CancellationToken cancellation);
+    /// <summary>The last point before the given one in which another topic had this name.</summary>
+    Task<FoundPoint?> FindPredecessorAsync(string topic, FoundPoint point, CancellationToken cancellation);
+
+    /// <summary>The size of each partition.</summary>
+    Task<long[]> BytesOfAsync(TopicRestore restore, CancellationToken cancellation);
+
+    /// <summary>Downloads the topic's backup, and describes each loss.</summary>
+    Task SurveyAsync(TopicRestore restore, Action<string> lost, CancellationToken cancellation);
+
+    /// <summary>Keeps a point until the restore into a topic has ended. Call it before creating the topic.</summary>
+    Task HoldAsync(long point, TopicId topic, CancellationToken cancellation);
 
     /// <summary>The offsets of consumer groups, by group; none is beyond the restored records.</summary>
     Task<ILookup<string, ReadPosition>> OffsetsOfAsync(TopicRestore restore, CancellationToken cancellation);

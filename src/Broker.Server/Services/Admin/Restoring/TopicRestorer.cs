@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -6,6 +7,7 @@ using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Monitoring;
 using Broker.Server.Security;
 using Broker.Server.Services.Admin.Queues;
 
@@ -23,24 +25,27 @@ internal sealed class TopicRestorer(
     LiveOptions options,
     RandomIds ids,
     Authorizer authorizer,
+    BrokerReports reports,
     TimeProvider time)
 {
     /// <summary>For the restore, and for the operator to choose a retention.</summary>
     private const long RetentionMarginMs = 3_600_000;
 
+    private const int MaxListedLosses = 100;
+
     public async Task<TopicRestorePlan> PlanAsync(CallContext call, TopicRestoreRequest request) =>
-        (await DraftAsync(call, request)).Plan;
+        (await DraftAsync(call, request, holds: false)).Plan;
 
     public async Task<TopicRestorePlan> StartAsync(CallContext call, TopicRestoreRequest request)
     {
-        Draft draft = await DraftAsync(call, request);
+        Draft draft = await DraftAsync(call, request, holds: true);
         foreach (string queue in draft.Queues)
             await prepareQueue(call, queue);
         await changes.CommitAsync(call, draft.Steps);
         return draft.Plan;
     }
 
-    private async Task<Draft> DraftAsync(CallContext call, TopicRestoreRequest request)
+    private async Task<Draft> DraftAsync(CallContext call, TopicRestoreRequest request, bool holds)
     {
         // A backup has records that were deleted on purpose, so Read on the topic is not enough.
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
@@ -61,6 +66,7 @@ internal sealed class TopicRestorer(
             throw new AdminException(ErrorCode.UnsupportedVersion, "Restoring a topic needs feature level 10.");
 
         using var expiry = new CancellationTokenSource(call.Timeout, time);
+        using var halfway = new CancellationTokenSource(call.Timeout / 2, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, call.Cancellation);
         try
         {
@@ -72,6 +78,16 @@ internal sealed class TopicRestorer(
             if (draft.Point.IsUnproven)
                 draft.Notes.Add("Partitions had no leader, so this point may hold only a part of a transaction.");
             await AddAsync(call, draft, request, either.Token);
+            await CheckSpaceAsync(draft, either.Token);
+            foreach (BeginTopicRestore step in holds ? draft.Steps.OfType<BeginTopicRestore>() : [])
+                await catalog.HoldAsync(step.Restore.Point, step.Topic.Id, either.Token);
+
+            using var optional = CancellationTokenSource.CreateLinkedTokenSource(halfway.Token, call.Cancellation);
+            if (request.Point is null)
+                await NotePredecessorAsync(draft, request.Topic, optional.Token);
+            if (request.AcceptDataLoss)
+                await NoteLossesAsync(draft, optional.Token);
+            call.Cancellation.ThrowIfCancellationRequested();
             return draft;
         }
         catch (Exception failure) when (
@@ -79,6 +95,62 @@ internal sealed class TopicRestorer(
         {
             string cause = failure is IOException ? failure.Message : "it took too long; name a point";
             throw new AdminException(ErrorCode.KafkaStorageError, $"The backup cannot be read: {cause}");
+        }
+    }
+
+    private async Task CheckSpaceAsync(Draft draft, CancellationToken token)
+    {
+        ClusterImage image = cluster.Image;
+        var usages = image.Brokers.Keys.Where(id => image.IsAlive(id) && !image.IsDraining(id))
+            .ToDictionary(id => id, id => reports.UsageAsync(id, token));
+        Dictionary<BrokerId, long?> free = [];
+        foreach ((BrokerId id, Task<BrokerUsage?> usage) in usages)
+            free[id] = (await usage)?.DiskUsableBytes;
+        if (RestoreSpace.Check(draft.OnDisk, free) is { } warning)
+            draft.Notes.Add(warning);
+    }
+
+    private async Task NotePredecessorAsync(Draft draft, string topic, CancellationToken token)
+    {
+        try
+        {
+            if (await catalog!.FindPredecessorAsync(topic, draft.Point, token) is { } earlier)
+            {
+                draft.Notes.Add(
+                    $"{topic} was deleted and created again, and this is the newer topic. For the earlier one, restore "
+                    + $"point {earlier.Number}, taken at {earlier.Time:u}.");
+            }
+        }
+        catch (OperationCanceledException) when (token.IsCancellationRequested)
+        {
+            draft.Notes.Add($"There was no time to search for an earlier topic with the name {topic}.");
+        }
+    }
+
+    private async Task NoteLossesAsync(Draft draft, CancellationToken token)
+    {
+        (int count, bool isComplete) = (0, true);
+        try
+        {
+            foreach (BeginTopicRestore step in draft.Steps.OfType<BeginTopicRestore>())
+                await catalog!.SurveyAsync(step.Restore, Add, token);
+        }
+        catch (OperationCanceledException) when (token.IsCancellationRequested)
+        {
+            isComplete = false;
+        }
+
+        if (!isComplete || count > MaxListedLosses)
+        {
+            draft.Notes.Add(
+                $"There may be more losses than this plan lists. 'broker backup verify --point {draft.Point.Number}' "
+                + "finds all, and the leaders log what they leave out.");
+        }
+
+        void Add(string loss)
+        {
+            if (++count <= MaxListedLosses)
+                draft.Notes.Add($"{loss}.");
         }
     }
 
@@ -97,12 +169,12 @@ internal sealed class TopicRestorer(
         }
 
         int factor = request.ReplicationFactor ?? source.Partitions.Max(partition => partition.Target.Length);
-        var spec = new TopicWish(
-            name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. ConfigsOf(draft, source, name, request)]);
+        Dictionary<string, string?> configs = ConfigsOf(draft, source, name, request);
+        var spec = new TopicWish(name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. configs]);
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
         AdminException.ThrowIfFailed(code, message);
 
-        var restore = new TopicRestore(draft.Point.Number, source.Id, request.WithGroups);
+        var restore = new TopicRestore(draft.Point.Number, source.Id, request.WithGroups, request.AcceptDataLoss);
         string[] groups = request.WithGroups
             ? [.. (await catalog!.OffsetsOfAsync(restore, token))
                 .Select(each => each.Key).Order(StringComparer.Ordinal)]
@@ -115,7 +187,15 @@ internal sealed class TopicRestorer(
             draft.Notes.Add($"{source.Name}-{id.Index} had no leader, and is restored as of {cut:u}.");
 
         draft.Steps.Add(new BeginTopicRestore(spec, restore));
-        draft.Topics.Add(new(name, spec.Partitions, factor, await catalog!.BytesOfAsync(restore, token), groups));
+        long[] sizes = await catalog!.BytesOfAsync(restore, token);
+        draft.Topics.Add(new(name, spec.Partitions, factor, sizes.Sum(), groups));
+
+        // A tiered topic is evicted while it is restored.
+        var set = configs.Where(each => each.Value is not null)
+            .ToImmutableSortedDictionary(each => each.Key, each => each.Value!, StringComparer.Ordinal);
+        TopicSettings effective = new TopicImage(spec.Id, name, source.Partitions, set).Settings;
+        if (!effective.IsTiered || effective.IsCopyDisabled)
+            draft.OnDisk.Add((sizes, factor));
         if (source.Settings.IsQueue)
             await AddQueueAsync(call, draft, request, name, token);
     }
@@ -172,6 +252,8 @@ internal sealed class TopicRestorer(
         public List<ControllerRequest> Steps { get; } = [];
 
         public List<RestoredTopic> Topics { get; } = [];
+
+        public List<(long[] Partitions, int Factor)> OnDisk { get; } = [];
 
         public List<string> Queues { get; } = [];
 
