@@ -15,7 +15,11 @@ public sealed partial class ProtocolWriter : IDisposable
     public const int CopyUpTo = 4096;
 
     private const int FirstChunk = 2048;
-    private const int LargestChunk = 64 * 1024;
+
+    /// <summary>
+    /// Large enough that the pool can hold the chunks of a big fetch response, and that the collector never moves them.
+    /// </summary>
+    private const int LargestChunk = 256 * 1024;
 
     private readonly List<ReadOnlyMemory<byte>> _segments = [];
     private readonly List<byte[]> _chunks = [];

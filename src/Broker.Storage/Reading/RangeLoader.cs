@@ -10,6 +10,9 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     /// <summary>A smaller read would waste most of a huge page.</summary>
     private const int MinPagedBytes = 512 << 10;
 
+    /// <summary>More than the kernel reads ahead.</summary>
+    private const int ProbeDistance = 32 << 20;
+
     /// <summary>How long reads go through the page cache after the read cache could not keep a needed range.</summary>
     private static readonly TimeSpan OverflowTime = TimeSpan.FromSeconds(30);
 
@@ -104,7 +107,7 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
             (bool isShared, bool needsPageCache) = SharingOf(range);
             position = RoundDown(range.Start.Position, AlignedMemory.PageSize);
             int length = (int)(range.End.Position - position);
-            bool isDirect = !needsPageCache && !lease.File.IsCached(position, range.End.Position);
+            bool isDirect = !needsPageCache && !IsInPageCache(lease.File, range);
 
             // Replacing a spliced page costs about as much as one copy to a socket, so a single copy is left alone.
             buffer = isDirect || isShared ? Cache.Pages.TryRent((int)RoundUp(length, AlignedMemory.PageSize)) : null;
@@ -118,6 +121,17 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
         position = range.Start.Position;
         buffer = SharedBuffer.Rent(range.Length);
         return lease.File.Read(buffer.Span, position) == range.Length;
+    }
+
+    // Reading pages that the kernel has read ahead makes it read further, so one cached read would pull the whole log
+    // through the page cache. Data that was kept for a consumer differs in that the later data is cached too.
+    private bool IsInPageCache(IFile file, CachedRange range)
+    {
+        long probeEnd;
+        lock (state.Gate)
+            probeEnd = Math.Min(range.End.Position + ProbeDistance, range.Segment.Length);
+        return file.IsCached(range.Start.Position, range.End.Position)
+            && file.IsCached(Math.Max(0, probeEnd - MinPagedBytes), probeEnd);
     }
 
     /// <summary>Whether several consumers are near the range, and whether slower ones rely on the page cache.</summary>

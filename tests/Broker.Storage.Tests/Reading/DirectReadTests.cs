@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Broker.Model;
 using Broker.Storage.Tests.Logs;
 using Xunit;
@@ -51,6 +52,22 @@ public sealed class DirectReadTests : IDisposable
         _bench.Resources.ReleaseUnused();
         _bench.Resources.ReleaseUnused();
         Assert.Equal((0, 0), (_bench.Resources.ReadAhead.Pages.Slabs, _bench.Resources.ReadAhead.Budget.Used));
+    }
+
+    [Fact]
+    public void Pages_that_the_kernel_read_ahead_do_not_draw_a_consumer_into_the_page_cache()
+    {
+        using IFile file = _files.Open(_path, FileMode.Open);
+        (_, int next) = ReadFrom(0, 1);
+        file.Read(new byte[4 << 20], 0);
+        Assert.SkipUnless(
+            _files.SupportsDirectReads && !file.IsCached(file.Length - BatchBytes, file.Length),
+            "needs huge pages and a disk");
+
+        Assert.Equal(ReadOutcome.Ok, ReadFrom(next, next + 1).Outcome);
+
+        Assert.True(MemoryMarshal.TryGetArray(_slices.Pieces[0], out ArraySegment<byte> batch));
+        Assert.NotNull(SharedBuffer.FindSpliceable(batch));
     }
 
     [Theory]
