@@ -198,6 +198,7 @@ internal sealed class WriteLane : IDisposable
         foreach (GroupOwner owner in _bulk)
         {
             PartitionLog log = owner.Log.Log;
+            log.AllowsDirectWrites = !owner.Unflushed.IsRelaxed;
             int truncations = log.Truncations;
             if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
                 _bulkRound.Add(owner, truncations, outcome, forcesFlush: false);

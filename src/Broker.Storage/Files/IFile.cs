@@ -22,6 +22,12 @@ public interface IFile : IDisposable
     /// <summary>Writes the pieces consecutively in one vectored write. A failure may leave any part written.</summary>
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position);
 
+    /// <summary>
+    /// Writes at the end of the file, past the page cache where that is possible. It needs no alignment. The bytes
+    /// still need a flush, and failures are those of a vectored write.
+    /// </summary>
+    void AppendDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => Write(pieces, position);
+
     /// <summary>Truncates the file or extends it with zeros. Durable after <see cref="FlushWithMetadata"/>.</summary>
     void SetLength(long length);
 

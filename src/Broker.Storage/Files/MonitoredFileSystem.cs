@@ -157,6 +157,12 @@ public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity
                 inner.Write(pieces, position);
         }
 
+        public void AppendDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+        {
+            using (activity.Begin(DiskOperationKind.Write, path))
+                inner.AppendDirect(pieces, position);
+        }
+
         public void SetLength(long length)
         {
             using (activity.Begin(DiskOperationKind.Write, path))

@@ -9,6 +9,9 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     /// <summary>Whether the handle was opened with O_DIRECT.</summary>
     public bool IsDirect { get; init; }
 
+    /// <summary>Opens the descriptor of a direct append. Null once one has failed, or if they are disabled.</summary>
+    public Func<string, int>? OpenDirect { get; set; }
+
     public long Length => RandomAccess.GetLength(handle);
 
     public int Read(Span<byte> into, long position)
@@ -83,6 +86,19 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
         {
             throw PosixErrors.Translate(error, "write", path);
         }
+    }
+
+    public void AppendDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    {
+        bool isWritten = false;
+        if (OpenDirect is { } open)
+            WithDescriptor((_, _) => isWritten = DirectAppender.TryAppend(handle, open, pieces, position));
+        if (isWritten)
+            return;
+
+        // If the disk is full or broken, this write or its flush reports it.
+        OpenDirect = null;
+        Write(pieces, position);
     }
 
     public void SetLength(long length)

@@ -78,7 +78,10 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
         try
         {
             SafeFileHandle handle = File.OpenHandle(path, mode, FileAccess.ReadWrite, Sharing);
-            return new PosixFile(Track(handle, path), path, _portable);
+            return new PosixFile(Track(handle, path), path, _portable)
+            {
+                OpenDirect = SupportsDirectReads ? Libc.OpenDirect : null,
+            };
         }
         catch (Exception error) when (PosixErrors.IsIo(error))
         {
@@ -163,8 +166,8 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
                 return;
         }
 
-        foreach (IFile file in files)
-            file.Flush();
+        for (int i = 0; i < files.Count; i++)
+            files[i].Flush();
     }
 
     public void FlushFileSystem(string path)

@@ -17,6 +17,13 @@ internal sealed class CacheTrim(LogFiles files, LogState state, LogResources res
     /// <summary>Bounds the time of one call. Successive ranges overlap, which catches pages that were dirty.</summary>
     private const long MaxRangeBytes = 96 << 20;
 
+    /// <summary>For a smaller append, a separate disk request costs more than the page cache does.</summary>
+    private const long MinDirectBytes = 256 << 10;
+
+    /// <summary>How long after an upload the next one is expected.</summary>
+    private static readonly TimeSpan UploadExpiry = TimeSpan.FromSeconds(30);
+
+    private long? _uploadedAt;
     private (Segment? Segment, long End) _lastWritten;
     private (Segment? Segment, long End) _lastConsumed;
 
@@ -29,6 +36,25 @@ internal sealed class CacheTrim(LogFiles files, LogState state, LogResources res
     public bool IsStandby => IsFollower && Consumers.Lowest() is null;
 
     private bool IsEnabled => resources.TrimsPageCache && keptBytes > 0;
+
+    /// <summary>Whether an append should bypass the page cache: it is large, and no reader is waiting.</summary>
+    public bool ShouldBypass(long bytes)
+    {
+        if (!IsEnabled || bytes < MinDirectBytes)
+            return false;
+        lock (state.Gate)
+        {
+            return Consumers.Lowest() is null
+                && (_uploadedAt is not { } at || resources.Time.GetElapsedTime(at) > UploadExpiry);
+        }
+    }
+
+    /// <summary>Records a read for the object store.</summary>
+    public void NoteUpload()
+    {
+        lock (state.Gate)
+            _uploadedAt = resources.Time.GetTimestamp();
+    }
 
     /// <summary>DISK. Call after flushing the active segment.</summary>
     /// <param name="isRolling">The writer will not return to this segment, so only consumers keep it cached.</param>

@@ -39,6 +39,8 @@ internal sealed class LogWriter
 
     public LogOptions Options { get; set; }
 
+    public bool AllowsDirectWrites { get; set; }
+
     public SpaceCheck Room { get; }
 
     private long SegmentBytes => Math.Min(Options.SegmentBytes, Room.MaxSegmentBytes);
@@ -242,7 +244,10 @@ internal sealed class LogWriter
 
             bool followsDurable = _usesJournal && (!_isDirty || Journal.CoversSegment);
             MarkDirty();
-            Hold(segment).File.Write(_pieces.Pieces, segment.Length);
+            if (AllowsDirectWrites && _trim.ShouldBypass(_pieces.Bytes))
+                Hold(segment).File.AppendDirect(_pieces.Pieces, segment.Length);
+            else
+                Hold(segment).File.Write(_pieces.Pieces, segment.Length);
             bytes += _pieces.Bytes;
             Publish(segment, end);
             if (followsDurable && at == count)
@@ -283,7 +288,7 @@ internal sealed class LogWriter
                 entry.Index, entry.Offset, entry.Term, end.Position, end.MaxTimestampBefore, _state.Flushed));
         }
 
-        _pieces.Add(entry);
+        _pieces.Add(entry, isAlone: _batch.Count == 1);
         segment.Times.Appended(entry, _files.Now);
         return new IndexRecord(
             entry.Index + 1, entry.NextOffset, entry.Term, end.Position + entry.Length,

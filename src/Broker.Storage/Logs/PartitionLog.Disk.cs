@@ -42,6 +42,16 @@ public sealed partial class PartitionLog
         set => _writer.Room.IsCoordinator = value;
     }
 
+    /// <summary>
+    /// DISK. Whether large appends may bypass the page cache. Such a write waits for the disk, so this suits only a log
+    /// that is flushed in every round.
+    /// </summary>
+    public bool AllowsDirectWrites
+    {
+        get => _writer.AllowsDirectWrites;
+        set => _writer.AllowsDirectWrites = value;
+    }
+
     /// <summary>Any thread. Whether <see cref="Maintain"/> has a segment to delete.</summary>
     public bool HasSegmentBelowStart => Locked(
         static state => state.Segments is [{ IsEmpty: false } first, ..] && first.LastIndex < state.LogStartIndex);

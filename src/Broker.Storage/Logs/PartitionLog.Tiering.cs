@@ -18,8 +18,11 @@ public sealed partial class PartitionLog
     /// Like <see cref="ReadBatches"/>, but returns <see cref="LogSlices.Frames"/> and bypasses the consumers' cache.
     /// May block.
     /// </summary>
-    public ReadOutcome ReadDataFrames(Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into) =>
-        _reader.Read(ReadRequest.DataFrames(from, limit, maxBytes, atLeastOne), into);
+    public ReadOutcome ReadDataFrames(Offset from, Offset limit, long maxBytes, bool atLeastOne, LogSlices into)
+    {
+        _trim.NoteUpload();
+        return _reader.Read(ReadRequest.DataFrames(from, limit, maxBytes, atLeastOne), into);
+    }
 
     /// <summary>The largest timestamp of a batch, also if its frame lacks it. May decompress the batch.</summary>
     public long MaxTimestampOf(in LogEntry entry) => _recordTimes.MaxTimestampOf(entry);

@@ -21,12 +21,13 @@ internal sealed class WritePieces
     public long Bytes { get; private set; }
 
     /// <summary>The entry's buffer has to be held until the pieces are cleared.</summary>
-    public void Add(in LogEntry entry)
+    /// <param name="isAlone">Whether it is the write's only entry, so that a copy would save nothing.</param>
+    public void Add(in LogEntry entry, bool isAlone = false)
     {
         Bytes += entry.Length;
         if (_last == entry.Buffer && _lastEnd == entry.Start)
             Extend(entry.Length);
-        else if (entry.Length > LargestCopied || entry.Length * 2 < entry.Buffer.Length)
+        else if (isAlone || entry.Length > LargestCopied || entry.Length * 2 < entry.Buffer.Length)
             Begin(entry.Buffer, entry.Start, entry.Length);
         else
             Copy(entry.Frame.Span);

@@ -148,14 +148,11 @@ internal sealed class FencedFileSystem(IFileSystem inner, DiskFaults faults, str
             }
         }
 
-        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
-        {
-            using (files.Enter())
-            {
-                BeforeWrite(position, pieces.Sum(piece => (long)piece.Length));
-                inner.Write(pieces, position);
-            }
-        }
+        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) =>
+            Write(pieces, position, isDirect: false);
+
+        public void AppendDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) =>
+            Write(pieces, position, isDirect: true);
 
         public void SetLength(long length) => files.Change(() =>
         {
@@ -175,6 +172,18 @@ internal sealed class FencedFileSystem(IFileSystem inner, DiskFaults faults, str
         public void DropCacheBehind(long from, long to) => inner.DropCacheBehind(from, to);
 
         public void Dispose() => inner.Dispose();
+
+        private void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, bool isDirect)
+        {
+            using (files.Enter())
+            {
+                BeforeWrite(position, pieces.Sum(piece => (long)piece.Length));
+                if (isDirect)
+                    inner.AppendDirect(pieces, position);
+                else
+                    inner.Write(pieces, position);
+            }
+        }
 
         private void BeforeWrite(long position, long count)
         {
