@@ -7,15 +7,16 @@ internal static class SliceFraming
 {
     public static void AddTo(this LogSlices slices, PeerFrame frame)
     {
-        foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
-            frame.AddPayload(piece);
+        for (int i = 0; i < slices.Pieces.Count; i++)
+            frame.AddPayload(slices.Pieces[i]);
 
         SharedBuffer? held = null;
-        foreach (LogEntry entry in slices.Frames)
+        for (int i = 0; i < slices.Frames.Count; i++)
         {
-            if (entry.Buffer != held)
-                frame.Hold(entry.Buffer);
-            held = entry.Buffer;
+            SharedBuffer buffer = slices.Frames[i].Buffer;
+            if (buffer != held)
+                frame.Hold(buffer);
+            held = buffer;
         }
     }
 }

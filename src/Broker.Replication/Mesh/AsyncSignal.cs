@@ -1,12 +1,10 @@
-using System.Threading.Tasks.Sources;
-
 namespace Broker.Replication;
 
 /// <summary>Wakes the one loop that waits on it; signals coalesce. Waiting allocates nothing.</summary>
-internal sealed class AsyncSignal : IValueTaskSource
+internal sealed class AsyncSignal
 {
     private readonly Lock _gate = new();
-    private ManualResetValueTaskSourceCore<bool> _completion = new() { RunContinuationsAsynchronously = true };
+    private readonly ValueTaskCompletion<bool> _completion = new();
     private bool _signalled;
     private bool _waiting;
 
@@ -39,15 +37,7 @@ internal sealed class AsyncSignal : IValueTaskSource
 
             _completion.Reset();
             _waiting = true;
-            return new ValueTask(this, _completion.Version);
+            return new ValueTask(_completion, _completion.Version);
         }
     }
-
-    void IValueTaskSource.GetResult(short token) => _completion.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _completion.GetStatus(token);
-
-    void IValueTaskSource.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _completion.OnCompleted(continuation, state, token, flags);
 }

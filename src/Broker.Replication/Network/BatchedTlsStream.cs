@@ -63,7 +63,7 @@ public sealed class BatchedTlsStream : DuplexStream
     }
 
     /// <summary>Sends the queued slices as if they were one. The stream is unusable after a failure.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync(CancellationToken token)
     {
         try

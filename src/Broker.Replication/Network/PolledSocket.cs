@@ -10,6 +10,12 @@ namespace Broker.Replication;
 /// </summary>
 public sealed class PolledSocket : IDisposable
 {
+    /// <summary>Up to this size, copying segments together costs less than pinning each for a gathered send.</summary>
+    private const int MaxJoinedBytes = 16 << 10;
+
+    [ThreadStatic]
+    private static byte[]? _joined;
+
     private readonly Socket _socket;
     private readonly Lock _closing = new();
     private readonly AsyncSignal _readable = new();
@@ -63,7 +69,7 @@ public sealed class PolledSocket : IDisposable
         _poller is null ? _socket.ReceiveAsync(into, SocketFlags.None, token) : ReceivePolledAsync(into, token);
 
     /// <summary>Sends all segments, and leaves the list unchanged.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
         if (_poller is null)
@@ -101,7 +107,7 @@ public sealed class PolledSocket : IDisposable
     /// <summary>
     /// Sends through the caller's own system calls, which return false when the socket is full. Not for portable I/O.
     /// </summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync<TState>(Func<TState, bool> trySend, TState state)
     {
         Interlocked.Increment(ref _operations);
@@ -153,6 +159,23 @@ public sealed class PolledSocket : IDisposable
             _writable.Set();
     }
 
+    private static bool TryJoin(List<ArraySegment<byte>> segments, out ReadOnlySpan<byte> joined)
+    {
+        joined = segments is [var only] ? only.AsSpan() : default;
+        if (segments.Count == 1)
+            return true;
+
+        Span<byte> buffer = _joined ??= new byte[MaxJoinedBytes];
+        foreach (ArraySegment<byte> segment in segments)
+        {
+            if (!segment.AsSpan().TryCopyTo(buffer[joined.Length..]))
+                return false;
+            joined = buffer[..(joined.Length + segment.Count)];
+        }
+
+        return true;
+    }
+
     private static List<ArraySegment<byte>>? Remainder(List<ArraySegment<byte>> segments, int sent)
     {
         int first = 0;
@@ -166,7 +189,7 @@ public sealed class PolledSocket : IDisposable
         return unsent;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<int> ReceivePolledAsync(Memory<byte> into, CancellationToken token)
     {
         using CancellationTokenRegistration wake =
@@ -221,8 +244,8 @@ public sealed class PolledSocket : IDisposable
     private int Send(List<ArraySegment<byte>> segments)
     {
         ThrowIfClosed();
-        int sent = segments is [var only]
-            ? _socket.Send(only.AsSpan(), SocketFlags.None, out SocketError error)
+        int sent = TryJoin(segments, out ReadOnlySpan<byte> joined)
+            ? _socket.Send(joined, SocketFlags.None, out SocketError error)
             : _socket.Send(segments, SocketFlags.None, out error);
         return error is SocketError.Success or SocketError.WouldBlock ? sent : throw new SocketException((int)error);
     }

@@ -12,7 +12,7 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
 {
     private readonly List<ArraySegment<byte>> _segment = [default];
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {
         try
@@ -25,7 +25,7 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
     {
         token.ThrowIfCancellationRequested();

@@ -27,7 +27,7 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
     /// <summary>Called if the other side closes the connection before its first frame.</summary>
     public Action? Rejected { get; init; }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token)
     {
         try
@@ -49,7 +49,7 @@ public sealed class StreamPeerConnection(IPeerConnection inner, Func<Stream, Can
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token)
     {
         SharedBuffer? body = null;

@@ -45,7 +45,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token)
     {
         try
@@ -100,7 +100,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
     private Stream AfterReceived(Stream rest) => _from == _to ? rest : new AheadStream(_received[_from.._to], rest);
 
     // Returns false if the peer closed the connection between two frames.
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<bool> FillPrefixAsync(CancellationToken token)
     {
         while (_to - _from < PeerFrame.PrefixSize)
@@ -118,11 +118,12 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
         return true;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<SharedBuffer> ReceiveBodyAsync(int length, CancellationToken token)
     {
-        // Frame sizes vary freely. Rounding up to a power of two lets the pool reuse its buffers.
-        SharedBuffer body = SharedBuffer.Rent((int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 1)));
+        // The sizes of large frames vary freely. Rounding up to a power of two lets the pool reuse its buffers.
+        SharedBuffer body = SharedBuffer.Rent(
+            length <= ReceiveSize ? length : (int)BitOperations.RoundUpToPowerOf2((uint)length));
         try
         {
             int filled = Math.Min(length, _to - _from);

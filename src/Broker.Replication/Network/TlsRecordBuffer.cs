@@ -81,7 +81,7 @@ internal sealed class TlsRecordBuffer(Stream transport, Func<bool> hasUnreadData
         base.Dispose(disposing);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<int> ReadAheadAsync(Memory<byte> buffer, int ahead, CancellationToken token)
     {
         // Always the same size, so that the pool returns a buffer that is still in the CPU's cache.
@@ -130,7 +130,7 @@ internal sealed class TlsRecordBuffer(Stream transport, Func<bool> hasUnreadData
         _outputLength = length;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask SendAsync(CancellationToken token)
     {
         await _sending.EnterAsync(token);

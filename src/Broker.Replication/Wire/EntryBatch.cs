@@ -6,6 +6,11 @@ namespace Broker.Replication;
 /// <summary>The verified entries of one received AppendEntries. Owns the receive buffer that holds them.</summary>
 internal sealed class EntryBatch
 {
+    private const int MaxPooled = 256;
+    private const int MaxPooledEntries = 64;
+
+    private static readonly StripedPool<EntryBatch> Pool = new(MaxPooled);
+
     private readonly List<LogEntry> _entries = [];
     private SharedBuffer? _buffer;
 
@@ -15,6 +20,8 @@ internal sealed class EntryBatch
     public int Count => _entries.Count;
 
     public LogEntry this[int at] => _entries[at];
+
+    public static EntryBatch Rent() => Pool.TryTake() ?? new();
 
     /// <summary>
     /// Splits the frame's payload into entries, and takes ownership of the frame if they match the message: consecutive
@@ -50,11 +57,14 @@ internal sealed class EntryBatch
         return true;
     }
 
+    /// <summary>Releases the buffer, and returns the batch to its pool. Call it once, and last.</summary>
     public void Release()
     {
         _entries.Clear();
-        _buffer?.Release();
+        _buffer!.Release();
         _buffer = null;
         Bytes = 0;
+        if (_entries.Capacity <= MaxPooledEntries)
+            Pool.TryAdd(this);
     }
 }

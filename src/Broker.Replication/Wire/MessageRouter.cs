@@ -12,6 +12,9 @@ namespace Broker.Replication;
 internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonitor stalls, Action<ReplicaEvent> tellAll)
     : IPeerMessageReceiver
 {
+    [ThreadStatic]
+    private static List<OwnerLoop>? _loopsOfThread;
+
     private readonly ConcurrentDictionary<PartitionId, GroupOwner> _owners = new();
     private readonly Lock _gate = new();
     private readonly EarlyMessages _early = new();
@@ -55,7 +58,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
     private void Messages(PeerIdentity from, in ReceivedFrame frame)
     {
         var reader = new MessagePackReader(frame.Header);
-        List<OwnerLoop> loops = [];
+        List<OwnerLoop> loops = _loopsOfThread ??= [];
         while (!reader.End)
         {
             GroupMessage message = GroupMessageCodec.Read(ref reader, from.Broker, self);
@@ -69,6 +72,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
 
         foreach (OwnerLoop loop in loops)
             loop.Wake();
+        loops.Clear();
         frame.Release();
     }
 
@@ -91,7 +95,7 @@ internal sealed class MessageRouter(BrokerId self, PeerMemory memory, StallMonit
             return;
         }
 
-        var batch = new EntryBatch();
+        var batch = EntryBatch.Rent();
         if (!batch.TryTake(frame, message.Message))
         {
             memory.Give(frame.Buffer.Capacity);

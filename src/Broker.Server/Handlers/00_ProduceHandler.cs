@@ -5,6 +5,7 @@ using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
@@ -45,7 +46,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
 
     protected override bool KeepsFrame => true;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         (ProduceRequest request, ProduceResponse response) = (exchange.Request, exchange.Response);
@@ -98,7 +99,7 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
             : (ErrorCode.None, "");
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     private async ValueTask AppendAsync(
         ProduceRequest request,
         ProduceRequest.TopicProduceData topic,

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
@@ -40,7 +41,7 @@ internal sealed class FetchHandler(
 
     public override bool Overlaps => true;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
         FetchRequest request = exchange.Request;

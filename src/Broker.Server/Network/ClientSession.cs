@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Broker.Replication;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security.Sasl;
 using Broker.Server.Services;
@@ -123,7 +124,7 @@ public sealed class ClientSession : IDisposable
         && Interlocked.Read(ref _finishedBytes) < _limits.MaxResponseBytes;
 
     /// <summary>Starts a request and takes ownership of its frame. Completes when the next request may start.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask BeginAsync(RequestFrame frame)
     {
         if (Mute.RemainingMs > 0)
@@ -192,7 +193,7 @@ public sealed class ClientSession : IDisposable
     /// Returns the next response in order, which the caller owns until <see cref="Sent"/>; null if there are no more.
     /// </summary>
     /// <exception cref="ClientLostException">The next request failed: the connection must be closed.</exception>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ResponseFrame?> NextAsync()
     {
         while (true)

@@ -49,7 +49,7 @@ public sealed class SocketTransport : IClientTransport
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {
         Volatile.Write(ref _sentSinceReceive, 0);

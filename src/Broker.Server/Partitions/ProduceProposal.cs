@@ -22,7 +22,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
 {
     private readonly ProduceProposalPool _pool;
     private readonly Expiry _expiry;
-    private ManualResetValueTaskSourceCore<ProduceOutcome> _answer = new() { RunContinuationsAsynchronously = true };
+    private readonly ValueTaskCompletion<ProduceOutcome> _answer = new();
     private Partition? _partition;
     private SharedBuffer? _buffer;
     private int _frameStart;

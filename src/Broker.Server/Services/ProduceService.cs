@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Security;
@@ -37,7 +38,7 @@ internal sealed class ProduceService(PartitionFinder finder, Authorizer authoriz
 
     /// <summary>Queues the batch before it first yields, so batches are appended in the order of the calls.</summary>
     /// <param name="target">A successful result of <see cref="Open"/>.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ProduceOutcome> AppendAsync(
         CallContext call, Target target, ProduceBatch batch, bool waitForQuorum)
     {

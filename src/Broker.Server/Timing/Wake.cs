@@ -1,4 +1,4 @@
-using System.Threading.Tasks.Sources;
+using Broker.Replication;
 
 namespace Broker.Server.Timing;
 
@@ -6,10 +6,10 @@ namespace Broker.Server.Timing;
 /// An allocation-free auto-reset event: <see cref="Set"/> ends the current wait or, if there is none, the next.
 /// Repeated sets coalesce. Any thread may set it; one waiter at a time.
 /// </summary>
-internal sealed class Wake : IValueTaskSource
+internal sealed class Wake
 {
     private readonly Lock _gate = new();
-    private ManualResetValueTaskSourceCore<bool> _source = new() { RunContinuationsAsynchronously = true };
+    private readonly ValueTaskCompletion<bool> _source = new();
     private bool _isSet;
     private bool _isAwaited;
 
@@ -41,15 +41,7 @@ internal sealed class Wake : IValueTaskSource
 
             _source.Reset();
             _isAwaited = true;
-            return new ValueTask(this, _source.Version);
+            return new ValueTask(_source, _source.Version);
         }
     }
-
-    void IValueTaskSource.GetResult(short token) => _source.GetResult(token);
-
-    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _source.GetStatus(token);
-
-    void IValueTaskSource.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _source.OnCompleted(continuation, state, token, flags);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Services.Access;
@@ -64,7 +65,7 @@ public sealed class ApiDispatcher : IRequestDispatcher
 
     public bool Overlaps(short apiKey) => Find(apiKey) is { Overlaps: true };
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<ResponseFrame?> HandleAsync(ClientSession session, RequestFrame frame)
     {
         short key = frame.ApiKey;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Broker.Model.Quotas;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 
@@ -16,7 +17,7 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
     /// <summary>True if the handler needs the frame until it responds, as when records are slices of it.</summary>
     protected virtual bool KeepsFrame => false;
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public sealed override async ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
     {
         Exchange<TRequest, TResponse> exchange = _exchanges.Rent();

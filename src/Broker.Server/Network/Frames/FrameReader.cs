@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Storage;
 
 namespace Broker.Server.Network.Frames;
@@ -72,7 +73,7 @@ internal sealed class FrameReader
     /// <exception cref="ClientLostException">
     /// The connection broke, or the request is invalid or unsupported.
     /// </exception>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<RequestFrame?> ReadAsync()
     {
         if (!await FillAsync(LengthSize))
@@ -114,7 +115,7 @@ internal sealed class FrameReader
         return await ReceiveFrameAsync(length);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RequestFrame?> ReceiveFrameAsync(int length)
     {
         var frame = new RequestFrame(SharedBuffer.Rent(RequestFrame.Headroom + length), length, _account);
@@ -150,7 +151,7 @@ internal sealed class FrameReader
     /// <summary>
     /// Receives until the small buffer has this many bytes. Returns false if the stream ends while the buffer is empty.
     /// </summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<bool> FillAsync(int count)
     {
         while (_to - _from < count)

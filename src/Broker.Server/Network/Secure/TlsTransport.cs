@@ -44,7 +44,7 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
         return principal;
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> into)
     {
         try
@@ -65,7 +65,7 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
         foreach (ArraySegment<byte> segment in segments)

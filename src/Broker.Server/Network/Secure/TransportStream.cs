@@ -12,7 +12,7 @@ internal sealed class TransportStream(IClientTransport transport) : DuplexStream
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default) =>
         transport.ReceiveAsync(buffer);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
     {
         _segment[0] = MemoryMarshal.TryGetArray(buffer, out ArraySegment<byte> array) ? array : buffer.ToArray();

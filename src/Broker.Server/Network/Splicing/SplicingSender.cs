@@ -41,7 +41,7 @@ internal sealed class SplicingSender(PolledSocket socket, SafeHandle handle) : I
     }
 
     /// <summary>Sends all segments. Fails like the socket, or with <see cref="ClientLostException"/>.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
         try
@@ -119,7 +119,7 @@ internal sealed class SplicingSender(PolledSocket socket, SafeHandle handle) : I
     }
 
     /// <summary>Returns how many bytes were sent, which may be fewer than all or none.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<int> SpliceAsync(SharedBuffer buffer, List<ArraySegment<byte>> segments, int first, int end)
     {
         if (SplicePipe.TryRent() is not { } pipe)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Replication;
 
 namespace Broker.Server.Services.Fetching;
 
@@ -41,7 +42,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     /// <summary>
     /// Reads all partitions again. Returns true if there are enough bytes, or a result that cannot wait.
     /// </summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<bool> ReadAsync(int minBytes, int maxBytes)
     {
         ReleaseRecords();

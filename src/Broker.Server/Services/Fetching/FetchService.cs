@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
@@ -61,7 +62,7 @@ internal sealed class FetchService(
 
     /// <summary>Reads until there are enough bytes, the call times out, or the caller ends the wait.</summary>
     /// <param name="woken">Runs before each further read.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask WaitAsync(
         CallContext call, FetchRound round, int minBytes, int maxBytes, FetchWait wait, Action? woken = null)
     {
