@@ -15,6 +15,12 @@ public sealed partial class RaftCore
     public Func<BrokerId, long, bool>? AdmitsAppend { get; set; }
 
     /// <summary>
+    /// Whether the transport is still delivering appends to a follower, so that sending them again would only add to a
+    /// slow link's backlog. It must become false once they have arrived or are lost. Null if that is unknown.
+    /// </summary>
+    public Func<BrokerId, bool>? HasAppendsInTransit { get; set; }
+
+    /// <summary>
     /// How many ticks beyond the election timeout a peer may be silent, because it or this broker is overloaded. Does
     /// not delay the election after <see cref="PeerGone"/>.
     /// </summary>
@@ -85,6 +91,9 @@ public sealed partial class RaftCore
         if (IsAsleep && _role is Leader leader && leader.SleepsWithout(peer))
             Wake(BrokerId.None);
     }
+
+    /// <summary>Makes a leader offer the appends again that <see cref="AdmitsAppend"/> refused.</summary>
+    public void RetryAppends() => (_role as Leader)?.RetryAppends();
 
     internal bool IsGone(BrokerId peer) => _gone.Contains(peer);
 

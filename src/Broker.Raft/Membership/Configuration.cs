@@ -47,7 +47,7 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>
     /// The smaller quorum size of the halves. At least this many voters of each have a committed entry.
     /// </summary>
-    public int Majority => _halves.Min(half => half.Majority);
+    public int Majority => Math.Min(Voters.Majority, (Outgoing ?? Voters).Majority);
 
     /// <summary>Creates a configuration that is not joint.</summary>
     /// <param name="learners">The learners. None may be in <paramref name="voters"/>.</param>

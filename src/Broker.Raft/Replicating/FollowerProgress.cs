@@ -195,9 +195,11 @@ internal sealed class FollowerProgress
     /// <summary>
     /// Records a heartbeat response, which repeats the last acknowledgement in case that was lost. If the follower has
     /// not received all that was sent, and received nothing for <paramref name="resendTicks"/>, an append was lost and
-    /// the leader probes again. A slow flush does not trigger this, because it compares received entries.
+    /// the leader probes again. A slow flush does not trigger this, because it compares received entries. Half of
+    /// that time must pass after the appends were last in transit, because the response may be older than that.
     /// </summary>
-    public void HeardHeartbeat(in RaftMessage reply, LogIndex end, long now, int resendTicks)
+    public void HeardHeartbeat(
+        in RaftMessage reply, LogIndex end, long now, int resendTicks, Func<BrokerId, bool>? isInTransit)
     {
         if (reply.LastIndex > LogIndex.Zero)
             Acknowledged(reply, end, now);
@@ -205,6 +207,8 @@ internal sealed class FollowerProgress
         bool missing = State == ProgressState.Replicate && reply.LastIndex + 1 < Next;
         if (!missing || reply.LastIndex > _received)
             _receivedMovedAt = now;
+        else if (now - _receivedMovedAt >= resendTicks / 2 && isInTransit?.Invoke(Peer) == true)
+            _receivedMovedAt = now - (resendTicks / 2);
         else if (now - _receivedMovedAt >= resendTicks)
             BecomeProbe(After(LogIndex.Max(reply.LastIndex, Match)));
         _received = reply.LastIndex;
@@ -223,9 +227,9 @@ internal sealed class FollowerProgress
     }
 
     /// <summary>Allows another probe, in case the last one or its response was lost.</summary>
-    public void ProbeAgain()
+    public void ProbeAgain(Func<BrokerId, bool>? isInTransit)
     {
-        if (State != ProgressState.Replicate)
+        if (State != ProgressState.Replicate && isInTransit?.Invoke(Peer) != true)
             _inflight.Clear();
     }
 

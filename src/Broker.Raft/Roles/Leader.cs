@@ -98,7 +98,7 @@ internal sealed partial class Leader : RoleState
         {
             // A silent follower gets no probes and fewer heartbeats: its broker may be opening thousands of logs.
             if (Core.Now - follower.HeardAt <= 2 * Core.Options.ElectionTicks)
-                follower.ProbeAgain();
+                follower.ProbeAgain(Core.HasAppendsInTransit);
             else if (Core.Now % (Core.Options.ElectionTicks / 2) >= Core.Options.HeartbeatTicks)
                 continue;
             SendHeartbeat(follower);
@@ -111,6 +111,8 @@ internal sealed partial class Leader : RoleState
         _change.Appended(Core.Log.LastIndex);
         _mustSend = true;
     }
+
+    public void RetryAppends() => _mustSend = true;
 
     public ChangeAnswer ChangeConfiguration(Configuration target) =>
         IsReady && !_transfer.InProgress ? _change.Request(target) : ChangeAnswer.NotReady;
@@ -259,7 +261,8 @@ internal sealed partial class Leader : RoleState
     private void HandleHeartbeatReply(FollowerProgress follower, in RaftMessage reply)
     {
         ValidateReply(reply);
-        follower.HeardHeartbeat(reply, Core.Log.LastIndex, Core.Now, Core.Options.ResendTicks);
+        follower.HeardHeartbeat(
+            reply, Core.Log.LastIndex, Core.Now, Core.Options.ResendTicks, Core.HasAppendsInTransit);
         Commit();
         FinishTransfer(follower);
         if (follower.CanSend && follower.Next <= Core.Log.LastIndex)

@@ -9,7 +9,23 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
 {
     private readonly List<BrokerId> _refused = [];
 
+    /// <summary>For the followers that ever got a large append.</summary>
+    private AppendRoute[] _routes = [];
+
     public bool HasRefused => _refused.Count > 0;
+
+    /// <inheritdoc cref="AppendRoute.Admit"/>
+    public bool Admit(BrokerId peer, long bytes)
+    {
+        bool isLarge = bytes > context.Options.LargeAppendBytes;
+        AppendRoute? route = RouteTo(peer);
+        if (route is null && isLarge)
+            _routes = [.. _routes, route = new AppendRoute(peer, owner.Core, context.Mesh, context.Options)];
+        return route?.Admit(isLarge) ?? true;
+    }
+
+    /// <inheritdoc cref="AppendRoute.IsInTransit"/>
+    public bool IsInTransit(BrokerId peer) => RouteTo(peer)?.IsInTransit == true;
 
     public void Send(in RaftMessage message, bool isFull)
     {
@@ -46,6 +62,18 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         PeerFrame frame = context.Mesh.Context.Frames.Begin(PeerFrameKind.Entries);
         GroupMessageCodec.Write(frame, owner.Id, message, isFull);
         slices.AddTo(frame);
-        return context.Mesh.Send(message.To, frame.Seal(), PeerLane.Main);
+        frame.Seal();
+        return RouteTo(message.To)?.Send(frame) ?? context.Mesh.Send(message.To, frame, PeerLane.Main);
+    }
+
+    private AppendRoute? RouteTo(BrokerId peer)
+    {
+        foreach (AppendRoute route in _routes)
+        {
+            if (route.Peer == peer)
+                return route;
+        }
+
+        return null;
     }
 }

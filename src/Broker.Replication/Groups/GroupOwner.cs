@@ -19,6 +19,7 @@ internal sealed partial class GroupOwner
     private readonly RaftCore _core;
     private readonly Ready _ready = new();
     private readonly EntrySender _sender;
+    private readonly SpareFollowers _spares;
     private readonly InSyncReplicas _inSync;
     private readonly LeaderlessTime _leaderless;
     private readonly GroupDiskSpace _room;
@@ -57,8 +58,10 @@ internal sealed partial class GroupOwner
         _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);
         _proposals = new GroupProposals(_core, Log, replica.Quota, context.Metrics);
         LogStarts = new LogStarts(this, _core, context);
-        _core.AdmitsAppend = (peer, bytes) =>
-            !_inSync.MayThrottle(peer) || context.CatchUp.Quota.TryCharge(Id, context.Self, peer, bytes);
+        _spares = new SpareFollowers(this, _core, _proposals.Pending);
+        _core.AdmitsAppend = (peer, bytes) => _spares.Admit(peer, bytes) && _sender.Admit(peer, bytes)
+            && (!_inSync.MayThrottle(peer) || context.CatchUp.Quota.TryCharge(Id, context.Self, peer, bytes));
+        _core.HasAppendsInTransit = _sender.IsInTransit;
         _checkpoints = new Checkpoints(this, context.Options);
         _beginningAnew = new SnapshotInstaller(this, _core, context);
         LostState = new LostState(this, _core, _beginningAnew, _leaderless, context);
@@ -265,6 +268,7 @@ internal sealed partial class GroupOwner
 
     public void Transfer(BrokerId? wanted, TaskCompletionSource<bool> done)
     {
+        _spares.Release();
         BrokerId to = _avoidance.CheckTarget(_room.Successor(wanted, _inSync, Log.Log.LastIndex), wanted is not null);
         if (_core.Role == RaftRole.Leader && to != BrokerId.None && _core.TransferTarget == BrokerId.None)
         {

@@ -297,7 +297,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new PeerOutbox(_environment.Mesh),
             new PeerHeartbeats(_options.Raft.ElectionTicks, _stalls.GraceTicks),
             new ElectionHistory(_environment.Time),
-            new Random(_environment.Random.Next()));
+            new Random(_environment.Random.Next()),
+            _options.SpareLinger,
+            _environment.Time);
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail);
     }
 

@@ -24,6 +24,12 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public TimeSpan RebuildDelay { get; init; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>
+    /// How long a busy leader may batch small appends for a follower that their commit does not need. Zero sends them
+    /// at once.
+    /// </summary>
+    public TimeSpan SpareLinger { get; init; } = TimeSpan.FromMilliseconds(10);
+
     /// <summary>The number of owner loops; 0 means one per processor.</summary>
     public int OwnerLoops { get; init; }
 
@@ -32,6 +38,9 @@ public sealed record ReplicaHostOptions
 
     /// <summary>A log with more bytes waiting than this is written by its disk loop's bulk thread.</summary>
     internal long BulkWriteBytes { get; init; } = 128 << 10;
+
+    /// <summary>An append with more bytes than this goes to its follower on a separate connection.</summary>
+    internal long LargeAppendBytes => BulkWriteBytes / 2;
 
     /// <summary>The maximum number of proposals in flight per group. Further ones are rejected.</summary>
     public int MaxProposals { get; init; } = 16 * 1024;

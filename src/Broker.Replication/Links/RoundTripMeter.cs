@@ -23,6 +23,8 @@ internal sealed class RoundTripMeter(TimeProvider time)
         }
     }
 
+    public bool AwaitsPong => Volatile.Read(ref _outstanding) > 0;
+
     public void Sending()
     {
         lock (_gate)

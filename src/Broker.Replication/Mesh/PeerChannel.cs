@@ -9,6 +9,7 @@ internal sealed class PeerChannel(
     IPeerConnection connection, PeerIdentity remote, PeerMeshContext context, IPeerChannelReceiver receiver)
 {
     private readonly SendQueue _queue = new(context.Frames, context.Options);
+    private readonly DeliveryTracker _delivery = new();
     private int _calls;
     private volatile PeerIdentity _remote = remote;
 
@@ -27,6 +28,11 @@ internal sealed class PeerChannel(
 
     public TimeSpan Silence => Activity.Silence;
 
+    /// <summary>The number of frames of entries that were queued so far.</summary>
+    public long EntryFrames => _queue.DataFrames;
+
+    public bool IsClosed => _queue.IsClosed;
+
     /// <summary>Takes ownership of the frame, whatever the outcome.</summary>
     public bool TrySend(PeerFrame frame, bool isData = false)
     {
@@ -41,6 +47,24 @@ internal sealed class PeerChannel(
         Pings.Sending();
         if (!TrySend(context.Frames.Begin(PeerFrameKind.Ping).Seal()))
             Pings.Dropped();
+    }
+
+    public void PongReceived()
+    {
+        _delivery.PongReceived();
+        Pings.Received();
+    }
+
+    /// <summary>
+    /// Whether some of the first <see cref="EntryFrames"/> may yet arrive. If so, it pings, so that a later call knows.
+    /// </summary>
+    public bool IsInTransit(long entryFrames)
+    {
+        if (IsClosed || _delivery.Delivered >= entryFrames)
+            return false;
+        if (!Pings.AwaitsPong)
+            Ping();
+        return true;
     }
 
     /// <summary>Takes a slot for an inbound call. Returns false if the peer has too many in flight.</summary>
@@ -81,6 +105,8 @@ internal sealed class PeerChannel(
         {
             while (await _queue.TakeAsync(batch))
             {
+                foreach (PeerFrame frame in batch)
+                    _delivery.Writing(frame.Kind);
                 await connection.SendAsync(batch, CancellationToken.None);
                 foreach (PeerFrame frame in batch)
                 {

@@ -106,7 +106,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         if (frame.Kind == PeerFrameKind.Response)
             _calls.Answered(frame);
         else if (frame.Kind == PeerFrameKind.Pong)
-            channel.Pings.Received();
+            channel.PongReceived();
 
         frame.Release();
     }

@@ -3,6 +3,10 @@ namespace Broker.Replication;
 /// <summary>This broker's outbound connections to one peer.</summary>
 internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
 {
+    private readonly Lock _gate = new();
+    private volatile PeerLink? _largeAppends;
+    private bool _isStopped;
+
     public PeerAddress Peer { get; } = peer;
 
     public PeerLink Main { get; } = new(context, observer, peer, PeerLane.Main);
@@ -15,28 +19,51 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
         Bulk.Start();
     }
 
+    /// <summary>
+    /// A second connection of the bulk lane, so that large appends wait for no catch-up. The first call starts to dial
+    /// it. Null while it is down.
+    /// </summary>
+    public PeerChannel? OpenLargeAppends()
+    {
+        if (_largeAppends is { } link)
+            return link.Channel;
+        lock (_gate)
+        {
+            if (_largeAppends is null && !_isStopped)
+                (_largeAppends = new(context, observer, Peer, PeerLane.Bulk)).Start();
+            return null;
+        }
+    }
+
     /// <summary>Sends this broker's cluster id to the peer.</summary>
     public void Announce()
     {
         Main.Announce();
         Bulk.Announce();
+        _largeAppends?.Announce();
     }
 
     public void Hurry()
     {
         Main.Hurry();
         Bulk.Hurry();
+        _largeAppends?.Hurry();
     }
 
     public void Ping()
     {
         Main.Ping();
         Bulk.Ping();
+        _largeAppends?.Ping();
     }
 
     public async Task StopAsync()
     {
+        lock (_gate)
+            _isStopped = true;
         await Main.StopAsync();
         await Bulk.StopAsync();
+        if (_largeAppends is { } link)
+            await link.StopAsync();
     }
 }

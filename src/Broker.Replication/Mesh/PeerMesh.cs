@@ -227,6 +227,12 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     internal bool CanCallDirectly(BrokerId peer) => IsWorking(Find(peer)?.Main.Channel?.Activity);
 
+    /// <inheritdoc cref="PeerLinks.OpenLargeAppends"/>
+    internal PeerChannel? OpenLargeAppends(BrokerId peer) =>
+        Find(peer)?.OpenLargeAppends() is { } channel && channel.Remote.Process == SessionWith(peer)?.Process
+            ? channel
+            : null;
+
     internal void Deliver(IPeerMessageReceiver receiver) => _directory.Messages = receiver;
 
     /// <summary>

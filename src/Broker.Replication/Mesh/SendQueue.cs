@@ -14,7 +14,13 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     private readonly Queue<PeerFrame> _data = new();
     private long _controlBytes;
     private long _dataBytes;
-    private bool _closed;
+    private long _dataFrames;
+    private volatile bool _closed;
+
+    /// <summary>The number of data frames that were ever accepted.</summary>
+    public long DataFrames => Volatile.Read(ref _dataFrames);
+
+    public bool IsClosed => _closed;
 
     /// <summary>
     /// Takes ownership of the frame, whatever the outcome. Returns false if the queue is full or closed.
@@ -37,7 +43,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     /// <summary>
     /// Waits for frames and moves a batch of them into the list. Returns false once the queue is closed.
     /// </summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public async ValueTask<bool> TakeAsync(List<PeerFrame> into)
     {
         while (true)
@@ -91,6 +97,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
             return false;
 
         _dataBytes += frame.Length;
+        _dataFrames++;
         _data.Enqueue(frame);
         return true;
     }

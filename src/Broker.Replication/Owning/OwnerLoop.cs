@@ -25,11 +25,8 @@ internal sealed class OwnerLoop : IDisposable
 
     public OwnerLoop(string name, IScheduler scheduler, OwnerLoopParts parts, Action<Exception> fatal)
     {
-        (PeerOutbox outbox, PeerHeartbeats beats, ElectionHistory elections, Random random) = parts;
-        Beats = beats;
-        Elections = elections;
-        Random = random;
-        _outbox = outbox;
+        (_outbox, Beats, Elections, Random) = (parts.Outbox, parts.Beats, parts.Elections, parts.Random);
+        Linger = new SpareLinger(parts.SpareLinger, parts.Time, Wake);
         _fatal = fatal;
         _loop = scheduler.CreateLoop(name, LoopKind.Pool, Round);
     }
@@ -41,6 +38,9 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER.</summary>
     public ElectionHistory Elections { get; }
+
+    /// <summary>OWNER.</summary>
+    public SpareLinger Linger { get; }
 
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
@@ -87,7 +87,11 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>OWNER: from a command.</summary>
     public void Detach(GroupOwner group) => _groups.Remove(group.Id);
 
-    public void Dispose() => _loop.Dispose();
+    public void Dispose()
+    {
+        _loop.Dispose();
+        Linger.Dispose();
+    }
 
     private void Round()
     {
@@ -218,6 +222,7 @@ internal sealed class OwnerLoop : IDisposable
         }
 
         _touched.Clear();
+        Linger.EndRound();
         _outbox.Send();
     }
 }

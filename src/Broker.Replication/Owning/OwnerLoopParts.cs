@@ -2,4 +2,5 @@ namespace Broker.Replication;
 
 /// <summary>The components that each owner loop has for itself.</summary>
 internal sealed record OwnerLoopParts(
-    PeerOutbox Outbox, PeerHeartbeats Beats, ElectionHistory Elections, Random Random);
+    PeerOutbox Outbox, PeerHeartbeats Beats, ElectionHistory Elections, Random Random, TimeSpan SpareLinger,
+    TimeProvider Time);

@@ -17,8 +17,14 @@ internal sealed class PendingProposals(ProposalQuota quota)
 
     public bool IsEmpty => _replicated.Count == 0 && _leaderOnly.Count == 0 && _duplicates.Count == 0;
 
-    public void Add(LogIndex index, Proposal proposal) =>
+    /// <summary>The most replicas that a proposal has required since none was pending.</summary>
+    public int RequiredReplicas { get; private set; }
+
+    public void Add(LogIndex index, Proposal proposal)
+    {
+        RequiredReplicas = Math.Max(IsEmpty ? 0 : RequiredReplicas, proposal.RequiredReplicas);
         (proposal.LeaderOnly ? _leaderOnly : _replicated).Enqueue(new Waiting(index, proposal));
+    }
 
     /// <summary>Waits for an entry that is somewhere in the log already.</summary>
     public void AddDuplicate(LogIndex index, Proposal proposal) =>

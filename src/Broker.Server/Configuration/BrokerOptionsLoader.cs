@@ -200,6 +200,7 @@ public static class BrokerOptionsLoader
     private static RaftTimings Raft(SettingValues values) => new()
     {
         Tick = values.Get(Settings.Tick),
+        SpareLinger = values.Get(Settings.SpareLinger),
         Heartbeat = values.Get(Settings.Heartbeat),
         ElectionMin = values.Get(Settings.ElectionMin),
         ElectionMax = values.Get(Settings.ElectionMax),

@@ -7,6 +7,9 @@ public sealed record RaftTimings
 
     public required TimeSpan Heartbeat { get; init; }
 
+    /// <summary>raft.spare.linger.ms; zero sends every append at once.</summary>
+    public TimeSpan SpareLinger { get; init; }
+
     public required TimeSpan ElectionMin { get; init; }
 
     public required TimeSpan ElectionMax { get; init; }

@@ -219,6 +219,11 @@ public static class Settings
         + "The default is for every two disk loops. "
         + "It grows on demand, to at most a quarter of the heap limit; 0: flush each partition separately.");
 
+    public static readonly Setting<TimeSpan> SpareLinger = SettingKind.Milliseconds(
+        "raft.spare.linger.ms", 10, 0, 100,
+        "How long a busy leader may batch small appends for the followers beyond a majority, which saves CPU time. "
+        + "It does so only while commits take less than a quarter of this time. 0: send at once.");
+
     public static readonly Setting<TimeSpan> Tick = SettingKind.Milliseconds(
         "raft.tick.ms", 50, 1, 10_000,
         "The resolution of partition election and heartbeat timers.");
@@ -376,7 +381,7 @@ public static class Settings
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
         TailCacheBytes, RemoteCacheBytes, PageCacheTrim,
         DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
-        Tick, Heartbeat, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
+        Tick, Heartbeat, SpareLinger, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
         ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,

@@ -320,6 +320,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         OwnerLoops = options.Threads.GroupLoops > 0 ? options.Threads.GroupLoops : unset.OwnerLoops,
         DiskLoops = options.Threads.DiskLoops > 0 ? options.Threads.DiskLoops : unset.DiskLoops,
         Tick = options.Raft.Tick,
+        SpareLinger = options.Raft.SpareLinger,
         PeerMemoryBytes = Math.Min(unset.PeerMemoryBytes, options.Resources.HeapBytes / 8),
         LagLimit = options.Raft.ReplicaLag,
         RebuildDelay = options.Rebuilds.Delay,

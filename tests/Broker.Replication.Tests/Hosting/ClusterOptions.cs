@@ -20,6 +20,10 @@ internal sealed record ClusterOptions
         Raft = new RaftOptions { ElectionTicks = 50 },
     };
 
+    public PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
+
+    public IPeerNetwork Network { get; init; } = new TcpPeerNetwork();
+
     public LogOptions Log { get; init; } = LogOptions.Default;
 
     public long TailCacheBytes { get; init; } = 16 << 20;

@@ -59,8 +59,8 @@ internal sealed class TestBroker(int id, string directory, ClusterOptions option
         var self = new PeerIdentity(TestCluster.Id, Id, _incarnation, ProcessIncarnation.New(new Random()));
         Mesh = new PeerMesh(
             self,
-            PeerMeshOptions.Default,
-            new PeerMeshEnvironment(new TcpPeerNetwork(), TimeProvider.System, random, NullLoggerFactory.Instance));
+            options.Mesh,
+            new PeerMeshEnvironment(options.Network, TimeProvider.System, random, NullLoggerFactory.Instance));
         string votes = Path.Combine(directory, "votes");
         bool isNew = !Directory.Exists(votes);
         Directory.CreateDirectory(votes);

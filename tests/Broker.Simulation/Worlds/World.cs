@@ -77,6 +77,7 @@ public abstract class World
         OwnerLoops = 1 + Queue.Random.Next(2),
         DiskLoops = 1 + Queue.Random.Next(2),
         BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37 % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
+        SpareLinger = Seed % 4 == 1 ? TimeSpan.FromMilliseconds(100) : ReplicaHostOptions.Default.SpareLinger,
         Raft = RaftOptions.Default with
         {
             MaxMessageBytes = Queue.Draw(2, 32) << 10,
