@@ -19,7 +19,9 @@ internal sealed class MemoryTrimmer : IDisposable
     private const int ExpiredIntervals = 7;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan IdleCpuTime = Interval / 5;
+
+    /// <summary>Writes allocate little, so only their CPU time shows that a collection would delay them.</summary>
+    private static readonly TimeSpan IdleCpuTime = Interval / 10;
 
     private readonly Timer _timer;
     private long _allocated;
