@@ -21,6 +21,12 @@ def thread_ticks(pid: int) -> dict[str, int]:
     return ticks
 
 
+def machine_ticks() -> tuple[int, int]:
+    """The ticks of all cores, and those in which a hypervisor did not run a core that had work."""
+    ticks = [int(field) for field in Path("/proc/stat").read_text().split()[1:9]]
+    return sum(ticks), ticks[7]
+
+
 def largest_resident_mib(pids: list[int]) -> float:
     """Without mapped files, whose pages belong to the page cache."""
     def kib(pid: int) -> int:
@@ -36,6 +42,7 @@ class CpuMeter:
     def __init__(self, pids: list[int]) -> None:
         self._pids = pids
         self._threads = {pid: thread_ticks(pid) for pid in pids}
+        self._ticks = machine_ticks()
         self._seconds = cpu_seconds(pids)
 
     @property
@@ -45,7 +52,8 @@ class CpuMeter:
     def figures(self, records: float) -> Figures:
         if not self._pids:
             return {}
-        figures = {"cpu_us": 1e6 * self.seconds / records}
+        total, stolen = (now - before for now, before in zip(machine_ticks(), self._ticks, strict=True))
+        figures = {"cpu_us": 1e6 * self.seconds / records, "steal_percent": 100 * stolen / max(1, total)}
         busiest = max(([ticks - before.get(thread, 0) for thread, ticks in thread_ticks(pid).items()]
                        for pid, before in self._threads.items()), key=sum)
         return figures | ({"thread_percent": 100 * max(busiest) / sum(busiest)} if sum(busiest) else {})
