@@ -1,5 +1,3 @@
-using Microsoft.Win32.SafeHandles;
-
 namespace Broker.Storage;
 
 /// <summary>
@@ -15,22 +13,16 @@ internal static class DirectAppender
     private static readonly StripedPool<Staging> Buffers = new(MaxBuffers);
 
     /// <summary>Returns false after any failure, which may leave the first part written.</summary>
-    /// <param name="open">Returns an O_DIRECT descriptor for a path, or −1.</param>
-    public static bool TryAppend(
-        SafeFileHandle file, Func<string, int> open, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
+    /// <param name="direct">The same file as <paramref name="cached"/>, opened with O_DIRECT.</param>
+    public static bool TryAppend(IFile cached, IFile direct, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
-        // O_DIRECT belongs to the descriptor, which readers share. This path names the same file even after a rename.
-        if (open($"/proc/self/fd/{file.DangerousGetHandle()}") is not (>= 0 and var descriptor))
-            return false;
-
-        using var direct = new SafeFileHandle(descriptor, ownsHandle: true);
         Staging staging = Buffers.TryTake() ?? new(AlignedMemory.AllocateHugePage());
         try
         {
-            Append(file, direct, staging.Memory.Span, pieces, position);
+            Append(cached, direct, staging.Memory.Span, pieces, position);
             return true;
         }
-        catch (Exception error) when (PosixErrors.IsIo(error) || error is ArgumentException)
+        catch (Exception error) when (error is StorageException or ArgumentException)
         {
             return false;
         }
@@ -41,8 +33,7 @@ internal static class DirectAppender
     }
 
     private static void Append(
-        SafeFileHandle cached, SafeFileHandle direct, Span<byte> buffer, IReadOnlyList<ReadOnlyMemory<byte>> pieces,
-        long position)
+        IFile cached, IFile direct, Span<byte> buffer, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
         int page = Environment.SystemPageSize;
         ReadOnlySpan<byte> piece = [];
@@ -63,9 +54,9 @@ internal static class DirectAppender
 
             int aligned = filled & -page;
             if (aligned > 0)
-                RandomAccess.Write(direct, buffer[..aligned], position);
+                direct.Write(buffer[..aligned], position);
             if (aligned < filled)
-                RandomAccess.Write(cached, buffer[aligned..filled], position + aligned);
+                cached.Write(buffer[aligned..filled], position + aligned);
             position += filled;
         }
     }

@@ -90,11 +90,16 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
 
     public void AppendDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
-        bool isWritten = false;
+        // O_DIRECT belongs to the descriptor, which readers share. This path names the same file even after a rename.
+        int opened = -1;
         if (OpenDirect is { } open)
-            WithDescriptor((_, _) => isWritten = DirectAppender.TryAppend(handle, open, pieces, position));
-        if (isWritten)
-            return;
+            WithDescriptor((descriptor, _) => opened = open($"/proc/self/fd/{descriptor}"));
+        if (opened >= 0)
+        {
+            using var direct = new PosixFile(new SafeFileHandle(opened, ownsHandle: true), path);
+            if (DirectAppender.TryAppend(this, direct, pieces, position))
+                return;
+        }
 
         // If the disk is full or broken, this write or its flush reports it.
         OpenDirect = null;
