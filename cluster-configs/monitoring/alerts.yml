@@ -311,7 +311,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "New records of {{ $labels.topic }} wait for memory in group {{ $labels.group }}"
-          description: See budget_nearly_used in docs/runbooks.md.
+          description: See queue_saturated in docs/runbooks.md.
 
       - alert: CertificateExpiresSoon
         expr: broker_tls_certificate_expiry_seconds < 14 * 86400
@@ -360,6 +360,14 @@ groups:
         annotations:
           summary: "An open transaction holds jobs of a queue on broker {{ $labels.broker }}"
           description: End it, or fence its producer. See queue_held in docs/runbooks.md.
+
+      - alert: QueueJobLooping
+        expr: broker_health_condition{condition="queue_looping"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumers keep returning a job of a queue on broker {{ $labels.broker }}"
+          description: Make them fail or reject it. See queue_looping in docs/runbooks.md.
 
       - alert: QueueIndexFull
         expr: broker_health_condition{condition="queue_index_full"} == 1

@@ -69,6 +69,8 @@ internal sealed class Connection
 
     public string ContainerId { get; private set; } = "";
 
+    public bool IsQpidJms { get; private set; }
+
     /// <summary>Identifies the container in the messages that it sends.</summary>
     public long Origin { get; private set; }
 
@@ -229,6 +231,7 @@ internal sealed class Connection
         }
 
         ContainerId = open.ContainerId;
+        IsQpidJms = open.Properties?["product"] is "QpidJMS";
         Origin = BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(ContainerId)));
         MaxFrameBytes = (int)Math.Min(open.MaxFrameSize ?? uint.MaxValue, Frames.MaxFrameBytes);
         _heartbeat = TimeSpan.FromMilliseconds((open.IdleTimeOut ?? 0) / 4);

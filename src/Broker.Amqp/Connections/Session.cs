@@ -42,6 +42,9 @@ internal sealed class Session
 
     public SessionWriter Writer { get; }
 
+    /// <summary>Whether it has attached a coordinator, as a transacted JMS session does at its start.</summary>
+    public bool IsTransacted { get; private set; }
+
     public bool HasWindow => _remoteWindow > 0;
 
     /// <summary>What remains of a window or credit, if the client granted it before it saw the latest uses.</summary>
@@ -150,6 +153,7 @@ internal sealed class Session
         Link link = attach.Role == true ? new OutgoingLink(this, attach)
             : attach.Target is Coordinator ? new CoordinatorLink(this, attach)
             : new IncomingLink(this, attach);
+        IsTransacted |= link is CoordinatorLink;
         _links[remoteHandle] = link;
         link.Start(handle, bytes);
     }

@@ -45,6 +45,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     private int _rounds;
     private bool _isRoundScheduled;
     private bool _skipsMost;
+    private bool _wasDrained;
+    private bool _hasDeadLetters;
 
     /// <summary>The share group that locks the records, if there is one.</summary>
     public string? Group => (_feed as GroupFeed)?.Group;
@@ -61,7 +63,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             Stop(LinkEnd.Failed, new(AmqpFault.NotImplemented, "Transactional acquisition is not supported."));
         if (flow.LinkCredit is { } credit)
             _credit = Session.Remaining(credit, _deliveryCount, flow.DeliveryCount ?? 0);
-        _drainingSince = flow.Drain == true ? _drainingSince ?? Services.Time.GetTimestamp() : null;
+        _wasDrained = flow.Drain == true;
+        _drainingSince = _wasDrained ? _drainingSince ?? Services.Time.GetTimestamp() : null;
         if (flow.Echo == true && IsAttached)
             SendFlow();
         if (_drainingSince is not null || _credit == 0)
@@ -84,6 +87,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         {
             Accepted => Settlement.Accept,
             Rejected or Modified { UndeliverableHere: true } => Settlement.Reject,
+            Released when IsListenerFailure(delivery) => Settlement.Release,
             Released or Modified { DeliveryFailed: not true } => Settlement.Return,
             _ => Settlement.Release,
         };
@@ -144,6 +148,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
         bool isQueue = destination.IsQueue || (node.IsQueue ?? TakesDeadLetters(destination, source));
         _feed = isQueue ? OpenQueue(destination, source) : await OpenTopicAsync(destination, source);
+        _hasDeadLetters = _subscription?.IsDurable ?? (_feed is GroupFeed && destination.IsQueue
+            && !destination.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal));
         if (Group is { } group)
             Caller.ListAsConsumer(group, "amqp");
 
@@ -204,6 +210,14 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
     private static Source DurableSource(string topic) =>
         new() { Address = topic, Durable = (uint)TerminusDurability.UnsettledState, ExpiryPolicy = "never" };
+
+    /// <summary>
+    /// Qpid JMS releases a message whose listener threw. It releases prefetched ones only on a link without credit: in
+    /// a transacted session, or when a consumer closes with an earlier message unacknowledged (decision 0066).
+    /// </summary>
+    private bool IsListenerFailure(Delivery released) =>
+        Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null
+        && (_credit > 0 || !_held.Any(other => (int)(other.Id - released.Id) < 0));
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
     private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic

@@ -20,6 +20,14 @@ internal static class QueueHealth
             () => replicas.Led().Count(share => share.HasOldHolds),
             "have jobs that an open transaction has held for 10 minutes; end the transaction or fence its producer");
         Add(
+            "queue_looping",
+            () => replicas.Led().Count(share => share.HasLoopingRecord),
+            "have a job that consumers keep returning without a counted delivery; make them fail or reject it");
+        Add(
+            "queue_saturated",
+            () => replicas.Led().Count(share => share.IsSaturated),
+            "lack the memory to deliver new jobs; consume those that match no selector, delay fewer, or add memory");
+        Add(
             "queue_index_full",
             () => replicas.Led().Count(share => share.Indexer.IsFull),
             "lack the memory to order their whole backlog, so later jobs wait; add workers or memory");

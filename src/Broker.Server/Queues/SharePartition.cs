@@ -158,6 +158,15 @@ internal sealed class SharePartition : Deadline
         }
     }
 
+    public bool HasLoopingRecord
+    {
+        get
+        {
+            using (Enter(out DeliveryMachine? machine))
+                return machine is { HasLoopingRecord: true };
+        }
+    }
+
     public bool IsSaturated
     {
         get

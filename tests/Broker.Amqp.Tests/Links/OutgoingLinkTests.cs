@@ -1,5 +1,6 @@
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
+using Microsoft.Azure.Amqp.Transaction;
 
 namespace Broker.Amqp.Tests.Links;
 
@@ -24,6 +25,35 @@ public sealed class OutgoingLinkTests
             "Accept Reject Return Return Release Reject Release",
             string.Join(' ', rig.Router.Settled.Select(each => each.Settlement)));
         Assert.Equal([0, 0, 1, 1], peer.Deliveries().Select(each => Sample.FailuresOf(each.Message)));
+    }
+
+    [Theory]
+    [InlineData("queue", 9, 1, true)]
+    [InlineData("queue", 2, 0, true)]
+    [InlineData("durable", 9, 0, true)]
+    [InlineData("queue", 2, 1, false)]
+    [InlineData("drained", 9, 0, false)]
+    [InlineData("transacted", 2, 0, false)]
+    [InlineData("shared", 9, 0, false)]
+    [InlineData("other client", 9, 0, false)]
+    public void A_release_counts_only_for_a_failed_JMS_listener(string kind, uint credit, uint released, bool counts)
+    {
+        using var rig = new Rig();
+        Peer peer = rig.Dial().Open("app", 1000, 65_536, null, kind == "other client" ? "other" : "QpidJMS");
+        if (kind == "transacted")
+            peer.Sender(new Coordinator());
+        Source source = kind is "durable" or "shared" ? Peer.From("news", null, "shared") : Peer.From("jobs");
+        source.Durable = kind == "durable" ? 2u : 0;
+        uint link = peer.Receiver(source, credit);
+        rig.Router.Add($"{source.Address}", Sample.Text("a"), Sample.Text("b"));
+        rig.Run();
+        Assert.Equal(["a", "b"], peer.Texts());
+        if (kind == "drained")
+            peer.Grant(link, 1, drain: true);
+
+        peer.Settle(released, new Released());
+
+        Assert.Equal(counts ? Settlement.Release : Settlement.Return, Assert.Single(rig.Router.Settled).Settlement);
     }
 
     [Fact]

@@ -52,11 +52,12 @@ internal sealed class Peer : IClientTransport
         FilterSet = selector is null ? null : new() { { "s", new DescribedType(0x0000468C00000004UL, selector) } },
     };
 
-    public Peer Open(string container, uint window, uint maxFrame, uint? idle)
+    public Peer Open(string container, uint window, uint maxFrame, uint? idle, string? product = null)
     {
         Window = window;
         Write([.. Frames.AmqpHeader]);
-        Send(new Open { ContainerId = container, MaxFrameSize = maxFrame, IdleTimeOut = idle });
+        Fields? named = product is null ? null : new() { ["product"] = product };
+        Send(new Open { ContainerId = container, MaxFrameSize = maxFrame, IdleTimeOut = idle, Properties = named });
         Send(new Begin { NextOutgoingId = 0, IncomingWindow = window, OutgoingWindow = 100_000 });
         Take<Open>();
         Take<Begin>();

@@ -27,6 +27,7 @@ public sealed class QueueLimitTests
         await second.ProduceAsync(default, "waits");
         using ShareWorker paused = await second.JoinAsync();
         Assert.Empty((await paused.FetchAsync(maxWaitMs: 100)).AcquiredRecords);
+        Assert.Contains(cluster[1].Node.Host!.Health.Current(), each => each.Kind == "queue_saturated");
         var waiting = paused.ReceiveAsync(1);
 
         TestQueue small = await TestQueue.CreateAsync(cluster, "small");

@@ -15,6 +15,7 @@ internal sealed class DeliveryMachine
     private readonly LockTable _locks = new();
     private readonly Dictionary<ProducerId, long> _heldSince = [];
     private readonly ReadySet _ready;
+    private readonly ReturnWatch _returns;
     private readonly DeliveryCounts _counts;
     private readonly int _maxEntries;
     private long _now;
@@ -37,6 +38,7 @@ internal sealed class DeliveryMachine
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.Start);
         _ready = new ReadySet(ledger, _locks);
+        _returns = new ReturnWatch(ledger);
         Searches = new SelectorSearches(maxEntries / 16);
         Repeats = new RepeatMarks(ledger);
         Succession = new LockSuccession(ledger, _locks, _ready, Repeats);
@@ -85,6 +87,8 @@ internal sealed class DeliveryMachine
 
     public bool IsSaturated => Entries >= _maxEntries
         || (IsOverBudget && Entries >= (IsExhausted ? ShareBudget.MinEntries : ShareBudget.GuaranteedEntries));
+
+    public bool HasLoopingRecord => _returns.IsLooping(_uptime);
 
     /// <summary>The uptime at which a record was last discarded or removed.</summary>
     public long? LastLoss { get; private set; }
@@ -613,6 +617,8 @@ internal sealed class DeliveryMachine
 
     private void Apply(AcknowledgeType type, bool isUnread, in OffsetRun<RecordLock> run)
     {
+        if (type == AcknowledgeType.Interrupt || (type == AcknowledgeType.Release && isUnread))
+            _returns.Add(run.First, _uptime);
         if (type == AcknowledgeType.Interrupt)
         {
             Succession.Lapse(run);

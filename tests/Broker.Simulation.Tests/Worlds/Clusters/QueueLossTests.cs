@@ -86,6 +86,27 @@ public sealed class QueueLossTests
         Assert.Equal("a b", world.Drain(seconds: 2));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Health_reports_a_job_that_is_always_returned_but_not_a_prefetch_that_advances(bool loops)
+    {
+        using var world = new QueueWorld();
+        world.Send(Enumerable.Repeat("job", 20).Prepend("later broker-delay-ms=3600000"));
+        for (int round = 0; round < 12; round++)
+        {
+            world.Wait(6);
+            ICallerSession session = world.Open();
+            Receipt[] jobs = Receipts(world.Receive(session));
+            world.Settle(session, Settlement.Accept, loops ? jobs[^1] : jobs[0]);
+            world.Settle(session, Settlement.Return, loops ? jobs[..^1] : jobs[1..]);
+        }
+
+        Assert.Equal(loops, world.Warns("queue_looping"));
+        world.Drain();
+        Assert.False(world.Warns("queue_looping"));
+    }
+
     [Fact]
     public void An_interrupted_delivery_is_marked_and_a_returned_one_is_not()
     {

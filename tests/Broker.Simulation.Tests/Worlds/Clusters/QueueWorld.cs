@@ -95,6 +95,9 @@ internal sealed class QueueWorld : IDisposable
         return string.Join('|', pages);
     }
 
+    public bool Warns(string kind) =>
+        Brokers.World.Seat(Brokers.LeaderOf(Queue)).Node!.Host!.Health.Current().Any(each => each.Kind == kind);
+
     public List<IncomingRecord> DeadLetters() => Brokers.ReadAll(Entry, Resolve($"{Name}.dlq"));
 
     /// <summary>Stops or kills the first partition's leader, and waits for the next.</summary>
