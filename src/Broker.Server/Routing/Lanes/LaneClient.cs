@@ -99,18 +99,30 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
         Pending[] all;
         lock (_gate)
             all = [.. _pending.Values];
-        foreach (Pending pending in all.Where(each => !each.Result.Task.IsCompleted && HasMoved(each.Call)))
+        foreach (Pending pending in all.Where(static each => !each.Result.Task.IsCompleted))
         {
+            RoutedCall call = pending.Call;
+            int moved = call.Partitions.Count(each => HasMoved(call, each.Partition));
+            if (moved == 0)
+                continue;
+
+            // A session's next receive would overtake the records that this one has locked in the partitions that
+            // stay. So only its wait ends. If the peer is dead, the other partitions move too, or the lane closes.
+            if (call is ReceiveCall { HoldsLocks: true } receive && moved < call.Partitions.Length)
+            {
+                if (receive.Limits.Wait > TimeSpan.Zero)
+                    _lane.Send(PeerFrameKind.Cancel, pending.Id);
+                continue;
+            }
+
             _lane.Send(PeerFrameKind.Cancel, pending.Id);
-            pending.Result.TrySetResult(
-                RoutedResult.Of(pending.Call, ErrorCode.NetworkException, "The leader changed."));
+            pending.Result.TrySetResult(RoutedResult.Of(call, ErrorCode.NetworkException, "The leader changed."));
         }
     }
 
-    private bool HasMoved(RoutedCall call) => Array.Exists(
-        call.Partitions,
-        each => LeaderCalls.LeaderOf(cluster, call.Kind, call.Topic, each.Partition) is var leader
-            && leader != peer && leader != BrokerId.None);
+    private bool HasMoved(RoutedCall call, int partition) =>
+        LeaderCalls.LeaderOf(cluster, call.Kind, call.Topic, partition) is var leader
+        && leader != peer && leader != BrokerId.None;
 
     private void Send(Pending pending, ProtocolWriter request)
     {
