@@ -113,6 +113,6 @@ internal sealed class QueueWorld : IDisposable
 
     public void Dispose() => Brokers.Dispose();
 
-    private Destination Resolve(string name) =>
+    public Destination Resolve(string name) =>
         Brokers.Run(Entry, async () => await Open().ResolveAsync(name, AclOperation.Read)).Value!;
 }

@@ -22,9 +22,10 @@ public sealed class RedriveTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_full_queue_with_full_dead_letters_recovers_but_no_skipped_record_is_deleted(bool skips)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_full_queue_with_full_dead_letters_recovers_but_keeps_skipped_records(bool skips, bool receives)
     {
         using var world = new RoutedWorld();
         (Destination letters, Destination queue) = (world.Create("jobs.dlq", isQueue: false), world.Create("jobs"));
@@ -37,8 +38,10 @@ public sealed class RedriveTests
             ErrorCode.PolicyViolation,
             world.Run(broker, () => world.Open(broker).ProduceAsync(queue, Records("c")))[0].Error?.Code);
 
+        if (receives)
+            Assert.Equal(["a"], Work(world, broker, letters, Settlement.Accept));
         Assert.Equal(skips, RedriveAll().IsComplete);
-        Assert.Equal(["a"], Work(world, broker, queue, Settlement.Accept));
+        Assert.Equal(receives ? [] : (string[])["a"], Work(world, broker, queue, Settlement.Accept));
         Assert.Equal(skips ? ["foreign", "a"] : ["b"], world.ReadAll(broker, letters).Select(ValueOf).ToArray());
         if (skips)
             return;
@@ -69,6 +72,33 @@ public sealed class RedriveTests
         }
     }
 
+    [Theory]
+    [InlineData("", 0, 1, 2)]
+    [InlineData("a c", 1)]
+    public void Accepted_dead_letters_are_not_redriven_and_do_not_prevent_deletion(string left, params int[] accepted)
+    {
+        using var world = new QueueWorld();
+        (RoutedWorld brokers, BrokerId entry, ICallerSession session) = (world.Brokers, world.Entry, world.Open());
+        world.Send("a", "b", "c");
+        Work(brokers, entry, world.Queue, Settlement.Reject);
+        Destination letters = world.Resolve("jobs.dlq");
+        Receipt[] held = Receipts(
+            brokers.Run(entry, () => session.ReceiveAsync(letters, letters.Name, new(3, Caller.Timeout), default)));
+        Receipt[] done = [.. accepted.Select(index => held[index])];
+        brokers.Run(entry, () => session.AcknowledgeAsync(letters.Name, done, Settlement.Accept));
+
+        RedriveStepRequest request = new("jobs", DryRun: left == "");
+        request = request with { Cursor = Step().Cursor };
+        Assert.Equal(new(letters.Name, 3 - done.Length, 0, IsComplete: true), Step());
+        Assert.Equal(left, world.Drain(seconds: 1));
+
+        brokers.Finish(brokers.Start(entry, QueueOperations.Delete, new DeleteQueueRequest("jobs")));
+        Assert.Equal(
+            ErrorCode.GroupIdNotFound, brokers.Run(entry, () => session.FindSubscriptionAsync("jobs.dlq")).Error?.Code);
+
+        RedriveResponse Step() => brokers.Finish(brokers.Start(entry, QueueOperations.Redrive, request));
+    }
+
     [Fact]
     public void Records_that_an_operator_skipped_do_not_count_as_copied() =>
         Assert.Equal(7, RedriveCursor.CopiedFrom((7, "")));
@@ -77,8 +107,8 @@ public sealed class RedriveTests
         world.Run(broker, async () =>
         {
             using ICallerSession worker = world.Open(broker);
-            FetchResult jobs = await worker.ReceiveAsync(queue, "jobs", new(4, Caller.Timeout), CancellationToken.None);
-            await worker.AcknowledgeAsync("jobs", Receipts(jobs), outcome);
+            FetchResult jobs = await worker.ReceiveAsync(queue, queue.Name, new(4, Caller.Timeout), default);
+            await worker.AcknowledgeAsync(queue.Name, Receipts(jobs), outcome);
             await world.DelayAsync(broker, 6000);
             return Values(jobs);
         });

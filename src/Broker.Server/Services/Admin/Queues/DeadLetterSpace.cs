@@ -11,7 +11,7 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Services.Admin.Queues;
 
-/// <summary>Deletes redriven dead letters when their topic is so full that it blocks a queue. Thread-safe.</summary>
+/// <summary>Deletes handled dead letters when their topic is so full that it blocks a queue. Thread-safe.</summary>
 internal sealed class DeadLetterSpace(
     IClusterView cluster, IShareStates states, QueueRequests groups, LogRequests logs, Authorizer authorizer)
 {

@@ -34,13 +34,8 @@ internal sealed class QueueContents(
     }
 
     /// <summary>Those that were neither redriven nor received. An upper bound if both have happened.</summary>
-    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
-    {
-        long[] left = await CountFromAsync(call, topic, await FindFirstLettersAsync(call, group, topic));
-        ShareStateResult[] received =
-            Require(topic, await states.DescribeAsync(topic.Name, IdsOf(topic), call.Timeout, call.Cancellation));
-        return left.Zip(received, (all, each) => each.Backlog < 0 ? all : Math.Min(all, each.Backlog)).Sum();
-    }
+    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic) =>
+        await CountLettersAsync(call, topic, await FindFirstLettersAsync(call, group, topic));
 
     public static PartitionId[] IdsOf(TopicImage topic) =>
         [.. Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index))];
@@ -59,7 +54,7 @@ internal sealed class QueueContents(
         long jobs = 0;
         foreach (TopicImage topic in otherTopics.Select(cluster.Image.FindTopic).OfType<TopicImage>().Append(queue))
             jobs += await CountJobsAsync(call, queue.Name, topic);
-        long letters = deadLetters is null ? 0 : (await CountFromAsync(call, deadLetters, firstLetters)).Sum();
+        long letters = deadLetters is null ? 0 : await CountLettersAsync(call, deadLetters, firstLetters);
         if (jobs + letters > 0)
         {
             throw new AdminException(
@@ -67,6 +62,16 @@ internal sealed class QueueContents(
                 $"it has {jobs} unfinished jobs and {letters} dead letters that were not redriven; "
                 + "finish them, or discard them with the force option");
         }
+    }
+
+    private async Task<long> CountLettersAsync(CallContext call, TopicImage topic, long[] firstLetters)
+    {
+        long[] left = await CountFromAsync(call, topic, firstLetters);
+        if (left.Sum() == 0 || !(topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(topic.Name)))
+            return left.Sum();
+        ShareStateResult[] received =
+            Require(topic, await states.DescribeAsync(topic.Name, IdsOf(topic), call.Timeout, call.Cancellation));
+        return left.Zip(received, (all, each) => each.Backlog < 0 ? all : Math.Min(all, each.Backlog)).Sum();
     }
 
     private async Task<long> CountJobsAsync(CallContext call, string group, TopicImage topic)

@@ -18,7 +18,7 @@ namespace Broker.Server.Services.Admin.Queues;
 //   2. commit a write fence in every partition of the queue and of its dead-letter topic
 //   3. check that both are empty
 //   4. delete both topics and the group's configs in one metadata change, if the record of step 1 still stands
-//   5. delete the share group, and remove the record
+//   5. delete the share groups of the queue and of its dead letters, and remove the record
 // A failure before step 4 rolls back by removing the record, which lifts the fences. If this broker cannot finish or
 // roll back, AbandonedDeletions does.
 
@@ -61,6 +61,7 @@ internal sealed class QueueDeleter(
             if (await subscriptions.DeleteAsync(call, name) is { Code: not ErrorCode.GroupIdNotFound } error)
                 throw QueueRequests.Failure(error.Code, error.Message);
             await changes.CommitAsync(call, changes.ClearConfigs(name), new DeleteTopics(IdsOf(both)));
+            await DeleteDeadLetterGroupAsync(call, name);
         }
 
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", request.Force ? "force" : "");
@@ -82,10 +83,17 @@ internal sealed class QueueDeleter(
         RouteError? error = image.FindTopic(name) is { Settings.IsQueue: true }
             ? null
             : await subscriptions.DeleteAsync(call with { IsAuthorized = true }, name);
-        if (error is { Code: not (ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup) })
-            throw new AdminException(error.Code, error.Message);
+        Check(error);
+        if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(name)) is null)
+            Check(await DeleteDeadLetterGroupAsync(call with { IsAuthorized = true }, name));
         await changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: false));
         return true;
+
+        static void Check(RouteError? error)
+        {
+            if (error is { Code: not (ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup) })
+                throw new AdminException(error.Code, error.Message);
+        }
     }
 
     /// <summary>Changes nothing if the topics are already deleted.</summary>
@@ -104,6 +112,14 @@ internal sealed class QueueDeleter(
         {
             // The deletion's record remains, so AbandonedDeletions repeats the step.
         }
+    }
+
+    /// <summary>The caller needs no ACL on this group, so it stays if it has state in another topic.</summary>
+    private async Task<RouteError?> DeleteDeadLetterGroupAsync(CallContext call, string queue)
+    {
+        string group = QueueConfigs.DeadLetterTopicOf(queue);
+        (string[]? read, RouteError? error) = await subscriptions.FindAsync(call, group);
+        return read?.All(topic => topic == group) == true ? await subscriptions.DeleteAsync(call, group) : error;
     }
 
     private async Task<DeleteQueueResponse> DeleteGroupAsync(CallContext call, DeleteQueueRequest request)

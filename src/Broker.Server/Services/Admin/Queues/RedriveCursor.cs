@@ -30,8 +30,8 @@ internal sealed record RedriveCursor(Guid Run, Guid Topic, long[] Positions, lon
     }
 
     /// <summary>
-    /// Redrives have copied every record from the result up to the committed offset. That range is empty after an
-    /// operator's reset.
+    /// Every record from the result up to the committed offset was copied, or finished by a receiver. That range is
+    /// empty after an operator's reset.
     /// </summary>
     public static long CopiedFrom((long Offset, string? Metadata) committed) =>
         committed.Metadata?.Split(' ') is [_, _, _, var text, ..]

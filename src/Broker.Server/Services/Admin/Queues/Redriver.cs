@@ -140,7 +140,10 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: false);
 
         var batch = new RedriveBatch(call, session, groups, group, request.TargetTopic, request.DryRun, MaxBytesOf);
-        (cursor, bool isAtLimit) = await FillAsync(batch, session, source, cursor, partition, request.MaxRecords);
+
+        // The caller may read the topic, and needs no ACL on the group that receives from it.
+        using ICallerSession reader = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
+        (cursor, bool isAtLimit) = await FillAsync(batch, reader, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
             long copiedFrom = RedriveCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition)));
@@ -174,7 +177,8 @@ internal sealed class Redriver(
     {
         (long start, long end) = (cursor.Positions[partition], cursor.Ends[partition]);
         ReadPosition[] next = [new(partition, start)];
-        IReadOnlyList<IncomingRecord> page = await ReadAsync(session, source, next, BatchRecords);
+        bool skipsReceived = source.IsDeadLetterTopic && cluster.Image.Level >= FeatureLevel.RoutingLanes;
+        IReadOnlyList<IncomingRecord> page = await ReadAsync(session, source, next, BatchRecords, skipsReceived);
         if (next[0].Offset == start)
             throw new AdminException(ErrorCode.LeaderNotAvailable, $"{source.Name}-{partition} is unavailable");
 
@@ -196,15 +200,18 @@ internal sealed class Redriver(
         return (cursor.At(partition, Math.Min(next[0].Offset, end)), false);
     }
 
+    /// <param name="skipsReceived">Omits the records that the share group with the topic's name has finished.</param>
     private async Task<IReadOnlyList<IncomingRecord>> ReadAsync(
-        ICallerSession session, Destination source, ReadPosition[] position, int maxRecords)
+        ICallerSession session, Destination source, ReadPosition[] position, int maxRecords, bool skipsReceived = false)
     {
         var limits = new FetchOptions(maxRecords, TimeSpan.Zero)
         {
             MaxBytes = Options.Resources.Share(256, 8 << 20),
             SkipsDeleted = true,
         };
-        FetchResult page = await session.ReadAsync(source, position, limits, CancellationToken.None);
+        FetchResult page = await (skipsReceived
+            ? session.BrowseAsync(source, source.Name, position, limits)
+            : session.ReadAsync(source, position, limits, CancellationToken.None));
         session.Charge(ClientQuota.ConsumerByteRate, page.Records.Sum(record => record.Size));
         return page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
     }
