@@ -43,6 +43,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private static readonly TimeSpan OldestTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Turns _turns = new(1);
+    private readonly MarkerSkipper _markers = new(share);
     private volatile Oldest _oldest = new(-1, -1);
     private volatile Task _oldestDownload = Task.CompletedTask;
 
@@ -164,10 +165,11 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return read.NextOffset.Value < limit ? enough : read.Bytes;
     }
 
-    /// <summary>Looks up the timestamp of the batch at the start offset, if that has moved.</summary>
+    /// <summary>Moves the start offset past markers, and looks up its timestamp if it has changed.</summary>
     /// <param name="awaitsDownload">Waits briefly for a remote batch. Its lookup continues in the background.</param>
     public async Task FindOldestAsync(bool awaitsDownload = false)
     {
+        await _markers.SkipAsync();
         long start;
         using (share.Enter(out _))
             start = share.Start ?? -1;
