@@ -158,7 +158,7 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     [Theory]
     [InlineData("grouped", "group")]
     [InlineData("keyed", "key")]
-    public async Task A_group_keeps_its_order_across_sessions_and_protocols(string queue, string ordering)
+    public async Task A_group_keeps_its_order_across_sessions_keys_and_protocols(string queue, string ordering)
     {
         var configs = Config(ShareConfigTable.Ordering, ordering);
         await Queues.CreateAsync(queue, new() { Partitions = 4, Configs = configs }, Token);
@@ -166,9 +166,10 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
         for (int i = 0; i < 6; i++)
         {
             var message = new Message("a") { Properties = new() { GroupId = "g" } };
+            message.MessageAnnotations = i < 2 ? null : new() { [new Symbol("x-opt-kafka-key")] = $"{i}" };
             await SendAsync(await cluster.ConnectAsync((i % 3) + 1), queue, message);
 
-            var record = new ProducerRecord<string?, string>(queue, null, "b").WithGroupId("g");
+            var record = new ProducerRecord<string?, string>(queue, i < 2 ? null : $"{i}", "b").WithGroupId("g");
             Assert.Equal((2 * i) + 1, (await producer.SendAsync(record, Token)).Offset.Value);
         }
     }

@@ -19,18 +19,18 @@ internal sealed class Partitioner(ProducerOptions settings)
             return custom.Partition(record.Topic, record.Key, partitions);
         }
 
+        // Before the key, and always murmur2, so that a group has one partition through every protocol.
+        for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
+        {
+            if (record.Headers![i] is (QueueHeaders.GroupId, { Length: > 0 } group))
+                return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
+        }
+
         // librdkafka treats an empty key as no key.
         bool isCrc = settings.KeyHash == KeyHash.Crc32;
         if (record.Key is { } key && !(isCrc && key.IsEmpty))
         {
             return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
-        }
-
-        // Always murmur2, so that a group has the same partition through every protocol.
-        for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
-        {
-            if (record.Headers![i] is (QueueHeaders.GroupId, { Length: > 0 } group))
-                return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
         }
 
         Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();

@@ -46,11 +46,11 @@ public static class DeliverySchedule
         this ProducerRecord<TKey, TValue> record, DateTimeOffset time) =>
         record with { Headers = Set(record.Headers, QueueHeaders.ExpiresAt, SinceEpoch(time)) };
 
-    /// <summary>Puts the record into an ordered group. Without a key, the group selects the partition.</summary>
+    /// <summary>Puts the record into an ordered group. The id selects the partition, instead of the key.</summary>
     public static ProducerRecord WithGroupId(this ProducerRecord record, string id) =>
         record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id) };
 
-    /// <summary>Puts the record into an ordered group. Without a key, the group selects the partition.</summary>
+    /// <summary>Puts the record into an ordered group. The id selects the partition, instead of the key.</summary>
     public static ProducerRecord<TKey, TValue> WithGroupId<TKey, TValue>(
         this ProducerRecord<TKey, TValue> record, string id) =>
         record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id) };

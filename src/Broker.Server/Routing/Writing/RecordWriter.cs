@@ -39,7 +39,7 @@ internal sealed class RecordWriter(
             for (int i = 0; i < records.Count; i++)
             {
                 OutgoingRecord record = records[i];
-                int index = record.Partition ?? ((record.Key ?? GroupOf(record, hasGroups)) is { } key
+                int index = record.Partition ?? ((GroupOf(record, hasGroups) ?? record.Key) is { } key
                     ? (int)((Murmur2.Hash(key.Span) & int.MaxValue) % topic.Partitions.Count)
                     : sticky ??= StickyPartition(topic));
                 int bytes =
