@@ -120,6 +120,28 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     }
 
     [Theory]
+    [InlineData("retained")]
+    [InlineData("timed")]
+    public async Task Only_messages_that_match_a_subscription_expire_into_its_dead_letters(string topic)
+    {
+        (Session session, string group) = (await cluster.ConnectAsync(), $"amqp.app|{topic}");
+        await (await SubscribeAsync(session, topic, "n = 1")).DetachAsync();
+        await SendAsync(session, topic, Enumerable.Range(0, 3).Select(i => new Message($"{i}")
+        {
+            Header = topic == "timed" ? new() { Ttl = 1 } : null,
+            ApplicationProperties = new() { ["n"] = i },
+        }));
+        if (topic == "retained")
+            await cluster.Client.Admin.AlterTopicConfigsAsync(topic, Config("retention.ms", "1"), [], Token);
+
+        await UntilAsync(async () => await Queues.ListOffsetsAsync(group, Token) is [{ Backlog: 0 }]);
+
+        Assert.Equal(["1"], await AcceptAsync(Receiver(session, DeadLetterTopics.OfSubscription(group), 1), 1));
+        await Assert.ThrowsAnyAsync<RequestException>(
+            () => Queues.ConfigureAsync(group, Config(SubscriptionConfigs.Selector, "n ="), Token));
+    }
+
+    [Theory]
     [InlineData("same", "1 = 1", "before")]
     [InlineData("changed", "2 = 2", "after")]
     [InlineData("upgraded", "2 = 2", "before")]

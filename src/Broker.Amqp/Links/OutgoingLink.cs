@@ -244,7 +244,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             return await TopicFeed.OpenAsync(Caller, topic, Services.Time);
 
         _subscription = new Subscription(this, Request.LinkName, isDurable, Has(source.Capabilities, "global"));
-        await _subscription.JoinAsync(topic, _filter!.Text, isShared);
+        await _subscription.JoinAsync(topic, _filter!, isShared);
         return new GroupFeed(Caller, topic, _subscription.Group);
     }
 
@@ -327,7 +327,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         {
             var delivery = new Delivery(this, _feed!.ReceiptOf(record), _feed.FailuresOf(record)) { IsSettled = true };
             long origin = RecordMessage.Write(record, delivery.Failures, _message);
-            if (_filter?.Passes(_message.Written, origin) == false)
+            if (_filter?.Passes(record, origin) == false)
             {
                 Settle(delivery, Settlement.Accept);
             }

@@ -25,22 +25,18 @@ internal static class MessageProperties
         }
     }
 
-    public static bool Matches(this Selector selector, in Sections message)
-    {
-        object?[] values = new object?[selector.Identifiers.Count];
-        Read(message, selector.Identifiers, values);
-        return selector.IsTrueFor(values);
-    }
-
     /// <inheritdoc cref="TypedProperties"/>
     public static void ReadStored(in RecordView record, Selector selector, object?[] values)
     {
         // As in RecordMessage, a later property header means that a Kafka application has only copied the envelope.
         Envelope envelope = default;
+        bool hasAdditions = false;
         foreach (RecordHeaderView header in record.Headers)
         {
             if (header.Key.StartsWith("amqp."u8))
                 envelope = header.Key.SequenceEqual(Envelope.HeaderUtf8) ? new Envelope(header.Value) : default;
+            else
+                hasAdditions |= envelope.IsPresent;
         }
 
         try
@@ -52,9 +48,12 @@ internal static class MessageProperties
         {
             // Any producer can write the header. The record is then delivered with its text headers.
         }
+
+        if (envelope.IsPresent && hasAdditions)
+            ReadAdditions(record, selector.Identifiers, values);
     }
 
-    private static void Read(in Sections message, Dictionary<string, int> identifiers, object?[] values)
+    public static void Read(in Sections message, Dictionary<string, int> identifiers, object?[] values)
     {
         for (EncodedItems items = message.ApplicationProperties.Items; !items.IsEmpty;)
         {
@@ -67,6 +66,18 @@ internal static class MessageProperties
         {
             if (name.StartsWith("JMS", StringComparison.Ordinal))
                 values[at] = HeaderField(message, name) ?? values[at];
+        }
+    }
+
+    /// <summary>Headers after the envelope replace its properties, as in the message that is delivered.</summary>
+    private static void ReadAdditions(in RecordView record, Dictionary<string, int> identifiers, object?[] values)
+    {
+        bool isAdded = false;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (isAdded && identifiers.TryGetValue(Encoding.UTF8.GetString(header.Key), out int at))
+                values[at] = header.HasValue ? new HeaderText(Encoding.UTF8.GetString(header.Value)) : null;
+            isAdded |= header.Key.SequenceEqual(Envelope.HeaderUtf8);
         }
     }
 

@@ -1,15 +1,17 @@
-using Broker.Amqp.Messages;
 using Broker.Amqp.Selectors;
+using Broker.Server.Queues;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Subscriptions;
 
-/// <summary>The filters of a source: a JMS selector, and no-local.</summary>
+/// <summary>The filters of a source: a JMS selector, and no-local. Not thread-safe.</summary>
 internal sealed class MessageFilter
 {
     private readonly Selector? _selector;
+    private readonly RecordClassifier? _classifier;
     private readonly long? _excludedOrigin;
 
     /// <param name="origin">That of the receiver's connection.</param>
@@ -36,6 +38,8 @@ internal sealed class MessageFilter
                         $"The filter '{name}' is not supported. A source takes one JMS selector, and no-local.");
             }
         }
+
+        _classifier = _selector is null ? null : new(new(), new(_selector, MessageProperties.ReadStored));
     }
 
     public string? SelectorText => _selector?.Text;
@@ -45,6 +49,7 @@ internal sealed class MessageFilter
     /// <summary>Equal for equal filters. A durable subscription stores its hash, so it must not change.</summary>
     public string Text => $"{_excludedOrigin} {_selector?.Text}";
 
-    public bool Passes(ReadOnlySpan<byte> message, long origin) =>
-        origin != _excludedOrigin && _selector?.Matches(Sections.Parse(message)) != false;
+    /// <summary>Evaluates the selector as a queue's leader does.</summary>
+    public bool Passes(IncomingRecord record, long origin) =>
+        origin != _excludedOrigin && _classifier?.Matches(record.HeadersOnly, record.Timestamp) != false;
 }

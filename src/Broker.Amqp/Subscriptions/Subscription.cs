@@ -44,25 +44,8 @@ internal sealed class Subscription
         : throw new AmqpFault(AmqpFault.NotFound, $"The durable subscription '{Group}' does not exist.");
 
     /// <param name="isShared">Other consumers may join, if they have the same topic and filter.</param>
-    public Task JoinAsync(Destination topic, string filter, bool isShared) => _claims.ChangeAsync(Group, async others =>
-    {
-        long definition = isShared
-            ? BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{topic.Name} {filter}"))) | 1
-            : 0;
-        if (others is not null && (definition == 0 || definition != others))
-        {
-            throw new AmqpFault(
-                AmqpFault.ResourceLocked,
-                $"The subscription '{Group}' has a consumer, which is exclusive or has another topic or selector.");
-        }
-
-        // A non-durable subscription without consumers is left over from a broker that crashed.
-        if (others is null && await FindTopicsAsync() is [_, ..] topics && !(IsDurable && topics.Contains(topic.Name)))
-            await DeleteAsync();
-        AmqpFault.ThrowIf(await Serial.Outside(() => _caller.SubscribeAsync(topic, Group, IsDurable ? filter : null)));
-        _claims.Attach(Group, definition);
-        _hasJoined = true;
-    });
+    public Task JoinAsync(Destination topic, MessageFilter filter, bool isShared) =>
+        _claims.ChangeAsync(Group, others => JoinAsync(topic, filter, isShared, others));
 
     /// <param name="deletes">Whether the client unsubscribes. A non-durable one ends with its last consumer.</param>
     public async Task LeaveAsync(bool deletes)
@@ -75,6 +58,27 @@ internal sealed class Subscription
         await _claims.ChangeAsync(Group, others => others is null ? DeleteAsync()
             : !IsDurable ? Task.CompletedTask
             : throw new AmqpFault(AmqpFault.ResourceLocked, $"The subscription '{Group}' still has a consumer."));
+    }
+
+    private async Task JoinAsync(Destination topic, MessageFilter filter, bool isShared, long? others)
+    {
+        long definition = isShared
+            ? BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes($"{topic.Name} {filter.Text}"))) | 1
+            : 0;
+        if (others is not null && (definition == 0 || definition != others))
+        {
+            throw new AmqpFault(
+                AmqpFault.ResourceLocked,
+                $"The subscription '{Group}' has a consumer, which is exclusive or has another topic or selector.");
+        }
+
+        // A non-durable subscription without consumers is left over from a broker that crashed.
+        if (others is null && await FindTopicsAsync() is [_, ..] topics && !(IsDurable && topics.Contains(topic.Name)))
+            await DeleteAsync();
+        SubscriptionFilter? stored = IsDurable ? new(filter.Text, filter.SelectorText) : null;
+        AmqpFault.ThrowIf(await Serial.Outside(() => _caller.SubscribeAsync(topic, Group, stored)));
+        _claims.Attach(Group, definition);
+        _hasJoined = true;
     }
 
     private async Task<string[]> FindTopicsAsync()

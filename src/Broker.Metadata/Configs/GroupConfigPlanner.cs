@@ -55,8 +55,8 @@ public static class GroupConfigPlanner
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)
     {
-        if (change is { Operation: ConfigOperation.Set, Value: { } hidden }
-            && change.Name is ShareConfigTable.DeadLetterOwner or SubscriptionConfigs.Filter)
+        if (change is { Operation: ConfigOperation.Set, Value: { } hidden } && change.Name
+            is ShareConfigTable.DeadLetterOwner or SubscriptionConfigs.Filter or SubscriptionConfigs.Selector)
         {
             configs = configs.SetItem(change.Name, hidden);
             return null;

@@ -15,6 +15,9 @@ public static class SubscriptionConfigs
     /// <summary>A hash of the filter with which the subscription was made. It is stored, but not described.</summary>
     public const string Filter = "share.subscription.filter";
 
+    /// <summary>The text of its selector, or empty. It is stored together with <see cref="Filter"/>.</summary>
+    public const string Selector = "share.subscription.selector";
+
     public static bool IsDurable(string group) => group.StartsWith(DurablePrefix, StringComparison.Ordinal);
 
     /// <summary>16 hexadecimal digits. They are stored, so the function must not change.</summary>

@@ -12,6 +12,12 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
 {
     public bool HasFilter => filter is not null;
 
+    public bool Matches(in RecordView record, long timestamp)
+    {
+        Classify(record, timestamp, out bool isUnmatched);
+        return !isUnmatched;
+    }
+
     /// <summary>The last header of a name counts, and a malformed priority is ignored.</summary>
     public RecordTraits Classify(in RecordView record, long timestamp, out bool isUnmatched)
     {
@@ -21,7 +27,8 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
         {
             if (Ascii.Equals(header.Key, QueueHeaders.GroupId) || header.Key.SequenceEqual("amqp.group-id"u8))
                 group = header.Value;
-            else if (Ascii.Equals(header.Key, QueueHeaders.CorrelationId))
+            else if (Ascii.Equals(header.Key, QueueHeaders.CorrelationId)
+                || (correlation == 0 && header.Key.SequenceEqual("JMSCorrelationID"u8)))
                 correlation = RecordTraits.CorrelationOf(header.Value);
             else if (Ascii.Equals(header.Key, QueueHeaders.Priority))
                 priority = PriorityOf(header.Value) ?? priority;

@@ -171,7 +171,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
         }
     }
 
-    public async Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter = null)
+    public async Task<RouteError?> SubscribeAsync(Destination topic, string group, SubscriptionFilter? filter = null)
     {
         (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
         return error ?? AuthorizeGroup(group) ?? LevelError

@@ -92,7 +92,7 @@ internal interface ICallerSession : IDisposable
     /// committed transactions unless it sets share.isolation.level. Needs Read on the group and the topic.
     /// </summary>
     /// <param name="filter">Identifies the caller's selection. If it changes, the group drops its backlog.</param>
-    Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter = null);
+    Task<RouteError?> SubscribeAsync(Destination topic, string group, SubscriptionFilter? filter = null);
 
     /// <summary>The topics that a share group reads, or GROUP_ID_NOT_FOUND. Needs Describe on the group.</summary>
     Task<Routed<string[]>> FindSubscriptionAsync(string group);

@@ -16,8 +16,9 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
     public ReadOnlyMemory<byte> HeaderBytes { get; init; }
 
     // Not public: the generated ToString prints public properties, and cannot box a ref struct.
-    internal RecordHeaderEnumerator Headers =>
-        new RecordView { HeaderBytes = HeaderBytes.Span, HeaderCount = HeaderCount }.Headers;
+    internal RecordHeaderEnumerator Headers => HeadersOnly.Headers;
+
+    internal RecordView HeadersOnly => new() { HeaderBytes = HeaderBytes.Span, HeaderCount = HeaderCount };
 
     /// <summary>1 when it is first received. A browse reports the failed deliveries so far, and a read 0.</summary>
     public int DeliveryCount { get; init; }

@@ -1,6 +1,5 @@
 using System.Text;
 using Broker.Amqp.Messages;
-using Broker.Amqp.Selectors;
 using Broker.Protocol.Records;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing;

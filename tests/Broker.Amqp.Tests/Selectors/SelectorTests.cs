@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
 using Broker.Amqp.Messages;
-using Broker.Amqp.Selectors;
+using Broker.Amqp.Subscriptions;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Tests.Selectors;
@@ -13,6 +14,8 @@ public sealed class SelectorTests
         new Header { Durable = true },
         new Properties { Subject = "car", CorrelationId = 7UL },
         Sample.Properties(("n", 5), ("f", 2.5f), ("s", "it's_50%"), ("yes", true), ("max", long.MaxValue)));
+
+    private static OutgoingRecord Sent => new MessageRecord(Message, 0).Record;
 
     /// <param name="expected">Null for unknown, which neither the selector nor its negation matches.</param>
     [Theory]
@@ -41,8 +44,7 @@ public sealed class SelectorTests
     [InlineData("JMSCorrelationID = 'ID:AMQP_ULONG:7' AND JMSMessageID IS NULL", true)]
     public void Selectors_follow_the_JMS_rules(string text, bool? expected) => Assert.Equal(
         (expected == true, expected == false),
-        (Selector.Parse(text).Matches(Sections.Parse(Message)),
-            Selector.Parse($"NOT ({text})").Matches(Sections.Parse(Message))));
+        (Passes(text, Sent), Passes($"NOT ({text})", Sent)));
 
     [Theory]
     [InlineData("n =", "position 4: expected a value")]
@@ -70,6 +72,19 @@ public sealed class SelectorTests
         Assert.All(tooLarge, text => Assert.Contains(
             "at most", Assert.Throws<FormatException>(() => Selector.Parse(text)).Message));
         Assert.True(Selector.Parse(Repeat("1+", 2000) + "0 = 2000").Matches(Sections.Parse(Message)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_subscription_reads_a_Kafka_header_as_the_type_that_it_needs(bool isForwarded)
+    {
+        OutgoingRecord record = new(null, null)
+        {
+            Headers = [.. isForwarded ? Sent.Headers! : [], Sample.Header("n", "12"), Sample.Header("JMSType", "car")],
+        };
+
+        Assert.True(Passes("n > 9 AND n = '12' AND n LIKE '1_' AND JMSType = 'car' AND JMSExpiration = 0", record));
     }
 
     [Fact]
@@ -102,6 +117,9 @@ public sealed class SelectorTests
 
         Assert.True(valid > 50);
     }
+
+    private static bool Passes(string selector, OutgoingRecord record) =>
+        new MessageFilter(Peer.From("", selector).FilterSet, 1).Passes(Sample.Stored(record), 0);
 
     private static string Repeat(string text, int times) => string.Concat(Enumerable.Repeat(text, times));
 }

@@ -163,7 +163,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             return errors;
         }
 
-        public Task<RouteError?> SubscribeAsync(Destination topic, string group, string? filter)
+        public Task<RouteError?> SubscribeAsync(Destination topic, string group, SubscriptionFilter? filter)
         {
             _router._groups.TryAdd(group, (topic.Name, _router.Logs[topic.Name].Count, []));
             return Task.FromResult<RouteError?>(null);

@@ -1,7 +1,9 @@
 using System.Text;
 using Broker.Amqp.Messages;
+using Broker.Amqp.Selectors;
 using Broker.Amqp.Wire;
 using Broker.Protocol.Records;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
 using Microsoft.Azure.Amqp.Encoding;
@@ -62,6 +64,13 @@ internal static class Sample
             HeaderCount = view.HeaderCount,
             HeaderBytes = view.HeaderBytes.ToArray(),
         };
+    }
+
+    public static bool Matches(this Selector selector, in Sections message)
+    {
+        object?[] values = new object?[selector.Identifiers.Count];
+        MessageProperties.Read(message, selector.Identifiers, values);
+        return selector.IsTrueFor(values);
     }
 
     public static byte[] Delivered(OutgoingRecord record, int failures = 0)

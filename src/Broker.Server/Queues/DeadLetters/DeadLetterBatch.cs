@@ -29,6 +29,9 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
 
     public RangeMap<WorkerError> Errors { get; init; } = new();
 
+    /// <summary>Expired records that it does not match are left out: the group never wanted them.</summary>
+    public RecordClassifier? Selection { get; init; }
+
     public int Count => _letters.Count;
 
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
@@ -118,8 +121,14 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         if (offset < End || !pending.TryFind(offset, out OffsetRun<RecordState> next) || next.First != offset)
             return true;
         long timestamp = StoredBatches.TimestampOf(header, record.TimestampDelta);
-        return TryAddMissing(offset, "compacted")
-            && (hasContent ? TryAddRecord(offset, timestamp, record, copies) : TryAdd(OriginOnly(offset, "too-large")));
+        if (!TryAddMissing(offset, "compacted"))
+            return false;
+        if (!hasContent)
+            return TryAdd(OriginOnly(offset, "too-large"));
+        if (next.Value.Status != RecordStatus.Expired || Selection?.Matches(record, timestamp) != false)
+            return TryAddRecord(offset, timestamp, record, copies);
+        End = offset + 1;
+        return true;
     }
 
     private bool TryAddRecord(long offset, long timestamp, in RecordView record, bool copies)

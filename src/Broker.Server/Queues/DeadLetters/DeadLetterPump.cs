@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
+using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Storage;
 
@@ -112,7 +113,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         ShareGroupConfig config = resources.Options.For(share.Group, image);
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
             return await DiscardAsync(machine, pending, config.DeadLetterTopic);
-        if (image.FindTopic(name) is not { } topic)
+
+        // With a selector, there may be nothing to write.
+        (TopicImage? topic, RecordClassifier? selection) = (image.FindTopic(name), SelectionOf(image, config));
+        if (topic is null && selection is null)
             return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
         if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
             return denial;
@@ -125,6 +129,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         var batch = new DeadLetterBatch(new TopicPartition(share.Topic, source), share.Group, pending, now)
         {
             Errors = errors,
+            Selection = selection,
         };
         byte[]? bytes;
         using (var read = new LogSlices())
@@ -144,17 +149,29 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
         }
 
-        int target = (int)((source + _failedSends) % topic.Partitions.Count);
-        if (bytes is not null && await resources.DeadLetters.SendAsync(topic, target, bytes) is { } error)
+        if (bytes is not null)
         {
-            _failedSends++;
-            return error;
+            if (topic is null)
+                return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
+            int target = (int)((source + _failedSends) % topic.Partitions.Count);
+            if (await resources.DeadLetters.SendAsync(topic, target, bytes) is { } error)
+            {
+                _failedSends++;
+                return error;
+            }
         }
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
         Finish(machine, pending, batch.End, batch.Looping, batch.Looping + batch.WithoutContent);
         return null;
     }
+
+    /// <summary>A durable subscription's selector. Null if it has none, or this broker's may be outdated.</summary>
+    private RecordClassifier? SelectionOf(ClusterImage image, ShareGroupConfig config) =>
+        image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector) is { Length: > 0 } text
+        && !share.MayHaveStaleConfig && resources.TypedProperties is { } typed
+            ? new(config, new(Selector.Parse(text), typed))
+            : null;
 
     private async Task<string?> DiscardAsync(DeliveryMachine machine, RangeMap<RecordState> pending, string? topic)
     {

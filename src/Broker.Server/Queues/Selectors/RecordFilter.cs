@@ -12,7 +12,7 @@ internal sealed class RecordFilter(Selector selector, TypedProperties? typed)
     private readonly object?[] _values = new object?[selector.Identifiers.Count];
 
     private readonly (string Name, byte[] Header, int At)[] _identifiers =
-        [.. selector.Identifiers.Select(each => (each.Key, Encoding.UTF8.GetBytes(HeaderOf(each.Key)), each.Value))];
+        [.. selector.Identifiers.Select(each => (each.Key, Encoding.UTF8.GetBytes(each.Key), each.Value))];
 
     public bool Matches(in RecordView record, long timestamp, int priority, ReadOnlySpan<byte> group)
     {
@@ -23,7 +23,11 @@ internal sealed class RecordFilter(Selector selector, TypedProperties? typed)
                 "JMSPriority" => (long)priority,
                 "JMSTimestamp" => timestamp,
                 "JMSDeliveryMode" => "PERSISTENT",
-                "JMSXGroupID" => group.IsEmpty ? null : Encoding.UTF8.GetString(group),
+                "JMSExpiration" => 0L,
+                "JMSXGroupID" when !group.IsEmpty => Encoding.UTF8.GetString(group),
+                "JMSCorrelationID" => Find(record, "amqp.correlation-id"u8) ?? Find(record, header),
+                "JMSMessageID" => Find(record, "amqp.message-id"u8) ?? Find(record, header),
+                "JMSType" => Find(record, "amqp.subject"u8) ?? Find(record, header),
                 _ => Find(record, header),
             };
         }
@@ -31,14 +35,6 @@ internal sealed class RecordFilter(Selector selector, TypedProperties? typed)
         typed?.Invoke(record, selector, _values);
         return selector.IsTrueFor(_values);
     }
-
-    private static string HeaderOf(string identifier) => identifier switch
-    {
-        "JMSCorrelationID" => QueueHeaders.CorrelationId,
-        "JMSMessageID" => "amqp.message-id",
-        "JMSType" => "amqp.subject",
-        _ => identifier,
-    };
 
     private static HeaderText? Find(in RecordView record, ReadOnlySpan<byte> name)
     {

@@ -18,7 +18,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
 
     /// <param name="filter">If it differs from the stored one, the group starts again. Null stores none.</param>
     public async Task<RouteError?> CreateAsync(
-        CallContext caller, TopicImage topic, string group, string? filter, Guid holder)
+        CallContext caller, TopicImage topic, string group, SubscriptionFilter? filter, Guid holder)
     {
         List<ConfigChange> changes = [];
         if (filter is not null && await PlanFilterAsync(caller, group, filter, changes) is { } refusal)
@@ -65,7 +65,8 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
 
         // Only these keys are deleted, because this image may lack a config that has just been set.
         IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
-        List<string> keys = set.ContainsKey(SubscriptionConfigs.Filter) ? [SubscriptionConfigs.Filter] : [];
+        List<string> keys =
+            [.. set.Keys.Where(key => key is SubscriptionConfigs.Filter or SubscriptionConfigs.Selector)];
         if (set.Except(ConfigsOfNew(group)).Count() == keys.Count)
             keys = [.. set.Keys];
         await AlterAsync(caller, group, keys.ConvertAll(key => new ConfigChange(key, ConfigOperation.Delete, null)));
@@ -81,14 +82,14 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
 
     /// <summary>Deletes a group that has another filter. One that has stored none keeps its backlog.</summary>
     private async Task<RouteError?> PlanFilterAsync(
-        CallContext caller, string group, string filter, List<ConfigChange> changes)
+        CallContext caller, string group, SubscriptionFilter filter, List<ConfigChange> changes)
     {
         if (leaders.Cluster.Image.Level < FeatureLevel.QueueSemantics)
             return null;
 
         // A stale image must not cost a backlog, and an unchanged subscription must work without the quorum.
         bool isCurrent = await leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
-        string wanted = SubscriptionConfigs.HashOf(filter);
+        string wanted = SubscriptionConfigs.HashOf(filter.Id);
         leaders.Cluster.Image.ConfigsOfGroup(group).TryGetValue(SubscriptionConfigs.Filter, out string? stored);
         if (stored == wanted || (stored is null && !isCurrent))
             return null;
@@ -96,6 +97,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
             return new(ErrorCode.RequestTimedOut, "Changing a selector needs the metadata quorum. Try again.");
 
         changes.Add(new(SubscriptionConfigs.Filter, ConfigOperation.Set, wanted));
+        changes.Add(new(SubscriptionConfigs.Selector, ConfigOperation.Set, filter.Selector ?? ""));
         return stored is not null && await DeleteAsync(caller, group) is { Code: not ErrorCode.GroupIdNotFound } error
             ? error
             : null;

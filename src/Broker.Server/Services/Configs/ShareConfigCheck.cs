@@ -26,6 +26,9 @@ internal static class ShareConfigCheck
 
         foreach (ConfigChange change in group.Changes.Where(change => change.Operation == ConfigOperation.Set))
         {
+            if (change.Name == SubscriptionConfigs.Selector && !call.IsAuthorized)
+                return (ErrorCode.InvalidConfig, $"Only attaching the subscription can set '{change.Name}'.");
+
             string value = change.Value!.Trim();
             if (options.BoundsOf(change.Name) is { } bounds
                 && long.TryParse(value, CultureInfo.InvariantCulture, out long number)
