@@ -8,11 +8,12 @@ public static class DeadLetterTopics
     public static bool IsDefaultName(string topic) =>
         topic.EndsWith(QueueConfigs.DeadLetterSuffix, StringComparison.Ordinal);
 
-    /// <summary>An id that is not a valid topic name gets a hash, so that subscriptions do not share a topic.</summary>
-    public static string OfSubscription(string group) =>
-        QueueConfigs.DeadLetterTopicOf(TopicNames.Check(group + QueueConfigs.DeadLetterSuffix) is null
-            ? group
-            : $"{group[..Math.Min(group.Length, MaxReadableLength)]}-{SubscriptionConfigs.HashOf(group)}");
+    /// <summary>
+    /// The broker writes this topic without ACLs. The hash of the id keeps a subscriber from choosing an id that leads
+    /// to the topic of another subscription, queue or application.
+    /// </summary>
+    public static string OfSubscription(string group) => QueueConfigs.DeadLetterTopicOf(
+        $"{group[..Math.Min(group.Length, MaxReadableLength)]}-{SubscriptionConfigs.HashOf(group)}");
 
     /// <summary>Whether it is the default of a subscription, which the broker creates and writes by itself.</summary>
     public static bool IsImplicit(string group, string topic) =>

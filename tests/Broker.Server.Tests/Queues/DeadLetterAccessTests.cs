@@ -1,5 +1,9 @@
 using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Client.Queues;
+using Broker.Metadata;
 using Broker.Model.Acls;
+using Broker.Server.Queues.State;
 using Broker.Testing;
 using Xunit;
 using Configs = System.Collections.Generic.Dictionary<string, string?>;
@@ -9,6 +13,39 @@ namespace Broker.Server.Tests.Queues;
 [Trait("Tier", "Default")]
 public sealed class DeadLetterAccessTests
 {
+    [Theory]
+    [InlineData("amqp.orders")]
+    [InlineData("amqp.app-failing-3fae3f0ab1503cb5")]
+    public void A_subscriber_cannot_choose_the_topic_that_the_broker_writes_for_it(string group) =>
+        Assert.False(DeadLetterTopics.IsImplicit(group, $"{group}.dlq"));
+
+    [Fact(Timeout = 90_000)]
+    public async Task A_subscriptions_dead_letters_wait_while_the_budget_refuses_their_topic()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartAsync(1, token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+        TestQueue source = await TestQueue.CreateAsync(cluster, "amqp.events");
+        await source.ProduceAsync(1);
+        using ShareWorker worker = await source.JoinAsync();
+        await worker.ReceiveAsync(1);
+        await SetBudgetAsync("1");
+
+        await worker.AcknowledgeAsync(0, 0, AcknowledgeType.Reject);
+        while ((await ProgressAsync()).DeadLetterError is null)
+            await Task.Delay(20, token);
+
+        Assert.Contains("budget", (await ProgressAsync()).DeadLetterError);
+        await SetBudgetAsync(null);
+        while ((await client.Queues.DescribeUsageAsync(source.Name, token))?.DeadLetters != 1)
+            await Task.Delay(20, token);
+
+        async Task<QueueProgress> ProgressAsync() => (await client.Queues.ListOffsetsAsync(source.Name, token))[0];
+
+        Task SetBudgetAsync(string? bytes) => client.Configs.AlterAsync(
+            ConfigResourceType.Broker, "", new Configs { ["budget.metadata.bytes"] = bytes }, token);
+    }
+
     [Fact(Timeout = 90_000)]
     public async Task Dead_letters_wait_until_the_user_who_configured_them_may_read_the_source()
     {
