@@ -119,6 +119,55 @@ public sealed class ShareConsumerTests(QueueCluster cluster) : IClassFixture<Que
     }
 
     [Fact]
+    public async Task Records_arrive_by_priority_and_then_in_order()
+    {
+        await cluster.CreateAsync("priority", 1, "share.priority.enable=true");
+        await Task.WhenAll(
+            Enumerable.Range(0, 9).Select(i => cluster.SendAsync("priority", $"{i}", 0, ("broker-priority", i % 3))));
+        using ShareConsumer consumer = cluster.Join("priority", "implicit");
+
+        string received = "";
+        while (received.Length < 9)
+            received += string.Concat(consumer.Receive().Select(record => record.Value));
+
+        Assert.Equal("258147036", received);
+    }
+
+    [Theory]
+    [InlineData("stopped")]
+    [InlineData("killed")]
+    public async Task A_group_keeps_its_order_and_marks_its_repeat_when_the_leader_is(string queue)
+    {
+        await cluster.CreateAsync(queue, 1, "share.ordering=group");
+        await Task.WhenAll(SendAsync("a1"), SendAsync("a2"));
+        using ShareConsumer stuck = cluster.Join(queue), worker = cluster.Join(queue);
+        Assert.Equal("a1", Assert.Single(stuck.Receive()).Value);
+        await Task.WhenAll(SendAsync("b1"), SendAsync("b2"));
+        Assert.Equal([1, 2, 1], [Work("b1", Release), Work("b1", Accept), Work("b2", Accept)]);
+
+        TestBroker leader = await cluster.Brokers.WaitForLeaderAsync(queue, 0, Token);
+        await (queue == "killed" ? leader.KillAsync() : leader.StopAsync());
+        try
+        {
+            Assert.Equal(2, Work("a1", Accept));
+            Work("a2", Accept);
+        }
+        finally
+        {
+            await leader.RestartAsync(Token);
+        }
+
+        Task SendAsync(string job) => cluster.SendAsync(queue, job, 0, ("broker-group-id", job[0]));
+
+        int Work(string expected, int outcome)
+        {
+            Delivery job = Assert.Single(worker.Receive());
+            Assert.Equal((expected, ErrorCode.NoError), (job.Value, worker.Commit(outcome, job)));
+            return job.Count;
+        }
+    }
+
+    [Fact]
     public async Task After_the_leader_is_killed_only_unaccepted_records_return()
     {
         await cluster.CreateAsync("failover", 1);

@@ -121,8 +121,9 @@ internal sealed class DeliveryMachine
             Index = new BacklogIndex(Ledger, _locks);
     }
 
-    /// <summary>Kafka consumers of a plain share group keep Kafka's delivery counts.</summary>
-    public bool MarksRepeats(Acquisition fetch) => _isExtended && (_isQueue || fetch.NeverExpires);
+    /// <summary>Kafka consumers of a plain, unordered share group keep Kafka's delivery counts.</summary>
+    public bool MarksRepeats(Acquisition fetch) =>
+        _isExtended && (_isQueue || fetch.NeverExpires || Config.Ordering != ShareOrdering.None);
 
     /// <summary>Expires locks and ends backoffs.</summary>
     /// <param name="now">Unix milliseconds, for the times that outlive this leader.</param>
