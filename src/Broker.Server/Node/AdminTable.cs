@@ -42,8 +42,9 @@ internal static class AdminTable
             audit);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
-        Redriver redriver =
-            new(cluster, router, groups, space, services.LiveOptions, services.Ids, authorizer, audit, services.Time);
+        Redriver redriver = new(
+            cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, audit,
+            services.Time);
         services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);

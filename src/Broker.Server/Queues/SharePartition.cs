@@ -336,6 +336,8 @@ internal sealed class SharePartition : Deadline
             else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
                 _machine = start is { } offset ? new(new ShareLedger(offset), Counts, _resources.MaxEntries) : null;
+                _machine?.Ledger.TakesDeadLetters = IsExtended && Group == Topic
+                    && DeadLetterTopics.IsDefaultName(Topic) && start <= Partition.Replica.LogStart.Value;
 
                 // Only a fetch has confirmed that this broker's metadata is current.
                 _machine?.Ledger.ConfigIndex = onlyIfMissing ? _resources.Cluster.Image.Index : long.MaxValue;
@@ -462,6 +464,7 @@ internal sealed class SharePartition : Deadline
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
+                TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
                 InFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held,
                 Delayed = machine?.Delayed ?? 0,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Broker.Protocol;
 
 namespace Broker.Server.Queues;
@@ -9,6 +10,10 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
 {
     /// <summary>The start offset was set explicitly, and no member has fetched since.</summary>
     public bool IsReset { get; init; }
+
+    /// <inheritdoc cref="State.ShareLedger.TakesDeadLetters"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesDeadLetters { get; init; }
 
     public long InFlight { get; init; }
 

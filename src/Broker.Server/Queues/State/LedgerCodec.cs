@@ -8,7 +8,7 @@ namespace Broker.Server.Queues.State;
 /// offset, the config index, the number of runs, and for each run its distance from the previous one, its length and
 /// its state. Numbers are unsigned varints. A deletion ends after the group. With <see cref="HoldsFlag"/>, the number
 /// of producers follows, and for each its id and its runs of holds. With <see cref="ExtensionFlag"/>, the rest is:
-/// whether the state is provisional, all sent runs, the errors of the changed records, and an optional lock transfer.
+/// a byte of flags, all sent runs, the errors of the changed records, and an optional lock transfer.
 /// </summary>
 internal static class LedgerCodec
 {
@@ -21,6 +21,9 @@ internal static class LedgerCodec
 
     /// <summary>From feature level 10.</summary>
     private const byte ExtensionFlag = 0x20;
+
+    private const byte ProvisionalBit = 1;
+    private const byte TakesDeadLettersBit = 2;
 
     public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>
         Encode(UpdateCode, group, ledger, changes, []);
@@ -82,7 +85,8 @@ internal static class LedgerCodec
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        bool isExtended = ledger is not (null or { IsProvisional: false, Sent.Count: 0, Errors.Count: 0 });
+        bool isExtended = ledger
+            is not (null or { IsProvisional: false, TakesDeadLetters: false, Sent.Count: 0, Errors.Count: 0 });
         writer.Write((byte)(operation | (holds.Count > 0 ? HoldsFlag : 0) | (isExtended ? ExtensionFlag : 0)));
         writer.Write(group);
         if (ledger is null || runs is null)
@@ -121,7 +125,8 @@ internal static class LedgerCodec
 
     private static void WriteExtension(BinaryWriter writer, ShareLedger ledger, RangeMap<WorkerError> errors)
     {
-        writer.Write(ledger.IsProvisional);
+        writer.Write(
+            (byte)((ledger.IsProvisional ? ProvisionalBit : 0) | (ledger.TakesDeadLetters ? TakesDeadLettersBit : 0)));
         WriteRuns(writer, ledger.Sent, static (_, _) => { });
         WriteRuns(writer, errors, static (to, error) => to.Write(error.Text));
         writer.Write(ledger.Transfer is not null);
@@ -133,7 +138,9 @@ internal static class LedgerCodec
 
     private static void ReadExtension(BinaryReader reader, ShareLedger ledger)
     {
-        ledger.IsProvisional = reader.ReadBoolean();
+        byte flags = reader.ReadByte();
+        ledger.IsProvisional = (flags & ProvisionalBit) != 0;
+        ledger.TakesDeadLetters = (flags & TakesDeadLettersBit) != 0;
         ReadInto(ledger.Sent, reader, static _ => true);
         ReadInto(ledger.Errors, reader, static from => new WorkerError(from.ReadString()));
         if (!reader.ReadBoolean())

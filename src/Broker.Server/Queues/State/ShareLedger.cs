@@ -28,6 +28,12 @@ internal sealed class ShareLedger(long start)
     /// <summary>The leader created this state to index and expire a queue that no consumer has fetched yet.</summary>
     public bool IsProvisional { get; set; }
 
+    /// <summary>
+    /// The dead letters that it finishes count as handled. It is set when the group named after a dead-letter topic
+    /// starts at the oldest record, from feature level 10. Any other group may only be watching.
+    /// </summary>
+    public bool TakesDeadLetters { get; set; }
+
     /// <summary>Includes each unfinished record that may have been sent. It is replaced, never changed.</summary>
     public RangeMap<bool> Sent { get; set; } = new();
 
@@ -132,6 +138,7 @@ internal sealed class ShareLedger(long start)
             Finished = Finished,
             FinishedEnd = FinishedEnd,
             IsProvisional = IsProvisional,
+            TakesDeadLetters = TakesDeadLetters,
             Sent = Sent,
             Transfer = Transfer,
             Errors = Errors.Clone(),

@@ -94,7 +94,7 @@ internal sealed class LocalReads(
                 return share.IsClosed ? new(part.Index, ErrorCode.NotLeaderOrFollower) : read with { Ranges = ranges };
 
             // A redrive passes for good what it does not see here, and a transaction may yet abort.
-            bool showsHeld = DeadLetterTopics.IsDefaultName(call.Group) && !share.IsQueue;
+            bool showsHeld = machine.Ledger.TakesDeadLetters;
             ranges.Clear();
             for (long at = Math.Max(first, machine.Ledger.Start); at < end;)
             {

@@ -86,6 +86,14 @@ public sealed class RedriveTests
             brokers.Run(entry, () => session.ReceiveAsync(letters, letters.Name, new(3, Caller.Timeout), default)));
         Receipt[] done = [.. accepted.Select(index => held[index])];
         brokers.Run(entry, () => session.AcknowledgeAsync(letters.Name, done, Settlement.Accept));
+        foreach (var seat in brokers.World.Seats)
+        {
+            seat.Kill();
+            seat.Start();
+        }
+
+        brokers.Until(brokers.World.AllReady);
+        session = world.Open();
 
         RedriveStepRequest request = new("jobs", DryRun: left == "");
         request = request with { Cursor = Step().Cursor };

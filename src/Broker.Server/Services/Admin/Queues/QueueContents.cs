@@ -37,13 +37,27 @@ internal sealed class QueueContents(
     public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic) =>
         await CountLettersAsync(call, topic, await FindFirstLettersAsync(call, group, topic));
 
+    /// <summary>Whether the dead letters that the group with the topic's name has finished count as handled.</summary>
+    public async Task<bool> HasReceiversAsync(CallContext call, Destination topic, int partition)
+    {
+        if (!DeadLetterTopics.IsDefaultName(topic.Name) || cluster.Image.Level < FeatureLevel.QueueSemantics)
+            return false;
+        return await states.DescribeAsync(topic.Name, [new(topic.Id, partition)], call.Timeout, call.Cancellation)
+            is [{ Error: ErrorCode.None } state]
+            ? state.TakesDeadLetters
+            : throw NoLeader(topic.Name, partition);
+    }
+
     public static PartitionId[] IdsOf(TopicImage topic) =>
         [.. Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index))];
 
     private static ShareStateResult[] Require(TopicImage topic, ShareStateResult[] results) =>
         Array.FindIndex(results, result => result.Error != ErrorCode.None) is >= 0 and int index
-            ? throw new AdminException(ErrorCode.LeaderNotAvailable, $"{topic.Name}-{index} has no reachable leader")
+            ? throw NoLeader(topic.Name, index)
             : results;
+
+    private static AdminException NoLeader(string topic, int partition) =>
+        new(ErrorCode.LeaderNotAvailable, $"{topic}-{partition} has no reachable leader");
 
     // A record is written to its new topic before it leaves the old one. So that none is missed without fences, the
     // redrive position is read before the jobs, and the end of the dead letters after them.
@@ -67,11 +81,11 @@ internal sealed class QueueContents(
     private async Task<long> CountLettersAsync(CallContext call, TopicImage topic, long[] firstLetters)
     {
         long[] left = await CountFromAsync(call, topic, firstLetters);
-        if (left.Sum() == 0 || !(topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(topic.Name)))
-            return left.Sum();
+        if (left.Sum() == 0)
+            return 0;
         ShareStateResult[] received =
             Require(topic, await states.DescribeAsync(topic.Name, IdsOf(topic), call.Timeout, call.Cancellation));
-        return left.Zip(received, (all, each) => each.Backlog < 0 ? all : Math.Min(all, each.Backlog)).Sum();
+        return left.Zip(received, (all, each) => each.TakesDeadLetters ? Math.Min(all, each.Backlog) : all).Sum();
     }
 
     private async Task<long> CountJobsAsync(CallContext call, string group, TopicImage topic)

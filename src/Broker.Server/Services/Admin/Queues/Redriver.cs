@@ -23,6 +23,7 @@ internal sealed class Redriver(
     IClusterView cluster,
     Router router,
     QueueRequests groups,
+    QueueContents contents,
     DeadLetterSpace space,
     LiveOptions options,
     RandomIds ids,
@@ -140,10 +141,7 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: false);
 
         var batch = new RedriveBatch(call, session, groups, group, request.TargetTopic, request.DryRun, MaxBytesOf);
-
-        // The caller may read the topic, and needs no ACL on the group that receives from it.
-        using ICallerSession reader = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
-        (cursor, bool isAtLimit) = await FillAsync(batch, reader, source, cursor, partition, request.MaxRecords);
+        (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
             long copiedFrom = RedriveCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition)));
@@ -172,12 +170,13 @@ internal sealed class Redriver(
 
     /// <summary>Adds one page of a partition to the batch, and returns the cursor after it.</summary>
     private async Task<(RedriveCursor Cursor, bool IsAtLimit)> FillAsync(
-        RedriveBatch batch, ICallerSession session, Destination source, RedriveCursor cursor, int partition,
-        long? limit)
+        CallContext call, RedriveBatch batch, Destination source, RedriveCursor cursor, int partition, long? limit)
     {
+        // The caller may read the topic, and needs no ACL on the group that receives from it.
+        using ICallerSession session = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
         (long start, long end) = (cursor.Positions[partition], cursor.Ends[partition]);
         ReadPosition[] next = [new(partition, start)];
-        bool skipsReceived = source.IsDeadLetterTopic && cluster.Image.Level >= FeatureLevel.RoutingLanes;
+        bool skipsReceived = await contents.HasReceiversAsync(call, source, partition);
         IReadOnlyList<IncomingRecord> page = await ReadAsync(session, source, next, BatchRecords, skipsReceived);
         if (next[0].Offset == start)
             throw new AdminException(ErrorCode.LeaderNotAvailable, $"{source.Name}-{partition} is unavailable");
