@@ -7,7 +7,7 @@ using Broker.Server.Security;
 using Broker.Server.Tests.Handlers;
 using Xunit;
 
-namespace Broker.Server.Tests.Routing;
+namespace Broker.Server.Tests.Routing.Lanes;
 
 public sealed class LaneClientTests
 {
