@@ -64,7 +64,7 @@ public sealed partial class RaftCore
 
     /// <summary>
     /// Reports that a peer's incoming session changed, or that its broker's heartbeats stopped. Sleep depends on both,
-    /// so if the peer is a voter, this replica wakes and cancels any sleep offer.
+    /// so this replica wakes and cancels any sleep offer, unless it does not rely on that peer.
     /// </summary>
     /// <param name="silence">
     /// The ticks since a broker was last heard. A replica that this call wakes counts them as silence of that broker's
@@ -72,11 +72,11 @@ public sealed partial class RaftCore
     /// </param>
     public void PeerLost(BrokerId peer, Func<BrokerId, int> silence)
     {
-        if (!Configuration.IsVoter(peer))
+        if (!ReliesOn(peer))
             return;
 
         bool slept = IsAsleep;
-        Wake(BrokerId.None);
+        WakeFor(peer);
         if (slept)
             _role.ApplySilence(silence);
 
@@ -88,18 +88,28 @@ public sealed partial class RaftCore
     /// <summary>An offline peer sends heartbeats again. A leader that hibernates without it wakes.</summary>
     public void PeerReturned(BrokerId peer)
     {
-        if (IsAsleep && _role is Leader leader && leader.SleepsWithout(peer))
-            Wake(BrokerId.None);
+        if (!SleepsWithout(peer))
+            return;
+
+        IsAsleep = false;
+        ((Leader)_role).FollowerReturned(peer);
     }
 
     /// <summary>Makes a leader offer the appends again that <see cref="AdmitsAppend"/> refused.</summary>
     public void RetryAppends() => (_role as Leader)?.RetryAppends();
 
+    /// <summary>Whether this replica is a leader that hibernates without an offline peer.</summary>
+    public bool SleepsWithout(BrokerId peer) => IsAsleep && _role is Leader leader && leader.SleepsWithout(peer);
+
     internal bool IsGone(BrokerId peer) => _gone.Contains(peer);
+
+    /// <summary>A sleeping follower relies only on its leader, and a sleeping leader on its online followers.</summary>
+    private bool ReliesOn(BrokerId peer) => Configuration.IsVoter(peer)
+        && (!IsAsleep || (_role is Leader leader ? !leader.SleepsWithout(peer) : peer == Leader));
 
     private void WakeFor(BrokerId peer)
     {
-        if (Configuration.IsVoter(peer))
-            Wake(BrokerId.None);
+        if (ReliesOn(peer))
+            Wake(BrokerId.None, isActivity: false);
     }
 }

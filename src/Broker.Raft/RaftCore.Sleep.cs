@@ -57,8 +57,11 @@ public sealed partial class RaftCore
         new RaftMessage { Kind = MessageKind.Wake, From = Self, To = to, Term = term, Rejected = resigns });
 
     /// <param name="by">The sender of the message that wakes the replica, or <see cref="BrokerId.None"/>.</param>
-    private void Wake(BrokerId by)
+    /// <param name="isActivity">Whether a leader must be idle for another SleepTicks before its next offer.</param>
+    private void Wake(BrokerId by, bool isActivity = true)
     {
+        if (isActivity && _role is Leader leader)
+            leader.RestartIdlePeriod();
         _role.CancelSleepOffer();
         if (!IsAsleep)
             return;

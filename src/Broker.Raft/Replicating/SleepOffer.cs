@@ -20,11 +20,9 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
 
     public bool IsActive { get; private set; }
 
-    public void Withdraw()
-    {
-        IsActive = false;
-        _idleSince = core.Now;
-    }
+    public void Withdraw() => IsActive = false;
+
+    public void RestartIdlePeriod() => _idleSince = core.Now;
 
     /// <summary>Makes or suspends the offer. Returns true once all online followers have accepted it.</summary>
     public bool Advance(bool isIdle)

@@ -32,7 +32,7 @@ internal sealed partial class Leader : RoleState
 
     private Transfer _transfer = Transfer.None;
 
-    /// <summary>Ticks since the last round of heartbeats.</summary>
+    /// <summary>Ticks since the last round of heartbeats; negative while the next round is postponed.</summary>
     private int _heartbeatTicks;
 
     /// <summary>Whether the next <see cref="Ready"/> should try to send appends.</summary>
@@ -89,6 +89,8 @@ internal sealed partial class Leader : RoleState
 
         if (_followers.Leaving.Length > 0 && Core.ConfigurationIndex <= Core.CommitIndex)
             DropRemovedFollowers();
+        if (_heartbeatTicks < 0 && _sleep.IsActive)
+            _heartbeatTicks = Core.Options.HeartbeatTicks;
         if (++_heartbeatTicks < Core.Options.HeartbeatTicks)
             return;
 
@@ -162,6 +164,19 @@ internal sealed partial class Leader : RoleState
     public override void PeerSession(BrokerId peer)
     {
         Find(peer)?.Reset();
+        _mustSend |= !Core.IsAsleep;
+    }
+
+    /// <summary>
+    /// Probes the follower that this leader slept without. Heartbeats would wake the others, so they wait for up to
+    /// half an election timeout: by then they usually carry the next sleep offer.
+    /// </summary>
+    public void FollowerReturned(BrokerId peer)
+    {
+        _sleep.Withdraw();
+        _sleep.MarkAllHeard();
+        _heartbeatTicks = Math.Min(0, Core.Options.HeartbeatTicks - (Core.Options.ElectionTicks / 2));
+        Find(peer)?.ProbeAgain(Core.HasAppendsInTransit);
         _mustSend = true;
     }
 
@@ -205,6 +220,12 @@ internal sealed partial class Leader : RoleState
     public bool SleepsWithout(BrokerId peer) => Find(peer) is { IsOffline: true };
 
     public override void CancelSleepOffer() => _sleep.Withdraw();
+
+    public void RestartIdlePeriod()
+    {
+        _sleep.RestartIdlePeriod();
+        _heartbeatTicks = Math.Max(0, _heartbeatTicks);
+    }
 
     /// <summary>The heartbeats wake the followers.</summary>
     public override void Woken(BrokerId by)

@@ -10,9 +10,18 @@ internal sealed partial class GroupOwner
     /// <summary>Whether the owner loop ticks this group. Set by that loop.</summary>
     public bool IsTicked { get; set; }
 
+    /// <summary>
+    /// Whether the replica gets no ticks while it waits for its first leader. A pre-vote would wake its whole group.
+    /// Set by the owner loop.
+    /// </summary>
+    public bool IsHeld { get; set; }
+
     public bool IsAsleep => _core.IsAsleep;
 
     public bool NeedsTicks => !_stopped && !_core.IsAsleep;
+
+    public bool AwaitsLeader =>
+        _core is { Role: RaftRole.Follower, Configuration.AllVoters.Length: > 1 } && _core.Leader == BrokerId.None;
 
     private bool IsIdle => !_isDamaged && !LostState.IsLost && !_room.IsFull && !_sender.HasRefused
         && _checkpoints.CanWait && !_proposals.HasWaiting && _proposals.Pending.IsEmpty && !_avoidance.IsLeaving

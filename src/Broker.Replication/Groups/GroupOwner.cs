@@ -332,6 +332,7 @@ internal sealed partial class GroupOwner
     private void Receive(in ReplicaEvent item)
     {
         _room.Heard(item.Message.From, item.SenderIsFull);
+        _inSync.Heard(item.Message.From);
         LogChange change = _core.Receive(item.Message);
         if (change.TruncateFrom is { } from)
             _proposals.Pending.Truncated(from);

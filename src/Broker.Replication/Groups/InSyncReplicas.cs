@@ -11,6 +11,9 @@ namespace Broker.Replication;
 internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks)
 {
     private readonly List<BrokerId> _gone = [];
+
+    /// <summary>Those of <see cref="_gone"/> that have a new session, but whose replica has not responded.</summary>
+    private ImmutableArray<BrokerId> _returning = [];
     private LogIndex _counted;
 
     /// <summary>Ascending, the leader included; empty when this replica does not lead.</summary>
@@ -23,11 +26,28 @@ internal sealed class InSyncReplicas(RaftCore core, int lagTicks, int levelTicks
 
     public void Gone(BrokerId peer)
     {
+        _returning = _returning.Remove(peer);
         if (!_gone.Contains(peer))
             _gone.Add(peer);
     }
 
-    public void Back(BrokerId peer) => _gone.Remove(peer);
+    /// <summary>A new session has started. Its broker may still have to open the replica.</summary>
+    public void Back(BrokerId peer)
+    {
+        if (core.Role != RaftRole.Leader)
+            _gone.Remove(peer);
+        else if (_gone.Contains(peer) && !_returning.Contains(peer))
+            _returning = _returning.Add(peer);
+    }
+
+    public void Heard(BrokerId peer)
+    {
+        if (!_returning.Contains(peer))
+            return;
+
+        _returning = _returning.Remove(peer);
+        _gone.Remove(peer);
+    }
 
     /// <summary>
     /// Whether the peer is in sync and close enough to the log end to take over at once. Proposals wait during a

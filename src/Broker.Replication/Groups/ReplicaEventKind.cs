@@ -12,4 +12,5 @@ internal enum ReplicaEventKind : byte
     Beat,
     PeerLost,
     Rouse,
+    StartupCompleted,
 }

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Opens a group from its files: log, votes, checkpoint and replay. Runs on the log's write lane before the group is
+/// Opens a group from its files: log, votes, checkpoint and replay. Runs on a disk thread before the group is
 /// registered, so the replica neither responds to a message nor leads until its whole state is recovered.
 /// </summary>
 internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment environment)
@@ -19,7 +19,10 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     public GroupOwner Open(ReplicaSpec spec, IReplicaStateMachine machine, OwnerLoop loop, WriteLane lane)
     {
         long begun = environment.Time.GetTimestamp();
-        MakeDirectory(spec.Directory, lane);
+        if (spec.HasDirectory)
+            MakeDurable(spec.Directory);
+        else
+            MakeDirectory(spec.Directory, lane);
         bool isUnknown = context.Journal.Get(spec.Id).Mark == LogIndex.Zero;
         var log = PartitionLog.Open(
             environment.Storage, spec.Directory, spec.Id, context.Mesh.Self.Incarnation, spec.Log);

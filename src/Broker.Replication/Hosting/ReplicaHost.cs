@@ -33,6 +33,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private ImmutableSortedDictionary<PartitionId, Replica> _replicas =
         ImmutableSortedDictionary<PartitionId, Replica>.Empty;
 
+    /// <summary>Empty after the startup phase.</summary>
+    private volatile OpeningLane[] _openers;
+    private IReadOnlyList<Replica>? _listed;
     private Task _releasing = Task.CompletedTask;
     private int _placed;
     private long _ticks;
@@ -68,6 +71,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             .Select(i => NewLoop($"groups-{i}"))];
         _lanes = [.. Enumerable.Range(0, options.DiskLoops)
             .Select(i => new WriteLane(i, environment.Scheduler, NewPlanner, services, options.BulkWriteBytes))];
+        _openers = [.. Enumerable.Range(0, options.HasStartupPhase ? 2 * _lanes.Length : 0)
+            .Select(i => new OpeningLane(i, environment.Scheduler, environment.Time, Fail))];
         if (environment.SharedJournal is { } journal)
         {
             _journals = [.. _lanes.Select((lane, i) => new JournalLane(i, journal, lane, environment.Scheduler, Fail))];
@@ -103,7 +108,14 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public event Action<Replica>? StatusChanged;
 
     /// <summary>Sorted by partition id.</summary>
-    public IReadOnlyList<Replica> Replicas => [.. Volatile.Read(ref _replicas).Values];
+    public IReadOnlyList<Replica> Replicas
+    {
+        get
+        {
+            lock (_gate)
+                return _listed ??= [.. _replicas.Values];
+        }
+    }
 
     /// <summary>The scrub's counters.</summary>
     internal ScrubRecord Scrub => _context.Metrics.Scrub;
@@ -168,7 +180,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         int place = Interlocked.Increment(ref _placed) & int.MaxValue;
         WriteLane lane = _lanes[place % _lanes.Length];
         OwnerLoop loop = _loops[place % _loops.Length];
-        GroupOwner owner = await lane.RunAsync(() => _opening.Open(spec, machine, loop, lane));
+        GroupOwner owner = await (spec.HasDirectory && _openers is { Length: > 0 } openers
+            ? openers[place % openers.Length].RunAsync(Open)
+            : lane.RunAsync(Open));
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Post(ReplicaEvent.Command(owner, _ =>
         {
@@ -177,12 +191,28 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 
             // Before this round sends the first pre-votes, whose responses would otherwise be dropped.
             lock (_gate)
-                _replicas = _replicas.Add(spec.Id, owner.Replica);
+                (_replicas, _listed) = (_replicas.Add(spec.Id, owner.Replica), null);
             _router.Add(owner);
             begun.SetResult();
         }));
         await begun.Task;
         return owner.Replica;
+
+        GroupOwner Open() => _opening.Open(spec, machine, loop, lane);
+    }
+
+    /// <summary>
+    /// Ends the phase of <see cref="ReplicaHostOptions.HasStartupPhase"/>, if it has not ended yet. No call of
+    /// <see cref="StartAsync"/> may be in flight.
+    /// </summary>
+    public void CompleteStartup()
+    {
+        if (Interlocked.Exchange(ref _openers, []) is not { Length: > 0 } openers)
+            return;
+
+        Array.ForEach(openers, opener => opener.Dispose());
+        Tell(new ReplicaEvent { Kind = ReplicaEventKind.StartupCompleted });
+        _environment.Mesh.SendBeats(_stalls.Backoff);
     }
 
     /// <summary>
@@ -197,7 +227,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             if (!_replicas.TryGetValue(id, out replica))
                 return;
 
-            _replicas = _replicas.Remove(id);
+            (_replicas, _listed) = (_replicas.Remove(id), null);
         }
 
         _router.Remove(id);
@@ -300,7 +330,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new Random(_environment.Random.Next()),
             _options.SpareLinger,
             _environment.Time);
-        return new OwnerLoop(name, _environment.Scheduler, parts, Fail);
+        return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
     }
 
     private LeadershipDrain Drain() =>
@@ -327,7 +357,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         // A broker heartbeat stands for all groups, so it is sent only while all loops process ticks. A few missed
         // ticks are tolerated: under load, silence would wake every hibernating group and add more load.
         bool areAlive = missedTicks <= _options.Raft.ElectionTicks / 2;
-        if (areAlive && _ticks % _options.Raft.HeartbeatTicks == 0)
+        if (areAlive && _openers is [] && _ticks % _options.Raft.HeartbeatTicks == 0)
             _environment.Mesh.SendBeats(_stalls.Backoff);
 
         if (++_ticks % _options.InTicks(_options.DiskLook) == 0 && _context.Reserve.IsKept)
@@ -368,6 +398,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
 
     private async Task CloseAllAsync()
     {
+        foreach (OpeningLane opener in Interlocked.Exchange(ref _openers, []))
+        {
+            using (opener)
+                await opener.RunAsync(() => true);
+        }
+
         await Waiting.AllAsync(Replicas.Select(replica => StopAsync(replica.Id, delete: false)));
         await _lanes[0].RunAsync(() =>
         {
@@ -431,6 +467,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             loop.Dispose();
         foreach (WriteLane lane in _lanes)
             lane.Dispose();
+        Array.ForEach(_openers, opener => opener.Dispose());
         _votes.Dispose();
         Array.ForEach(_journals, journal => journal.Dispose());
         _rebuilds.End();

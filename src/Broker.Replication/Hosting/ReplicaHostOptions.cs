@@ -61,6 +61,13 @@ public sealed record ReplicaHostOptions
     public int MaxCatchUpReads { get; init; } = 1024;
 
     /// <summary>
+    /// Whether the caller reports with <see cref="ReplicaHost.CompleteStartup"/> that its first replicas have started.
+    /// Until then the host opens logs on extra threads, sends no broker heartbeats, and its replicas wait for a leader
+    /// without a timeout. Idle groups on other brokers therefore keep hibernating.
+    /// </summary>
+    public bool HasStartupPhase { get; init; }
+
+    /// <summary>
     /// The time between the starts of two scrub passes, each of which reads all flushed data. Zero disables the scrub.
     /// </summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromDays(7);

@@ -44,4 +44,7 @@ public sealed record ReplicaSpec
     /// rebuild the state.
     /// </summary>
     public bool IsCoordinator { get; init; }
+
+    /// <summary>Whether <see cref="Directory"/> is known to exist. Otherwise the host creates it if needed.</summary>
+    public bool HasDirectory { get; init; }
 }

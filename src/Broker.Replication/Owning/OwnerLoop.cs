@@ -11,6 +11,9 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class OwnerLoop : IDisposable
 {
+    /// <summary>After startup, this many replicas start their election timeout per tick.</summary>
+    private const int ReleasedPerTick = 256;
+
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
@@ -18,6 +21,8 @@ internal sealed class OwnerLoop : IDisposable
     private readonly SortedDictionary<PartitionId, GroupOwner> _groups = [];
     private readonly List<GroupOwner> _ticked = [];
     private readonly List<GroupOwner> _touched = [];
+    private readonly Queue<GroupOwner> _held = new();
+    private readonly List<ReturningPeer> _returning = [];
     private List<ReplicaEvent> _incoming = [];
     private List<ReplicaEvent> _taken = [];
     private int _ticks;
@@ -41,6 +46,9 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER.</summary>
     public SpareLinger Linger { get; }
+
+    /// <summary>OWNER. While set, new replicas are held: see <see cref="GroupOwner.IsHeld"/>.</summary>
+    public bool IsStarting { get; set; }
 
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
@@ -81,6 +89,9 @@ internal sealed class OwnerLoop : IDisposable
     public void Attach(GroupOwner group)
     {
         _groups.Add(group.Id, group);
+        group.IsHeld = IsStarting;
+        if (group.IsHeld)
+            _held.Enqueue(group);
         TickIfNeeded(group);
     }
 
@@ -144,6 +155,9 @@ internal sealed class OwnerLoop : IDisposable
             case ReplicaEventKind.Rouse:
                 WakeThose(static (group, _) => group.Rouse(), item.Peer);
                 break;
+            case ReplicaEventKind.StartupCompleted:
+                IsStarting = false;
+                break;
             default:
                 foreach (GroupOwner group in _groups.Values)
                 {
@@ -159,8 +173,12 @@ internal sealed class OwnerLoop : IDisposable
     {
         bool hasReturned = !Beats.IsHeard(peer);
         Beats.Heard(peer);
-        if (hasReturned)
-            WakeThose(static (group, returned) => group.Core.PeerReturned(returned), peer);
+        if (!hasReturned)
+            return;
+
+        _returning.RemoveAll(earlier => earlier.Broker == peer);
+        _returning.Add(new ReturningPeer(peer, _groups.Values, Beats.TimeoutTicks));
+        _returning[^1].WakeNext(Touch);
     }
 
     private void PeerLost(BrokerId peer) => WakeThose((group, lost) => group.PeerLost(lost, Beats.SilenceOf), peer);
@@ -181,6 +199,12 @@ internal sealed class OwnerLoop : IDisposable
         foreach (BrokerId peer in Beats.Tick())
             PeerLost(peer);
 
+        for (int i = 0; !IsStarting && i < ReleasedPerTick && _held.TryDequeue(out GroupOwner? held); i++)
+        {
+            held.IsHeld = false;
+            TickIfNeeded(held);
+        }
+
         int kept = 0;
         foreach (GroupOwner group in CollectionsMarshal.AsSpan(_ticked))
         {
@@ -192,11 +216,14 @@ internal sealed class OwnerLoop : IDisposable
         }
 
         _ticked.RemoveRange(kept, _ticked.Count - kept);
+        _returning.RemoveAll(static peer => peer.IsComplete);
+        foreach (ReturningPeer peer in _returning)
+            peer.WakeNext(Touch);
     }
 
     private void TickIfNeeded(GroupOwner group)
     {
-        if (group.IsTicked || !group.NeedsTicks)
+        if (group.IsTicked || !group.NeedsTicks || (group.IsHeld && group.AwaitsLeader))
             return;
 
         group.IsTicked = true;

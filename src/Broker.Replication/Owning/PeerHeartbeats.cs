@@ -12,6 +12,8 @@ internal sealed class PeerHeartbeats(int electionTicks, Func<BrokerId, int>? gra
     private readonly List<BrokerId> _silent = [];
     private long _now;
 
+    public int TimeoutTicks => electionTicks;
+
     public void Heard(BrokerId broker)
     {
         if (Find(broker) is not { } peer)

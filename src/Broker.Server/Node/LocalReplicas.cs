@@ -21,6 +21,7 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
             Id = assignment.Id,
             Voters = VoterSet.Of(assignment.Voters.AsSpan()),
             Directory = storage.MakeDirectory(assignment.Id),
+            HasDirectory = true,
             Log = ReplicaPort.OptionsOf(assignment.Settings),
             CampaignAtOnce = assignment.IsPreferred,
             Abstains = assignment.LostItsPast,
@@ -30,6 +31,8 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
         };
         return new ReplicaPort(await host.StartAsync(spec, machines.MachineOf(assignment, partition)), partition);
     }
+
+    public void CompleteStartup() => host.CompleteStartup();
 
     public Task StopAsync(PartitionId id) => StopAsync(id, delete: false);
 

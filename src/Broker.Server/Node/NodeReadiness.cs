@@ -48,8 +48,10 @@ internal sealed class NodeReadiness
         await Task.Delay(Timeout.InfiniteTimeSpan, _time, cancellation);
     }
 
+    // A replica without a leader has no progress, so its loop is not asked.
     private async Task<ReplicaCatchUp.Reading?> ReadAsync(PartitionId id, CancellationToken cancellation) =>
-        _host.Find(id) is { } replica ? new(replica.Status, await replica.CatchUpAsync(cancellation)) : null;
+        _host.Find(id) is not { Status: var status } replica ? null
+        : new(status, status.Leader == BrokerId.None ? null : await replica.CatchUpAsync(cancellation));
 
     private string? DescribeCatchUp() => CatchingUp is > 0 and var count
         ? $"replicas that have not caught up since the start: {count}. Do not stop another broker"

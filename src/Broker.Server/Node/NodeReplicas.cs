@@ -192,7 +192,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private static ReplicaHost NewHost(
         NodeParts parts, BrokerOptions options, BrokerEnvironment environment, Action<Exception> fatal) => new(
-        OptionsOf(environment.Replicas, options),
+        OptionsOf(environment.Replicas, options) with { HasStartupPhase = true },
         new ReplicaHostEnvironment
         {
             Mesh = parts.Peers.Mesh,

@@ -13,6 +13,9 @@ internal interface ILocalReplicas
     Task<IPartitionReplica> StartAsync(
         ReplicaAssignment assignment, Partition partition, CancellationToken cancellation);
 
+    /// <summary>Reports that each assigned replica has started or failed to. Only the first call counts.</summary>
+    void CompleteStartup();
+
     Task StopAsync(PartitionId id);
 
     /// <summary>Deletes a stopped replica's data. Allowed only after the deletion of its topic is committed.</summary>

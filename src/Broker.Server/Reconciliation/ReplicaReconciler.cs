@@ -62,6 +62,7 @@ internal sealed class ReplicaReconciler(
         {
             long seen = watch.Topology;
             bool done = await ReconcileAsync(watch.Image, cancellation);
+            replicas.CompleteStartup();
             if (done)
                 _settled.TrySetResult();
             if (done)

@@ -9,8 +9,6 @@ namespace Broker.Storage;
 /// </summary>
 internal sealed class LogWriter
 {
-    private const int IndexRecordsAtOnce = 16;
-
     private readonly LogFiles _files;
     private readonly LogState _state;
     private readonly LogMarks _marks;
@@ -34,7 +32,7 @@ internal sealed class LogWriter
         _marks = marks;
         _trim = trim;
         Options = options;
-        _indexWritten = state.Active?.Index?.Count ?? 0;
+        _indexWritten = (state.Active?.Index?.Count - state.Active?.UnstoredPoints) ?? 0;
     }
 
     public LogOptions Options { get; set; }
@@ -425,7 +423,7 @@ internal sealed class LogWriter
     private void WriteIndex(Segment segment, bool all, bool flush)
     {
         int count = segment.Index!.Count;
-        if (count - _indexWritten >= (all ? 1 : IndexRecordsAtOnce))
+        if (count - _indexWritten >= (all ? 1 : SegmentIndexFile.RecordsAtOnce))
         {
             _files.AppendIndex(segment, _indexWritten, count);
             _indexWritten = count;

@@ -50,9 +50,15 @@ public sealed partial class PartitionLog : IDisposable
         _checkpoint = new CheckpointFile(resources.FileSystem, directory);
         _staged = new StagedSegments(resources, _files);
         _base = new SnapshotFile(resources, _files, _staged);
-        _base.CarryOut(group, incarnation, _checkpoint);
+        IReadOnlyList<string> names = resources.FileSystem.ListFiles(directory);
+        if (names.Contains(SnapshotFile.Name))
+        {
+            _base.CarryOut(group, incarnation, _checkpoint);
+            names = resources.FileSystem.ListFiles(directory);
+        }
+
         long started = resources.Time.GetTimestamp();
-        Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run();
+        Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run(names);
         Report(resources.Time.GetElapsedTime(started));
         _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
         _writer = new LogWriter(_files, _state, _marks, options, resources, _trim);

@@ -15,8 +15,10 @@ namespace Broker.Storage;
 /// <summary>A snapshot stored in a log's directory. The next opening replaces the log with it.</summary>
 internal sealed class SnapshotFile(LogResources resources, LogFiles files, StagedSegments staged)
 {
+    public const string Name = "base";
+
     private readonly IFileSystem _fileSystem = resources.FileSystem;
-    private readonly string _path = Path.Combine(files.Directory, "base");
+    private readonly string _path = Path.Combine(files.Directory, Name);
 
     /// <summary>
     /// Durable on return. The replica must stop counting towards a majority before this call, because entries that it
@@ -36,12 +38,9 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
         files.FlushDirectory();
     }
 
-    /// <summary>Installs the stored snapshot, if there is one. Call before the log is recovered.</summary>
+    /// <summary>Installs the stored snapshot. Call before the log is recovered.</summary>
     public void CarryOut(PartitionId group, Incarnation incarnation, CheckpointFile checkpoint)
     {
-        if (!_fileSystem.FileExists(_path))
-            return;
-
         if (Read() is { } begin)
         {
             VoteJournal journal = resources.Journal;

@@ -21,11 +21,13 @@ internal sealed class LogRecovery
     private readonly SegmentChain _chain;
     private readonly CorruptFiles _damaged;
     private readonly TailCheck _tail;
+    private IReadOnlyList<string> _names = [];
     private long _scannedEntries;
     private long _scannedBytes;
     private long _tornBytes;
     private LogIndex _mark;
     private int _pointsInFile;
+    private IndexRecord? _lastPointInFile;
 
     /// <summary>The startup flush covers this log, and recovery has found nothing to change.</summary>
     private bool _isDurable;
@@ -45,10 +47,12 @@ internal sealed class LogRecovery
         _chain = new SegmentChain(resources, files.Directory, group, incarnation);
     }
 
-    public RecoveryReport Run()
+    /// <param name="names">The files in the log's directory, in order.</param>
+    public RecoveryReport Run(IReadOnlyList<string> names)
     {
+        _names = names;
         List<Segment> segments = _chain.Read(
-            _known.LogStartIndex, out string? broken, out IReadOnlyList<string> beyond);
+            names, _known.LogStartIndex, out string? broken, out IReadOnlyList<string> beyond);
         _isDurable = _resources.StartupFlush?.TryClaim(_group) == true && beyond.Count == 0
             && _chain.Superseded.Count == 0 && _known.DamagedAt == LogIndex.Zero && !_known.HasUncertainTail;
         DropLeftovers();
@@ -97,7 +101,7 @@ internal sealed class LogRecovery
     /// </summary>
     private void DropLeftovers()
     {
-        foreach (string name in _chain.FileNames)
+        foreach (string name in _names)
         {
             if (name.EndsWith(Segment.LogSuffix + CompactedSegment.Unfinished, StringComparison.Ordinal)
                 || name.EndsWith(StagedSegments.Suffix, StringComparison.Ordinal))
@@ -282,8 +286,9 @@ internal sealed class LogRecovery
     /// </summary>
     private SegmentIndex KnownPoints(Segment last, long length, bool trustAll)
     {
-        SegmentIndex index = _files.ReadIndex(last, length);
+        SegmentIndex index = HasIndexFile(last) ? _files.ReadIndex(last, length) : new SegmentIndex();
         _pointsInFile = index.Count;
+        _lastPointInFile = index.Count > 0 ? index[index.Count - 1] : null;
         for (int i = 0; i < index.Count; i++)
             _mark = LogIndex.Max(_mark, index[i].Mark);
         if (_known.DamagedAt > LogIndex.Zero && _known.DamagedAt >= last.FirstIndex)
@@ -295,6 +300,22 @@ internal sealed class LogRecovery
         for (int i = 0; i < index.Count; i++)
             _state.Epochs.Append(index[i].Term, index[i].Index, index[i].Offset);
         return index;
+    }
+
+    private bool HasIndexFile(Segment segment) => _names.Contains(Path.GetFileName(segment.IndexPath));
+
+    /// <summary>
+    /// Whether the index file only lacks points, as it does between two appends. The writer then completes it, because
+    /// creating or truncating a file costs more than the rest of an idle log's recovery.
+    /// </summary>
+    private bool CanAppendToIndex(Segment last)
+    {
+        if (_lastPointInFile is not { } stored)
+            return !HasIndexFile(last);
+
+        using FileLease lease = _files.Lease(last.IndexPath);
+        return lease.File.Length == (_pointsInFile + 1L) * IndexRecord.Size
+            && stored == last.Index![_pointsInFile - 1] with { Mark = stored.Mark };
     }
 
     private void Take(Segment last, FrameCursor cursor)
@@ -324,7 +345,10 @@ internal sealed class LogRecovery
         if (segments.Count > 0)
         {
             Segment last = segments[^1];
-            if (last.Index!.Count != _pointsInFile)
+            int missing = last.Index!.Count - _pointsInFile;
+            if (_isDurable && missing is > 0 and < SegmentIndexFile.RecordsAtOnce && CanAppendToIndex(last))
+                last.UnstoredPoints = missing;
+            else if (missing != 0)
                 _files.TryRewriteIndex(last, last.Index);
             _state.LastIndex = last.LastIndex;
             _state.NextOffset = last.NextOffset;

@@ -14,23 +14,21 @@ internal sealed class SegmentChain(
     /// <summary>Whether the last reading left out files at the end of the log.</summary>
     public bool EndsEarly { get; private set; }
 
-    /// <summary>All files that were in the directory when the chain was read.</summary>
-    public IReadOnlyList<string> FileNames { get; private set; } = [];
-
     /// <summary>
     /// The contiguous segments from the log start on. Each segment's end is set from its successor's header, or from
     /// its own if it is compacted. The end of the last segment is still unknown.
     /// </summary>
+    /// <param name="names">The files in the directory, in order.</param>
     /// <param name="logStart">Segments below this index may be missing.</param>
     /// <param name="broken">
     /// Why the chain ends before the last file, which means that durable data is lost; else null.
     /// </param>
     /// <param name="beyond">The names of the files that are not part of the chain.</param>
-    public List<Segment> Read(LogIndex logStart, out string? broken, out IReadOnlyList<string> beyond)
+    public List<Segment> Read(
+        IReadOnlyList<string> names, LogIndex logStart, out string? broken, out IReadOnlyList<string> beyond)
     {
         List<Link> links = [];
-        FileNames = resources.FileSystem.ListFiles(directory);
-        foreach (string name in FileNames)
+        foreach (string name in names)
         {
             if (Segment.TryParseName(name, out LogIndex firstIndex, out int generation))
                 links.Add(ReadLink(name, firstIndex, generation));

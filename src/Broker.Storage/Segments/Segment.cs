@@ -49,6 +49,9 @@ internal sealed class Segment
     /// <summary>Null until it is needed, for a segment that is no longer written to.</summary>
     public SegmentIndex? Index { get; set; }
 
+    /// <summary>The last points of the index that recovery left for the writer to store.</summary>
+    public int UnstoredPoints { get; set; }
+
     public bool IsEmpty => LastIndex < FirstIndex;
 
     /// <summary>The point at the first frame, which every index begins with.</summary>

@@ -10,6 +10,9 @@ namespace Broker.Storage;
 /// </summary>
 internal static class SegmentIndexFile
 {
+    /// <summary>The records of an active segment are appended once this many are missing.</summary>
+    public const int RecordsAtOnce = 16;
+
     private const uint Magic = 0x58444942; // "BIDX"
     private const int Version = 1;
 

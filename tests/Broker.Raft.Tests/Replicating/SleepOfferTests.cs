@@ -188,6 +188,22 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
+    public void A_returning_follower_catches_up_while_the_other_keeps_sleeping()
+    {
+        Group group = AsleepWithout(voters: 3, offline: 3);
+        group.Mend();
+        group[1].Input(() => group[1].Core.PeerSession(new BrokerId(3)));
+        group[2].Input(() => group[2].Core.PeerSession(new BrokerId(3)));
+        Assert.True(group[1].Core.IsAsleep);
+
+        group[1].Core.IsOffline = _ => false;
+        group[1].Input(() => group[1].Core.PeerReturned(new BrokerId(3)));
+        group.TickUntil(() => AllSleep(group) || !group[2].Core.IsAsleep, limit: Election / 2);
+        Assert.True(AllSleep(group));
+        Assert.Equal(group[1].Core.CommitIndex, group[3].Core.CommitIndex);
+    }
+
+    [Fact]
     public void A_stranger_that_is_lost_wakes_nobody()
     {
         Group group = Asleep();

@@ -36,6 +36,43 @@ public sealed class OfflineReplicaTests
     }
 
     [Fact]
+    public void A_group_that_is_awake_when_a_broker_restarts_hibernates_without_waiting_for_its_replica()
+    {
+        using Scenario scenario = Hibernating();
+        ReplicaSeat offline = scenario.Followers.First();
+        scenario.Store(1);
+        offline.Kill();
+        scenario.Until(() => scenario.LeaderStatus?.InSync.Contains(offline.Id) == false);
+
+        offline.OpeningTime = TimeSpan.FromSeconds(10);
+        offline.Start();
+        scenario.Until(() => scenario.Leader!.HasSessionWith(offline.Id));
+        scenario.For(100);
+        Assert.DoesNotContain(offline.Id, scenario.LeaderStatus!.InSync);
+        scenario.Until(() => scenario.Leader!.IsAsleep(scenario.Group));
+        Assert.Null(offline.Find(scenario.Group));
+        AssertCatchesUp(scenario, offline);
+    }
+
+    [Fact]
+    public void The_group_hibernates_until_a_restarted_broker_has_opened_all_logs()
+    {
+        using Scenario scenario = Hibernating();
+        ReplicaSeat offline = scenario.Followers.First();
+        offline.Kill();
+        StoreAndSleepWithout(scenario, offline);
+        scenario.For(500);
+        long messages = scenario.World.MessagesOfGroups;
+
+        offline.OpeningTime = TimeSpan.FromSeconds(5);
+        offline.Start();
+        scenario.For(9000);
+        Assert.NotNull(offline.Find(scenario.Group));
+        Assert.Equal(messages, scenario.World.MessagesOfGroups);
+        AssertCatchesUp(scenario, offline);
+    }
+
+    [Fact]
     public void A_replica_that_returns_within_the_same_session_catches_up()
     {
         using Scenario scenario = Hibernating();

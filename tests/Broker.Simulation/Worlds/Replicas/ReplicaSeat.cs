@@ -41,6 +41,9 @@ internal sealed class ReplicaSeat : Machine
     /// <summary>Its disk may have lost bits: a replica here may be damaged without being at fault.</summary>
     public bool IsRotten { get; set; }
 
+    /// <summary>How long a start spends on other logs, both before and after those of the groups.</summary>
+    public TimeSpan OpeningTime { get; set; }
+
     /// <summary>Every replica takes part.</summary>
     public bool IsComplete { get; private set; }
 
@@ -227,7 +230,7 @@ internal sealed class ReplicaSeat : Machine
         };
         var directory = new JournalDirectory(
             files, Root, _incarnation, id => DirectoryOf(_world.Groups.Find(group => group.Id == id)!));
-        _host = new ReplicaHost(_world.HostOptions, new ReplicaHostEnvironment
+        _host = new ReplicaHost(_world.HostOptions with { HasStartupPhase = true }, new ReplicaHostEnvironment
         {
             Mesh = _mesh,
             Scheduler = new SimulatedScheduler(Queue, life),
@@ -249,8 +252,11 @@ internal sealed class ReplicaSeat : Machine
         };
         _mesh.Start(SimulatedNetwork.AddressOf(Id));
         _mesh.SetPeers(_world.Addresses);
+        await Task.Delay(OpeningTime, time);
         foreach (GroupRecord group in _world.Groups)
             await StartAsync(_host, group, time);
+        await Task.Delay(OpeningTime, time);
+        host.CompleteStartup();
         IsComplete = true;
     }
 
@@ -290,6 +296,8 @@ internal sealed class ReplicaSeat : Machine
             {
                 Queue.Trace.Note(Queue.Now, Name, $"{group.Name} does not start: {failure.Message}");
                 _records.RemoveAll(record => record.Group == group);
+                if (!IsComplete)
+                    host.CompleteStartup();
                 await Task.Delay(RetryAfter, time);
             }
         }
