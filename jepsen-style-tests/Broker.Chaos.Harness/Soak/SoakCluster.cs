@@ -23,9 +23,11 @@ internal static class SoakCluster
     /// <summary>The settings that release 0.1.0-level8 has too.</summary>
     public static IReadOnlyDictionary<string, string> Settings { get; } = new Dictionary<string, string>
     {
-        // At this load, a journal or cache of the default size would still be filling at the end, like a leak.
+        // The default, which other chaos runs lower.
+        ["log.segment.bytes"] = $"{1 << 30}",
+
+        // At this load, a journal of the default size would still be filling at the end, like a leak.
         ["log.journal.bytes"] = $"{4 << 20}",
-        ["tail.cache.bytes"] = $"{2 << 20}",
         ["log.scrub.interval.ms"] = "30000",
         ["log.retention.check.interval.ms"] = "2000",
     };
@@ -42,7 +44,6 @@ internal static class SoakCluster
             {
                 ["schema.registry.bind"] = $"{node.Addresses.SchemaRegistry}",
                 ["balancer.delay.ms"] = "3000",
-                ["remote.storage.cache.bytes"] = $"{4 << 20}",
                 ["remote.log.upload.interval.ms"] = "5000",
                 ["remote.log.manager.task.interval.ms"] = "5000",
                 ["backup.interval.ms"] = "30000",

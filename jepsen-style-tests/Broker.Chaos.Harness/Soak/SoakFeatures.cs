@@ -20,14 +20,6 @@ internal sealed class SoakFeatures(NodeCluster cluster, SoakWorkloads workloads)
     private static readonly IReadOnlyDictionary<string, string?> Validation =
         new Dictionary<string, string?> { ["broker.value.schema.validation"] = "payload" };
 
-    private static readonly string[] CoordinatorTopics = ["__consumer_offsets", "__transaction_state"];
-
-    /// <summary>Only closed segments are compacted, and at this load one of the default size takes hours.</summary>
-    private static readonly IReadOnlyDictionary<string, string?> SmallSegments =
-        new Dictionary<string, string?> { ["segment.bytes"] = $"{1 << 20}" };
-
-    private static readonly TimeSpan CreationLimit = TimeSpan.FromMinutes(2);
-
     public ImmutableArray<Guard> Guards { get; } = CreateGuards(cluster, workloads);
 
     /// <summary>Needs the newest feature level.</summary>
@@ -47,13 +39,6 @@ internal sealed class SoakFeatures(NodeCluster cluster, SoakWorkloads workloads)
         foreach (string topic in workloads.All.SelectMany(each => each.Stage.Names.Topics))
             await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, TieredStore.TopicConfigs, token);
         await client.Balancer.SetEnabledAsync(true, token);
-
-        await Deadline.UntilAsync("the workloads to create the coordinators' topics", CreationLimit, ExistAsync, token);
-        foreach (string topic in CoordinatorTopics)
-            await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, SmallSegments, token);
-
-        async Task<bool> ExistAsync() =>
-            !CoordinatorTopics.Except((await client.Admin.ListTopicsAsync(token)).Select(topic => topic.Name)).Any();
     }
 
     private static ImmutableArray<Guard> CreateGuards(NodeCluster cluster, SoakWorkloads workloads)

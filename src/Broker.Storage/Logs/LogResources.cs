@@ -46,10 +46,13 @@ public sealed record LogResources
 
     public required ILogger Logger { get; init; }
 
+    internal IndexBudget Indexes { get; init; } = new(IndexBudget.Default);
+
     /// <summary>DISK. Closes idle files and releases expired cache entries. Call it every few seconds.</summary>
     public void ReleaseUnused()
     {
         OpenFiles.CloseUnused();
+        Indexes.Trim();
         TailCache.Expire();
         ReadAhead.Expire(Time);
     }

@@ -9,7 +9,7 @@ namespace Broker.Storage;
 internal sealed class LogRetention(LogFiles files, LogState state, RecordTimes times, DiskReserve reserve)
 {
     // Retention cuts at a third of the log. A rewrite needs only a quarter, since the log grows in between.
-    private const int CutShare = 3;
+    public const int CutShare = 3;
     private const int RewriteShare = 4;
 
     private long MinBytes => reserve.IsShort ? SegmentIndex.Spacing : 1 << 20;

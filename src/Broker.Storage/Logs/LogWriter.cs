@@ -26,7 +26,7 @@ internal sealed class LogWriter
     public LogWriter(
         LogFiles files, LogState state, LogMarks marks, LogOptions options, LogResources resources, CacheTrim trim)
     {
-        Room = new SpaceCheck(resources);
+        Room = new SpaceCheck(resources, state);
         _files = files;
         _state = state;
         _marks = marks;

@@ -106,6 +106,7 @@ public sealed partial class PartitionLog
             return false;
         }
 
+        SegmentIndex index = ready.Segment.Index!;
         _files.Finish(ready);
         lock (_state.Gate)
         {
@@ -117,7 +118,7 @@ public sealed partial class PartitionLog
         }
 
         _files.DeleteFromFront(ready.Sources);
-        _files.TryRewriteIndex(ready.Segment, ready.Segment.Index!);
+        _files.TryRewriteIndex(ready.Segment, index);
         return true;
     }
 

@@ -70,6 +70,7 @@ public sealed partial class PartitionLog : IDisposable
         _scrub = new LogScrub(_files, _state, OnDamage);
         _pieces = new SegmentPieces(_files, _state, OnDamage);
         resources.TailCache.Join(this);
+        resources.Indexes.Join(_state);
     }
 
     /// <summary>
@@ -190,6 +191,7 @@ public sealed partial class PartitionLog : IDisposable
     public void Dispose()
     {
         _resources.TailCache.Leave(this);
+        _resources.Indexes.Leave(_state);
         _writer.Abandon();
         lock (_state.Gate)
         {

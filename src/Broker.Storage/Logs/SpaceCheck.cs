@@ -1,8 +1,10 @@
 namespace Broker.Storage;
 
 /// <summary>Decides which of a log's entries may be written when the disk runs short.</summary>
-internal sealed class SpaceCheck(LogResources resources)
+internal sealed class SpaceCheck(LogResources resources, LogState state)
 {
+    private const long MinCoordinatorSegmentBytes = 1 << 20;
+
     private bool _mayUseReserve;
 
     /// <inheritdoc cref="PartitionLog.MayUseReserve"/>
@@ -16,9 +18,9 @@ internal sealed class SpaceCheck(LogResources resources)
     public bool IsCoordinator { get; set; }
 
     /// <summary>The size at which segments roll, even if the topic allows larger ones.</summary>
-    public long MaxSegmentBytes => IsCoordinator && resources.Reserve.IsShort
-        ? resources.Reserve.CoordinatorSegmentBytes
-        : resources.MaxSegmentBytes;
+    public long MaxSegmentBytes => !IsCoordinator ? resources.MaxSegmentBytes
+        : resources.Reserve.IsShort ? resources.Reserve.CoordinatorSegmentBytes
+        : Math.Min(resources.MaxSegmentBytes, ProportionalSegmentBytes());
 
     /// <summary>DISK. How many of the leading entries may be written. Raft's own always may.</summary>
     public int Count(List<LogEntry> batch)
@@ -56,6 +58,17 @@ internal sealed class SpaceCheck(LogResources resources)
     {
         if (failure is StorageFullException)
             resources.Reserve.Look();
+    }
+
+    // Only closed segments are compacted. Rolling at their total size keeps a coordinator's log proportional to its
+    // live state, and a pass still copies no more than was appended since the last one.
+    private long ProportionalSegmentBytes()
+    {
+        long closed = 0;
+        Segment[] segments = state.Segments;
+        for (int i = 0; i < segments.Length - 1; i++)
+            closed += segments[i].Length;
+        return Math.Max(MinCoordinatorSegmentBytes, closed);
     }
 
     private bool IsProgress(in LogEntry entry) => entry.Kind == EntryKind.ShareState

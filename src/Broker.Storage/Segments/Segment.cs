@@ -46,7 +46,7 @@ internal sealed class Segment
 
     public SegmentTimes Times { get; } = new();
 
-    /// <summary>Null until it is needed, for a segment that is no longer written to.</summary>
+    /// <summary>A closed segment's is loaded on demand, and <see cref="IndexBudget"/> unloads it.</summary>
     public SegmentIndex? Index { get; set; }
 
     /// <summary>The last points of the index that recovery left for the writer to store.</summary>

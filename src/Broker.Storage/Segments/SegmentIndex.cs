@@ -15,6 +15,11 @@ internal sealed class SegmentIndex
 
     public int Count { get; private set; }
 
+    public long Bytes => (long)_records.Length * IndexRecord.Size;
+
+    /// <summary>The trims of the <see cref="IndexBudget"/> since the last search. A lost update is harmless.</summary>
+    public int Age { get; set; }
+
     public IndexRecord this[int at] => _records[at];
 
     public void Add(in IndexRecord record)
@@ -48,6 +53,7 @@ internal sealed class SegmentIndex
 
     private int LastWhere(Func<IndexRecord, long, bool> holds, long key)
     {
+        Age = 0;
         int low = -1, high = Count - 1;
         while (low < high)
         {

@@ -22,7 +22,7 @@ internal sealed class FrameReader
     private readonly ConnectionClock _clock;
     private readonly IRequestDispatcher _dispatcher;
     private readonly int _maxLength;
-    private readonly byte[] _small = GC.AllocateUninitializedArray<byte>(SmallBuffer, pinned: true);
+    private readonly byte[] _small = GC.AllocateUninitializedArray<byte>(SmallBuffer);
     private int _from;
     private int _to;
 
