@@ -17,7 +17,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
 
     private readonly List<ReadOnlyMemory<byte>> _payload = [];
     private readonly List<SharedBuffer> _buffers = [];
-    private byte[] _head = GC.AllocateUninitializedArray<byte>(InitialSize, pinned: true);
+    private byte[] _head = GC.AllocateUninitializedArray<byte>(InitialSize);
     private int _headLength = PrefixSize;
     private int _payloadLength;
 
@@ -89,7 +89,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
         _payloadLength = 0;
         _headLength = PrefixSize;
         if (_head.Length > LargestKept)
-            _head = GC.AllocateUninitializedArray<byte>(InitialSize, pinned: true);
+            _head = GC.AllocateUninitializedArray<byte>(InitialSize);
     }
 
     private void EnsureRoom(int sizeHint)
@@ -98,7 +98,7 @@ public sealed class PeerFrame : IBufferWriter<byte>
         if (needed <= _head.Length)
             return;
 
-        byte[] larger = GC.AllocateUninitializedArray<byte>(Math.Max(needed, _head.Length * 2), pinned: true);
+        byte[] larger = GC.AllocateUninitializedArray<byte>(Math.Max(needed, _head.Length * 2));
         _head.AsSpan(0, _headLength).CopyTo(larger);
         _head = larger;
     }

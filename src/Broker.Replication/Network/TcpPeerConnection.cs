@@ -15,7 +15,7 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
     private const int ReceiveSize = 64 * 1024;
 
     private readonly GatheredSend _gatheredSend = new(socket);
-    private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(ReceiveSize, pinned: true);
+    private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(ReceiveSize);
     private volatile bool _disposed;
     private int _from;
     private int _to;

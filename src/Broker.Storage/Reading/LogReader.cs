@@ -35,7 +35,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
                 plan = PlanPiece(request, into);
             }
 
-            if (plan.Segment.Index is null)
+            if (plan.NeedsIndex)
                 files.TryLoadIndex(plan.Segment, state);
             else if (plan.End <= plan.Start.Position)
                 return ReadOutcome.Ok;
@@ -180,5 +180,9 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
 
     /// <param name="Written">Frames beyond this index do not count: they may have been truncated.</param>
     private readonly record struct Plan(
-        Segment Segment, IndexRecord Start, long End, LogIndex Written, int Truncations);
+        Segment Segment, IndexRecord Start, long End, LogIndex Written, int Truncations)
+    {
+        /// <summary>As of the planning: another thread may have loaded or unloaded the index since.</summary>
+        public bool NeedsIndex => End == 0;
+    }
 }
