@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// <param name="timeoutTicks">The next batch wakes after this long even without responses.</param>
 internal sealed class ReturningPeer(BrokerId broker, IEnumerable<GroupOwner> groups, int timeoutTicks)
 {
-    private const int BatchSize = 512;
+    public const int BatchSize = 512;
 
     private readonly Queue<GroupOwner> _waiting = new(groups.Where(group => group.Core.SleepsWithout(broker)));
     private readonly List<(GroupOwner Group, long WokenAt)> _woken = [];

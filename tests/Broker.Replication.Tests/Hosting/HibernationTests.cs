@@ -26,6 +26,26 @@ public sealed class HibernationTests
     }
 
     [Fact]
+    [Trait("Tier", "Default")]
+    public async Task A_restarted_broker_rejoins_more_sleeping_groups_than_one_batch_wakes()
+    {
+        const int Groups = (2 * ReturningPeer.BatchSize) + 2;
+        await using TestCluster cluster =
+            await TestCluster.StartAsync(Sleepy with { Host = Sleepy.Host with { OwnerLoops = 1 } }, Groups);
+        await AllSleepAsync(cluster, Groups);
+        TestBroker restarted = cluster.Brokers[2];
+        Replica[] others = [.. cluster.Brokers.Take(2).SelectMany(broker => broker.Host.Replicas)];
+        await restarted.KillAsync();
+        await Eventually.BecomesTrue(
+            () => others.Count(replica => replica is { IsAsleep: true, Status.InSync.Length: 2 }) == Groups);
+
+        await cluster.RestartAsync(restarted);
+
+        await Eventually.BecomesTrue(() => others.Concat(restarted.Host.Replicas)
+            .Count(replica => replica is { IsAsleep: true, Status.InSync.Length: 3 }) == Groups);
+    }
+
+    [Fact]
     public async Task A_linearizable_read_of_a_sleeping_group_is_answered()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(Sleepy);

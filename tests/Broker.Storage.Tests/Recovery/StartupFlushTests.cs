@@ -30,6 +30,24 @@ public sealed class StartupFlushTests : IDisposable
         Assert.Throws<FlushFailedException>(() => Recover(resources));
     }
 
+    [Fact]
+    public void An_idle_log_opens_without_a_change_to_its_files_and_stores_its_index_later()
+    {
+        LogResources resources = Restart();
+        List<string> changed = [];
+        int lookups = 0;
+        _disk.BeforeOperation = (_, path) => changed.Add(path);
+        _disk.BeforeLookup = () => lookups++;
+
+        using var log = PartitionLog.Open(resources, _bench.LogPath, LogBench.Group, LogBench.Life, _bench.Options);
+
+        Assert.DoesNotContain(changed, path => path.StartsWith(_bench.LogPath, StringComparison.Ordinal));
+        Assert.Equal(0, lookups);
+        log.Close();
+        string index = changed.Last(path => path.EndsWith(".index", StringComparison.Ordinal));
+        Assert.Equal(2 * IndexRecord.Size, _disk.Contents(index).Length);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -17,6 +17,10 @@ internal sealed class ScrubTrial(ReplicaWorld world)
 
         ReplicaSeat victim =
             world.Seats.FirstOrDefault(seat => seat.IsRotten) ?? world.Seats[world.Seed % world.Seats.Count];
+
+        // A segment that is about to be deleted would never be scrubbed.
+        world.RunUntil(world.Options.Recovery, () => world.Groups.TrueForAll(
+            group => victim.Find(group)?.Log.HasSegmentBelowStart != true));
         List<(GroupRecord Group, Replica Before)> damaged =
             [.. world.Groups.Where(group => victim.Decay(group, butNewest: 2)).Select(group => Of(victim, group))];
         bool met = world.RunUntil(world.Options.Recovery, () => damaged.TrueForAll(
