@@ -176,6 +176,10 @@ internal sealed class DeliveryMachine
     {
         _counts.Add(kind, records);
         LastLoss = records > 0 ? _uptime : LastLoss;
+
+        // The ledger cannot distinguish a discarded dead letter from an accepted one, so all count again.
+        if (kind == DeliveryEvent.Discarded && records > 0)
+            Ledger.TakesDeadLetters = false;
     }
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>

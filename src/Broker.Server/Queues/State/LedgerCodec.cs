@@ -69,7 +69,7 @@ internal static class LedgerCodec
                 ledger.AddHold(producer, run.First, run.End, run.Value);
         }
 
-        (ledger.IsProvisional, ledger.Sent, ledger.Transfer) = (false, new(), null);
+        (ledger.IsProvisional, ledger.TakesDeadLetters, ledger.Sent, ledger.Transfer) = (false, false, new(), null);
         if ((code & ExtensionFlag) != 0)
             ReadExtension(reader, ledger);
         ledger.Set(0, start, RecordState.Finished);

@@ -93,13 +93,13 @@ internal sealed class LocalReads(
             if (machine is null)
                 return share.IsClosed ? new(part.Index, ErrorCode.NotLeaderOrFollower) : read with { Ranges = ranges };
 
-            // A redrive passes for good what it does not see here, and a transaction may yet abort.
-            bool showsHeld = machine.Ledger.TakesDeadLetters;
+            // A redrive passes for good what it does not see here, and a transaction may abort or a discard follow.
+            bool showsAll = machine.Ledger.TakesDeadLetters;
             ranges.Clear();
             for (long at = Math.Max(first, machine.Ledger.Start); at < end;)
             {
                 OffsetRun<RecordState> run = machine.Ledger.At(at);
-                if (run.Value.Status == RecordStatus.Available || (showsHeld && run.Value.Status == RecordStatus.Held))
+                if (showsAll ? run.Value.Status != RecordStatus.Finished : run.Value.Status == RecordStatus.Available)
                     ranges.Add(new(at, Math.Min(run.End, end) - 1, (short)run.Value.Deliveries));
                 at = run.End;
             }

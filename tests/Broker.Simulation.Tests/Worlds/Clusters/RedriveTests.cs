@@ -108,6 +108,28 @@ public sealed class RedriveTests
     }
 
     [Fact]
+    public void A_dead_letter_that_its_receiver_gives_up_is_still_redriven()
+    {
+        using var world = new QueueWorld();
+        (RoutedWorld brokers, BrokerId entry) = (world.Brokers, world.Entry);
+        world.Send("a");
+        Work(brokers, entry, world.Queue, Settlement.Reject);
+        Assert.Equal(["a"], Work(brokers, entry, world.Resolve("jobs.dlq"), Settlement.Reject));
+        foreach (var seat in brokers.World.Seats)
+        {
+            seat.Kill();
+            seat.Start();
+        }
+
+        brokers.Until(brokers.World.AllReady);
+
+        Assert.Equal(1, Step(Step(null).Cursor).Redriven);
+
+        RedriveResponse Step(string? cursor) => brokers.Finish(
+            brokers.Start(entry, QueueOperations.Redrive, new RedriveStepRequest("jobs") { Cursor = cursor }));
+    }
+
+    [Fact]
     public void Records_that_an_operator_skipped_do_not_count_as_copied() =>
         Assert.Equal(7, RedriveCursor.CopiedFrom((7, "")));
 

@@ -178,6 +178,10 @@ internal sealed class Redriver(
         ReadPosition[] next = [new(partition, start)];
         bool skipsReceived = await contents.HasReceiversAsync(call, source, partition);
         IReadOnlyList<IncomingRecord> page = await ReadAsync(session, source, next, BatchRecords, skipsReceived);
+
+        // The group may have discarded a record, or been reset, just before the read.
+        if (skipsReceived && !await contents.HasReceiversAsync(call, source, partition))
+            page = await ReadAsync(session, source, next = [new(partition, start)], BatchRecords);
         if (next[0].Offset == start)
             throw new AdminException(ErrorCode.LeaderNotAvailable, $"{source.Name}-{partition} is unavailable");
 
