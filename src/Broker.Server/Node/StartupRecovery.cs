@@ -10,7 +10,7 @@ namespace Broker.Server.Node;
 // The steps, each durable before the next. After a crash, the next start repeats them from the stored inventories.
 //   1. store this survivor's inventory; it is served to the others from then on, across restarts
 //   2. fetch and store the other survivors' inventories
-//   3. adopt the new cluster id; until here, deleting recovery/ cancels the recovery
+//   3. adopt the new cluster id; until here, deleting recovery/ cancels the recovery, unless it is required
 //   4. apply the plan to the partitions and the metadata log
 //   5. delete the request
 
@@ -53,6 +53,13 @@ internal sealed partial class StartupRecovery
 
         if (_files.Exists(RecoveryFiles.Pending))
             _request = RecoveryCodec.DecodeRequest(_files.Read(RecoveryFiles.Pending));
+        if (_request is null && _files.IsRequired)
+        {
+            throw new DataDirectoryException(
+                $"A recovery has replaced logs in {directory.Root} from the backup, so it cannot rejoin its old "
+                + "cluster. Run 'broker recover' again. If the lost brokers are back, move this directory away and "
+                + "start with an empty one.");
+        }
     }
 
     /// <summary>The cluster id to present to peers.</summary>
@@ -83,6 +90,7 @@ internal sealed partial class StartupRecovery
         ApplyToReplicas(plan, stop);
         store.Replace(_directory.MetadataPath, _self, _directory.First, plan.Metadata);
         _files.Write(RecoveryFiles.LostVoters, RecoveryCodec.Encode(plan.LostVoters));
+        _files.SetRequired(false);
         _files.Delete(RecoveryFiles.Pending);
         LogRecovered(_logger, request.Cluster, request.Survivors, plan.Partitions.Count);
     }

@@ -19,13 +19,19 @@ internal sealed class RecoveryFiles(IFileSystem files, string root)
     /// <summary>The restore from a backup that is writing this data directory, until it is complete.</summary>
     public const string Restoring = "restoring";
 
-    /// <summary>The partition that a recovery is taking from the backup, until it is complete.</summary>
+    /// <summary>The partition that a recovery is taking from the backup, and the path of its surviving log.</summary>
     public const string Downloading = "downloading";
 
     // Format version and CRC-32C.
     private const int HeaderSize = 8;
 
     private readonly string _directory = Path.Combine(root, "recovery");
+
+    // Outside recovery/, which operators delete to cancel a recovery.
+    private readonly string _required = Path.Combine(root, "recovery-required");
+
+    /// <summary>A replica has forgotten its votes, so the broker must not run in its old cluster again.</summary>
+    public bool IsRequired => files.FileExists(_required);
 
     public static string InventoryOf(BrokerId survivor) => $"inventory-{survivor}";
 
@@ -74,8 +80,21 @@ internal sealed class RecoveryFiles(IFileSystem files, string root)
 
     public void Delete(string name)
     {
+        if (!files.DirectoryExists(_directory))
+            return;
         files.DeleteFile(PathOf(name));
         files.FlushDirectory(_directory);
+    }
+
+    public void SetRequired(bool isRequired)
+    {
+        if (isRequired)
+            files.Open(_required, FileMode.OpenOrCreate).Dispose();
+        else if (IsRequired)
+            files.DeleteFile(_required);
+        else
+            return;
+        files.FlushDirectory(root);
     }
 
     public void DeleteAll()

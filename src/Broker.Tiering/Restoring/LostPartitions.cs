@@ -23,6 +23,9 @@ internal sealed class LostPartitions
     private readonly BrokerEnvironment _environment;
     private readonly RecoveryFiles _files;
     private readonly PartitionId? _interrupted;
+
+    // Where the surviving log of the interrupted partition was moved, if it had one.
+    private readonly string _survivingLog = "";
     private readonly PartitionId[] _lost;
     private readonly List<string> _notes = [];
     private readonly HashSet<TopicPartition> _replaced = [];
@@ -35,14 +38,15 @@ internal sealed class LostPartitions
         if (_files.TryRead(RecoveryFiles.Downloading) is { } bytes)
         {
             using BinaryReader reader = BinaryFields.Reader(bytes);
-            _interrupted = reader.ReadPartitionId();
+            (_interrupted, _survivingLog) = (reader.ReadPartitionId(), reader.ReadString());
         }
 
         _lost = recovery.HasBegun ? [] :
         [
             .. from each in recovery.Preview().Partitions
                let id = new PartitionId(recovery.Image.Topics[each.Topic].Id, each.Partition)
-               where (each.Surviving.Count == 0 || id == _interrupted) && each.Topic != InternalTopics.TransactionState
+               where (id == _interrupted ? _survivingLog.Length == 0 : each.Surviving.Count == 0)
+                   && each.Topic != InternalTopics.TransactionState
                select id,
         ];
     }
@@ -107,8 +111,10 @@ internal sealed class LostPartitions
         using var storage =
             new NodeStorage(directory, _environment, DerivedDefaults.Apply(_options, _environment.Limits));
 
-        // The interruption may have come just before a surviving log was moved.
-        if (_interrupted is { } partial && directory.Partitions().Contains(partial))
+        // Without a path, the interruption may have come just before a surviving log was moved.
+        if (_survivingLog.Length > 0)
+            PutBack(_interrupted!.Value);
+        else if (_interrupted is { } partial && directory.Partitions().Contains(partial))
             _notes.Add($"The interrupted download of {CarriedCuts.NameOf(image, partial)} is in {SetAside(partial)}");
 
         foreach (PartitionBackup backup in backups.OrderBy(each => each.Id != _interrupted))
@@ -129,9 +135,19 @@ internal sealed class LostPartitions
         {
             TopicPartition name = CarriedCuts.NameOf(image, backup.Id);
             starting(name, backup.Bytes);
-            _files.Write(RecoveryFiles.Downloading, BinaryFields.Encode(writer => writer.WritePartitionId(backup.Id)));
+            if (replaces || storage.Resources.Journal.Get(backup.Id).Term > Term.Zero)
+                _files.SetRequired(true);
+            RecordDownload(backup.Id, "");
             if (replaces && _replaced.Add(name))
-                _notes.Add($"{name} is taken from the newer backup. Its surviving log is in {SetAside(backup.Id)}");
+            {
+                string path = SetAside(backup.Id);
+                _notes.Add($"{name} is taken from the newer backup. Its surviving log is in {path}");
+
+                // A link or mount point stays, and no directory can be renamed onto it.
+                if (!_environment.Files.DirectoryExists(directory.PartitionPath(backup.Id)))
+                    RecordDownload(backup.Id, Path.GetRelativePath(directory.Root, path));
+            }
+
             using RestoredLog target = LogOf(backup.Id);
             storage.Resources.Journal.Forget(backup.Id);
             if (await new LogDownload(_archive!, backup, target, _ => { }).TryRunAsync(cancellation) is null)
@@ -146,6 +162,24 @@ internal sealed class LostPartitions
             _files.Delete(RecoveryFiles.Downloading);
         }
 
+        // The backup may be unusable by now.
+        void PutBack(PartitionId id)
+        {
+            (IFileSystem files, string kept) = (_environment.Files, Path.Combine(directory.Root, _survivingLog));
+            if (!files.DirectoryExists(kept))
+                return;
+
+            directory.MakePartition(id);
+            files.DeleteDirectory(SetAside(id));
+            storage.Resources.Journal.Flush();
+            string path = directory.MakePartition(id);
+            files.DeleteDirectory(path);
+            files.Rename(kept, path);
+            files.FlushDirectory(Path.GetDirectoryName(path)!);
+            files.FlushDirectory(Path.GetDirectoryName(kept)!);
+            _notes.Add($"{CarriedCuts.NameOf(image, id)} got its surviving log back");
+        }
+
         string SetAside(PartitionId id)
         {
             string path = storage.SetAside(id);
@@ -156,7 +190,14 @@ internal sealed class LostPartitions
         RestoredLog LogOf(PartitionId id) => new(directory, storage.Resources, image.FindTopic(id.Topic)!, id);
     }
 
-    /// <summary>Whether the backup would win an election against the log, and is intact. Closes the log.</summary>
+    private void RecordDownload(PartitionId id, string survivingLog) =>
+        _files.Write(RecoveryFiles.Downloading, BinaryFields.Encode(writer =>
+        {
+            writer.WritePartitionId(id);
+            writer.Write(survivingLog);
+        }));
+
+    /// <summary>Whether the backup would win an election against the log, fits and is intact. Closes the log.</summary>
     private async Task<bool> IsBetterAsync(PartitionBackup backup, RestoredLog local, CancellationToken cancellation)
     {
         Offset start;
@@ -167,8 +208,11 @@ internal sealed class LostPartitions
             start = local.Log.SendableOffset;
         }
 
+        // The surviving log keeps its space.
+        long free = _environment.Files.AvailableBytes(_recovery.Directory.PartitionPath(backup.Id));
         string? problem = backup.OmitsTiered && !_recovery.Image.FindTopic(backup.Id.Topic)!.Settings.IsTiered
             ? "it is tiered, unlike the topic in the local metadata"
+            : backup.Bytes + _options.DiskReserveBytes > free ? "the disk has too little free space for both"
             : null;
         await new ObjectWalk(_archive!, (lost, _) => problem ??= $"{lost.Name} is corrupt or missing")
         {

@@ -179,26 +179,51 @@ public sealed class IncompleteRestoreTests
         await site.NextPointAsync(carried: 1);
         await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
         BackupObject chunk = BackupOf(await site.Archive.ReadPointAsync(null, Token), "corrupt").Chunks[0].Object;
+        await InterruptAsync("orders");
+
+        // An interrupted replacement leaves the surviving log to a recovery without the backup.
+        await InterruptAsync("corrupt");
+        Assert.Equal(["corrupt-0 got its surviving log back"], await RecoverAsync(usesBackup: false));
         site.Corrupt(chunk.Key, chunk.Position);
-        using (var cancel = new CancellationTokenSource())
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => RecoverAsync(cancel.Cancel, cancel.Token));
-        await RecoverAsync(() => { }, Token);
+        Assert.Contains(await RecoverAsync(), note => note.Contains("corrupt-0 keeps its surviving log"));
+
+        // Its votes are gone, so the recovery cannot be cancelled.
+        Directory.Delete(Path.Combine(cluster[1].Options.DataDirectory, "recovery"), recursive: true);
+        cluster[1].Start();
+        await UntilAsync("the refusal", () => Task.FromResult(!cluster[1].IsRunning));
+        Assert.Contains("cannot rejoin", (await cluster[1].Exited)?.Message);
+        await RecoverAsync();
 
         cluster[1].Start();
         await UntilAsync("the recovery", () => Task.FromResult(cluster[1].Node.IsReady || !cluster[1].IsRunning));
+        await cluster[1].RestartAsync(Token);
+        await UntilAsync("the restart", () => Task.FromResult(cluster[1].Node.IsReady || !cluster[1].IsRunning));
+        Assert.Null(cluster[1].IsRunning ? null : await cluster[1].Exited);
         await using BrokerClient reader = await cluster.ConnectAsync(Token);
         Assert.Equal(["0", "1", "2"], (await ReadAsync(reader, "orders", 3)).Select(each => each.Value));
         Assert.Equal(["replicated", "missed"], (await ReadAsync(reader, "lagging")).Select(each => each.Value));
         Assert.Equal(["replicated"], (await ReadAsync(reader, "corrupt")).Select(each => each.Value));
 
-        async Task RecoverAsync(Action downloading, CancellationToken cancellation)
+        Task InterruptAsync(string topic) =>
+            Assert.ThrowsAnyAsync<OperationCanceledException>(() => RecoverAsync(stopsAt: topic));
+
+        async Task<IReadOnlyList<string>> RecoverAsync(string? stopsAt = null, bool usesBackup = true)
         {
+            using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Token);
             using var recovery = ClusterRecovery.Open(cluster[1].Options, site.NewEnvironment(), [new BrokerId(1)]);
             var lost = new LostPartitions(recovery, cluster[1].Options, site.NewEnvironment());
-            await lost.PlanAsync(site.Archive, cancellation);
-            Assert.Equal(2, recovery.Preview().Partitions.Count(lost.IsInBackup));
-            await lost.AcceptAsync((_, _) => downloading(), cancellation);
-            Assert.Contains(lost.Notes, note => note.Contains("corrupt-0 keeps its surviving log"));
+            if (usesBackup)
+                await lost.PlanAsync(site.Archive, Token);
+            if (stopsAt is not null)
+                Assert.Equal(2, recovery.Preview().Partitions.Count(lost.IsInBackup));
+            await lost.AcceptAsync(CancelAt, cancel.Token);
+            return lost.Notes;
+
+            void CancelAt(TopicPartition partition, long _)
+            {
+                if (partition.Topic == stopsAt)
+                    cancel.Cancel();
+            }
         }
     }
 
