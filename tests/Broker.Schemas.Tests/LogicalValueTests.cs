@@ -30,6 +30,7 @@ public sealed class LogicalValueTests
     [InlineData("{'type':{'type':'bytes'},'logicalType':'decimal','precision':4}", "'12'", "12")]
     [InlineData($"['null',{Price}]", "{'bytes':'12.50'}", "12.50")]
     [InlineData($"[{Price},'string']", "'n/a'", "{'string':'n/a'}")]
+    [InlineData($"[{Price},{{'type':'map','values':'string'}}]", "{'hex':'12'}", "{'map':{'hex':'12'}}")]
     [InlineData($"[{Date},'string']", "'2030-01-31'", "{'string':'2030-01-31'}")]
     [InlineData($"['double',{Price}]", "1234567890123456.78", "{'bytes':1234567890123456.78}")]
     [InlineData("['float','long']", "16777217", "{'long':16777217}")]

@@ -31,6 +31,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
     {
         (JsonValueKind.String, not AvroKind.String) when branch.Logical is not null =>
             AvroLogicalValues.IsBinary(branch) && AvroLogicalValues.IsByteString(branch, value) ? 0 : 1,
+        (JsonValueKind.Object, AvroKind.Bytes or AvroKind.Fixed) => 1,
         (JsonValueKind.Number, AvroKind.Double) when JsonNumber.IsRounded(value, single: false) => 1,
         (JsonValueKind.Number, AvroKind.Float) when JsonNumber.IsRounded(value, single: true) => 2,
         _ => 0,
@@ -232,7 +233,8 @@ internal sealed class AvroFromJson(WorkBudget budget)
         }
 
         var branches = Enumerable.Range(0, union.Children.Length);
-        if (!isDefault && !union.IsOptional && value.ValueKind is JsonValueKind.Number or JsonValueKind.String)
+        if (!isDefault && !union.IsOptional &&
+            (value.ValueKind is JsonValueKind.Number or JsonValueKind.String || AvroLogicalValues.IsHex(value)))
         {
             Spend(union.Children.Length * (1L + (JsonMarshal.GetRawUtf8Value(value).Length / 64)) / 4);
             branches = branches.OrderBy(index => LossOf(union.Children[index], value));

@@ -19,6 +19,10 @@ internal static class AvroLogicalValues
         type is { Logical.IsAmount: true } or { Logical.Name: "uuid", Size: 16 }
             or { Logical.Name: "duration", Size: 12 };
 
+    public static bool IsHex(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1 &&
+        value.TryGetProperty(Hex, out var hex) && hex.ValueKind == JsonValueKind.String;
+
     public static bool LooksLikeBytes(AvroType type, string text) => !type.Logical!.IsAmount
         ? text.AsSpan().ContainsAnyExceptInRange(' ', '~')
         : text.Any(letter => char.IsControl(letter) && letter is not ('\t' or '\n' or '\r')) ||
@@ -106,13 +110,12 @@ internal static class AvroLogicalValues
 
     private static byte[]? FromHex(AvroType type, JsonElement value)
     {
-        if (value.GetPropertyCount() != 1 || !value.TryGetProperty(Hex, out var hex) ||
-            hex.ValueKind != JsonValueKind.String)
+        if (!IsHex(value))
         {
             return null;
         }
 
-        string digits = hex.GetString()!;
+        string digits = value.GetProperty(Hex).GetString()!;
         byte[] bytes = new byte[digits.Length / 2];
         return Convert.FromHexString(digits, bytes, out _, out _) == OperationStatus.Done &&
             (type.Kind == AvroKind.Bytes || bytes.Length == type.Size)
