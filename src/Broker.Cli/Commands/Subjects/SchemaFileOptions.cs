@@ -56,16 +56,14 @@ internal sealed class SchemaFileOptions
 
     /// <summary>
     /// Whether two arguments are SUBJECT FILE. A subject may be an import path, but a mistyped file name must not
-    /// become one, so a missing schema file beside the second, or in a folder that exists, stays an error.
+    /// become one, so a subject with a schema's extension must be a URL or have the name of its file.
     /// </summary>
     internal static bool IsSubject(string first, string second)
     {
         if (IsFile(first))
             return IsFile(second) && Path.GetFullPath(first) == Path.GetFullPath(second);
-        string? folder = Path.GetDirectoryName(first);
         return !SchemaFormats.TryFromFileName(first, out _) || second == RecordInput.StandardInput
-            || Path.GetFileName(first) == Path.GetFileName(second)
-            || (IsFile(second) && folder != Path.GetDirectoryName(second) && !Directory.Exists(folder));
+            || Path.GetFileName(first) == Path.GetFileName(second) || first.Contains("://", StringComparison.Ordinal);
     }
 
     private static bool IsFile(string path) => path == RecordInput.StandardInput || File.Exists(path);

@@ -102,9 +102,10 @@ public sealed class SchemaCommandTests(CliFixture cli) : IDisposable
     {
         string file = Write("slot.proto", "");
 
-        string[] subjects = ["slots", "yard/slot.proto", "other.proto", "https://example.com/a.json", file];
+        string[] subjects = ["slots", "yard/slot.proto", "slot.proto", "https://example.com/a.json", file];
         Assert.All(subjects, subject => Assert.True(SchemaFileOptions.IsSubject(subject, file)));
         Assert.True(SchemaFileOptions.IsSubject("slot.proto", "-"));
+        Assert.All(["typo.proto", "typo/crate.proto"], typo => Assert.False(SchemaFileOptions.IsSubject(typo, file)));
         Assert.False(SchemaFileOptions.IsSubject(Write("crate.proto", ""), file));
         Assert.False(SchemaFileOptions.IsSubject(Path.Combine(_files.FullName, "typo.proto"), file));
     }
