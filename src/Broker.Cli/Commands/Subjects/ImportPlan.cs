@@ -6,6 +6,11 @@ namespace Broker.Cli.Commands.Subjects;
 /// <summary>The changes that make a target registry contain a source, and the conflicts that prevent them.</summary>
 internal sealed class ImportPlan
 {
+    private const int IdGap = 1_000_000;
+
+    /// <summary>The registry does not continue after imported ids above two billion.</summary>
+    private const int MaxReservedId = 2_000_000_000;
+
     /// <summary>The settings that are copied besides the level, with their values. The first is the default.</summary>
     private static readonly Dictionary<string, string[]> Copied = new()
     {
@@ -72,21 +77,30 @@ internal sealed class ImportPlan
     /// <summary>The versions of the source that the target has too, and that neither has deleted.</summary>
     public List<StoredVersion> Shared { get; } = [];
 
-    /// <summary>Whether the target may later assign the id of a schema that is not copied.</summary>
-    public bool LeavesIdsFree
+    /// <summary>
+    /// The id after which the target must continue, or null if it cannot assign the id of a schema that is not copied.
+    /// The gap covers subjects that were not read, and what the source registers until the next import.
+    /// </summary>
+    public int? IdToReserve
     {
         get
         {
-            int highest = Additions.Select(each => each.Entry.Id).Concat(_targetIds.Keys).DefaultIfEmpty().Max();
-            return _skipped.Where(key => _source.Versions[key].Entry.Id > highest).Select(key => key.Subject)
-                .Concat(_source.LeftOut).Concat(_source.Unreadable.Keys).Any(subject => !IsInContext(subject));
+            int used = Highest(Additions.Select(each => each.Entry.Id).Concat(_targetIds.Keys));
+            int known = Highest(_source.Versions.Values
+                .Where(each => !IsInContext(each.Entry.Subject)).Select(each => each.Entry.Id));
+            bool hasUnread = !_source.LeftOut.Concat(_source.Unreadable.Keys).All(IsInContext);
+            int reserved = Math.Min(((known / IdGap) + 2) * IdGap, MaxReservedId);
+            return used < (hasUnread ? reserved : known) ? reserved : null;
+
+            static int Highest(IEnumerable<int> ids) => ids.Where(id => id <= MaxReservedId).DefaultIfEmpty().Max();
         }
     }
 
     /// <summary>The number of versions that the target already has.</summary>
     public int Present { get; private set; }
 
-    public bool HasChanges => Additions.Count + Deletions.Count + Levels.Count + Settings.Count > 0;
+    public bool HasChanges => Additions.Count + Deletions.Count + Levels.Count + Settings.Count > 0
+        || IdToReserve is not null;
 
     public IEnumerable<string> Changes =>
     [

@@ -59,9 +59,10 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         bool isBlocked = isReadOnly || (plan.Conflicts.Count > 0 && !scope.SkipsConflicts);
         bool applies = !isBlocked && !parsed.GetValue(_plan);
         List<string> failures = [];
+        ImportWriter writer = new(target, token);
         if (applies && plan.HasChanges)
         {
-            failures = await new ImportWriter(target, token).ApplyAsync(plan, mode);
+            failures = await writer.ApplyAsync(plan, mode);
             rest = await PlanAsync();
             failures.AddRange(rest.Conflicts.Except(plan.Conflicts).Concat(rest.Changes.Intersect(plan.Changes))
                 .Select(each => $"the target still differs from the source: {each}"));
@@ -71,8 +72,8 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         if (applies)
             await lookups.RunAsync(rest.Shared, token);
         plan.Warnings.AddRange(lookups.Warnings);
-        if (!isBlocked && plan.LeavesIdsFree)
-            plan.Warnings.Add("new schemas may get the ids of those that were left out; import them first");
+        if (!isBlocked && (applies ? writer.ReservedId : plan.IdToReserve) is { } reserved)
+            plan.Warnings.Add($"new schemas will get ids above {reserved}, to reserve the ids that are left out");
         if (mode == RegistryMode.Import)
             plan.Warnings.Add($"the target stays in IMPORT mode; end it with {EndImport}");
 
@@ -101,6 +102,8 @@ internal sealed class ImportSchemasCommand : SchemaCommand
     {
         foreach (string line in plan.Changes.Concat(plan.Conflicts.Select(each => $"skipped: {each}")))
             Console.WriteLine(line);
+        Console.WriteLine("note: registries do not list aliases or other subjects that have only a config; "
+            + "name any with --subject");
         if (lookups is not null)
         {
             lookups.Differences.ForEach(each => Console.WriteLine($"difference: {each}"));

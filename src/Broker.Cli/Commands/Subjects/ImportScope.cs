@@ -1,5 +1,4 @@
 using System.IO.Enumeration;
-using Broker.Cli.Input;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -10,11 +9,12 @@ internal sealed record ImportScope(string[] Included, string[] Excluded, bool Sk
 {
     public static ImportScope All { get; } = new([], [], SkipsConflicts: false);
 
-    /// <exception cref="UsageException">A pattern matches nothing.</exception>
     public IEnumerable<string> Select(IReadOnlyList<string> subjects) =>
-        Array.Find(Included, pattern => !subjects.Any(subject => Matches(pattern, subject))) is { } unused
-            ? throw new UsageException($"--subject {unused}: the source has no such subject")
-            : subjects.Where(subject => Included.Length == 0 || Included.Any(pattern => Matches(pattern, subject)));
+        subjects.Where(subject => Included.Length == 0 || Included.Any(pattern => Matches(pattern, subject)));
+
+    /// <summary>The names that match no listed subject. A subject that has only a config is not listed.</summary>
+    public IEnumerable<string> Unlisted(IReadOnlyList<string> subjects) =>
+        Included.Where(pattern => !Excludes(pattern) && !subjects.Any(subject => Matches(pattern, subject)));
 
     public bool Excludes(string subject) => Excluded.Any(pattern => Matches(pattern, subject));
 

@@ -7,8 +7,13 @@ internal sealed class ImportWriter(ISchemaRegistryClient target, CancellationTok
 {
     public const string EndImport = "`broker schema configure --mode readwrite`";
 
+    private const string Placeholder = "__import_reserved_ids";
+
     private readonly List<string> _failures = [];
     private string _step = "setting the IMPORT mode";
+
+    /// <summary>The id after which the target now continues, if ids were reserved.</summary>
+    public int? ReservedId { get; private set; }
 
     /// <summary>Returns the refused changes, and removes them from the plan.</summary>
     /// <param name="mode">The mode to restore.</param>
@@ -20,6 +25,8 @@ internal sealed class ImportWriter(ISchemaRegistryClient target, CancellationTok
         {
             await target.SetModeAsync(null, RegistryMode.Import, force: true, token);
             await EachAsync(plan.Additions, each => $"importing {each}", each => target.ImportAsync(each.Entry, token));
+            if (plan.IdToReserve is { } id)
+                await EachAsync([id], _ => "reserving the ids that were left out", ReserveAsync);
             await EachAsync(
                 plan.Deletions, each => $"soft-deleting {each}",
                 each => target.DeleteVersionAsync(each.Entry.Subject, each.Entry.Version, token: token));
@@ -62,6 +69,24 @@ internal sealed class ImportWriter(ISchemaRegistryClient target, CancellationTok
         }
 
         changes.RemoveAll(refused.Contains);
+    }
+
+    // The REST API cannot set the next id, but a registry continues after an imported one, even if that is deleted.
+    private async Task ReserveAsync(int id)
+    {
+        IReadOnlyList<string> subjects = await target.ListSubjectsAsync(Placeholder, includeDeleted: true, token);
+        if (subjects.Contains(Placeholder))
+            await DeletePlaceholderAsync();
+        await target.ImportAsync(new(Placeholder, 1, id, new(SchemaType.Avro, "\"null\"")), token);
+        ReservedId = id;
+        await DeletePlaceholderAsync();
+    }
+
+    private async Task DeletePlaceholderAsync()
+    {
+        if (await StoredVersion.ListLiveAsync(target, Placeholder, token) is [_, ..])
+            await target.DeleteSubjectAsync(Placeholder, token: token);
+        await target.DeleteSubjectAsync(Placeholder, permanent: true, token);
     }
 
     // Not cancellable: it must also run after Ctrl-C.

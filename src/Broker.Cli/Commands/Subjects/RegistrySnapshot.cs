@@ -42,6 +42,13 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
         ConcurrentDictionary<string, string> unreadable = [];
         ParallelOptions parallel = new() { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = token };
         IReadOnlyList<string> subjects = await registry.ListSubjectsAsync(includeDeleted: true, token: token);
+        string[] unlisted = [.. scope.Unlisted(subjects)];
+        foreach (string name in unlisted)
+        {
+            if (name.Length == 0 || name.Contains('*') || (await registry.GetConfigAsync(name, token)).Count == 0)
+                throw new UsageException($"--subject {name}: the source has no such subject");
+        }
+
         HashSet<string> unread = [.. subjects];
         IEnumerable<string> wanted = scope.Select(subjects);
         while (wanted.Where(subject => !scope.Excludes(subject) && unread.Remove(subject)).ToList() is [_, ..] due)
@@ -54,7 +61,8 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
             wanted = versions.Values.SelectMany(each => each.Entry.Schema.References).Select(each => each.Subject);
         }
 
-        IEnumerable<string> imported = (source?.Versions ?? versions).Keys.Select(key => key.Subject).Distinct();
+        IEnumerable<string> imported = (source?.Versions ?? versions).Keys.Select(key => key.Subject)
+            .Union(source?.Settings.Keys.Select(key => key.Subject).OfType<string>() ?? unlisted);
         await ForEachAsync(imported, async (subject, cancel) =>
         {
             if (await ReadConfigAsync(subject, cancel) is { } level)

@@ -58,7 +58,7 @@ public sealed class ImportPlanTests
         Assert.Equal(["import a version 1, id 1", "set normalize of a to true"], plan.Changes);
         Assert.Contains("refers to b version 1, which cannot be imported", plan.Conflicts[1]);
         Assert.Contains("compatibilityGroup=major is not supported", Assert.Single(plan.Warnings));
-        Assert.True(plan.LeavesIdsFree);
+        Assert.Equal(2_000_000, plan.IdToReserve);
     }
 
     private static StoredVersion Version(string subject, int id, string text = "\"int\"") =>

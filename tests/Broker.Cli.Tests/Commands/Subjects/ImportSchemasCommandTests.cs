@@ -96,6 +96,24 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal(RegistryMode.ReadWrite, await _target.GetModeAsync(token: Token));
     }
 
+    [Fact]
+    public async Task A_partial_import_reserves_ids_and_copies_a_named_config()
+    {
+        await _source.RegisterAsync("a", Enum("First"), token: Token);
+        await _source.RegisterAsync("b", Enum("Second"), token: Token);
+        await _source.SetCompatibilityAsync("empty", CompatibilityLevel.Full, Token);
+
+        Assert.Contains("no such subject", (await ImportAsync("--subject", "absent")).Error);
+        Assert.Contains("ids above 2000000", (await ImportAsync("--subject", "a")).Error);
+        Assert.Equal(0, (await ImportAsync("--subject", "empty")).Code);
+        Assert.Equal(CompatibilityLevel.Full, await _target.GetCompatibilityAsync("empty", token: Token));
+        Assert.Equal(["a"], await _target.ListSubjectsAsync(includeDeleted: true, token: Token));
+        Assert.Equal(2_000_001, await _target.RegisterAsync("new", Enum("New"), token: Token));
+
+        await _source.RegisterAsync("c", Enum("Third"), token: Token);
+        Assert.Contains("Imported 2 versions", (await ImportAsync()).Success());
+    }
+
     private static SchemaDefinition Enum(string name) =>
         new(SchemaType.Avro, $$"""{"type":"enum","name":"{{name}}","symbols":["A"]}""");
 
