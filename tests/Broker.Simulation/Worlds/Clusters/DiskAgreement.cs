@@ -48,7 +48,11 @@ internal static class DiskAgreement
             if (topic.IsGoing)
                 continue;
             BrokerId[] replicas = [.. image.FindPartition(partition.Id)!.Replicas.Order()];
-            if (!partition.ReplicaCounts.Contains(replicas.Length) || !copies.SequenceEqual(replicas))
+
+            // A reassignment that adds replicas ends between two counts if it drops an offline broker from its target.
+            bool hasValidCount =
+                replicas.Length >= partition.ReplicaCounts.Min && replicas.Length <= partition.ReplicaCounts.Max;
+            if (!hasValidCount || !copies.SequenceEqual(replicas))
             {
                 return $"DeletedOnlyIfCommitted: brokers {string.Join(',', copies)} have data of {partition}, whose "
                     + $"replicas are {string.Join(',', replicas)}";

@@ -317,6 +317,10 @@ internal sealed class ReplicaSeat : Machine
 
     private async Task ReopenAsync(Life life, ReplicaHost host, GroupRecord group, TimeProvider time)
     {
+        // Another reopening is in progress. A broker's reconciler runs only one at a time too.
+        if (host.Find(group.Id) is null)
+            return;
+
         try
         {
             await host.StopAsync(group.Id, delete: false);
