@@ -60,6 +60,10 @@ internal sealed class MetadataHandler(
         if (cluster.MayMissChanges && topics.Any(IsUnknown) && search?.Continue(time) > 0)
         {
             named.UnionWith(cluster.Image.Brokers.Keys.Where(cluster.Image.IsAlive));
+
+            // An admin client reconnects to the controller, and any broker can act as one.
+            response.ControllerId =
+                named.Order().FirstOrDefault(broker => !cluster.IsAlive(broker), response.ControllerId);
             context.Session.End();
         }
 

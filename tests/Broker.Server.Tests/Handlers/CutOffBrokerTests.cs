@@ -16,6 +16,19 @@ public sealed class CutOffBrokerTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
+    [Fact]
+    public async Task An_admin_client_that_keeps_retrying_is_sent_to_a_broker_beyond_the_partition()
+    {
+        _bench.Cluster.MayMissChanges = true;
+        _bench.Cluster.Kill(3);
+        var request = new MetadataRequest { Topics = [new() { Name = "missing" }], AllowAutoTopicCreation = false };
+
+        Assert.Equal(2, (await _bench.AskAsync(request, 9)).ControllerId.Value);
+        _time.Advance(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(3, (await _bench.AskAsync(request, 9)).ControllerId.Value);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
