@@ -197,6 +197,26 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
     }
 
     [Fact]
+    public async Task A_copied_group_header_does_not_move_a_key_of_an_ordinary_topic()
+    {
+        await cluster.Client.Admin.CreateTopicAsync("results", new() { Partitions = 4 }, Token);
+        await using var producer = cluster.Client.CreateProducer<string?, string>();
+        for (int i = 0; i < 6; i++)
+        {
+            var message = new Message("a")
+            {
+                ApplicationProperties = new() { ["broker-group-id"] = $"{i}" },
+                MessageAnnotations = new() { [new Symbol("x-opt-kafka-key")] = "key" },
+            };
+            await SendAsync(await cluster.ConnectAsync(), "topic://results", message);
+
+            ProducerRecord<string?, string> record =
+                new("results", "key", "b") { Headers = [new("broker-group-id", [(byte)i])] };
+            Assert.Equal((2 * i) + 1, (await producer.SendAsync(record, Token)).Offset.Value);
+        }
+    }
+
+    [Fact]
     public async Task Higher_priorities_of_any_protocol_go_first()
     {
         Session session = await cluster.ConnectAsync();

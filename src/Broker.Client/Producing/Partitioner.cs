@@ -19,11 +19,16 @@ internal sealed class Partitioner(ProducerOptions settings)
             return custom.Partition(record.Topic, record.Key, partitions);
         }
 
-        // Before the key, and always murmur2, so that a group has one partition through every protocol.
+        // Always murmur2, so that a group has one partition through every protocol. A header that was only copied from
+        // a job yields to the key, because this topic may be partitioned or compacted by key.
         for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
         {
-            if (record.Headers![i] is (QueueHeaders.GroupId, { Length: > 0 } group))
+            (string name, byte[]? group) = record.Headers![i];
+            if (name == QueueHeaders.GroupId && group is { Length: > 0 }
+                && (record.Key is null || ReferenceEquals(name, DeliverySchedule.OwnGroupId)))
+            {
                 return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
+            }
         }
 
         // librdkafka treats an empty key as no key.

@@ -66,6 +66,10 @@ internal sealed class RecordWriter(
     /// <param name="hasGroups">If not, AMQP messages keep the order of their session, whatever their group.</param>
     private static ReadOnlyMemory<byte>? GroupOf(OutgoingRecord record, bool hasGroups)
     {
+        // Any other topic may be partitioned or compacted by key.
+        if (!hasGroups && record.Key is not null)
+            return null;
+
         for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
         {
             (string name, byte[]? id) = record.Headers![i];
