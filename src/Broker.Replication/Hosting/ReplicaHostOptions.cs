@@ -62,8 +62,8 @@ public sealed record ReplicaHostOptions
 
     /// <summary>
     /// Whether the caller reports with <see cref="ReplicaHost.CompleteStartup"/> that its first replicas have started.
-    /// Until then the host opens logs on extra threads, sends no broker heartbeats, and its replicas wait for a leader
-    /// without a timeout. Idle groups on other brokers therefore keep hibernating.
+    /// Until then the host opens logs on extra threads, sends no broker heartbeats, and its replicas wait longer for
+    /// a leader. Idle groups on other brokers therefore keep hibernating.
     /// </summary>
     public bool HasStartupPhase { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>After startup, this many replicas start their election timeout per tick.</summary>
     private const int ReleasedPerTick = 256;
 
+    /// <summary>A replica is held for at most this many election timeouts, however long other logs take.</summary>
+    private const int MaxHeldTimeouts = 16;
+
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
@@ -21,11 +24,12 @@ internal sealed class OwnerLoop : IDisposable
     private readonly SortedDictionary<PartitionId, GroupOwner> _groups = [];
     private readonly List<GroupOwner> _ticked = [];
     private readonly List<GroupOwner> _touched = [];
-    private readonly Queue<GroupOwner> _held = new();
+    private readonly Queue<(GroupOwner Group, long Until)> _held = new();
     private readonly List<ReturningPeer> _returning = [];
     private List<ReplicaEvent> _incoming = [];
     private List<ReplicaEvent> _taken = [];
     private int _ticks;
+    private long _now;
     private volatile bool _failed;
 
     public OwnerLoop(string name, IScheduler scheduler, OwnerLoopParts parts, Action<Exception> fatal)
@@ -91,7 +95,7 @@ internal sealed class OwnerLoop : IDisposable
         _groups.Add(group.Id, group);
         group.IsHeld = IsStarting;
         if (group.IsHeld)
-            _held.Enqueue(group);
+            _held.Enqueue((group, _now + (MaxHeldTimeouts * Beats.TimeoutTicks)));
         TickIfNeeded(group);
     }
 
@@ -199,8 +203,10 @@ internal sealed class OwnerLoop : IDisposable
         foreach (BrokerId peer in Beats.Tick())
             PeerLost(peer);
 
-        for (int i = 0; !IsStarting && i < ReleasedPerTick && _held.TryDequeue(out GroupOwner? held); i++)
+        _now++;
+        for (int i = 0; i < ReleasedPerTick && _held.TryPeek(out var next) && (!IsStarting || _now >= next.Until); i++)
         {
+            GroupOwner held = _held.Dequeue().Group;
             held.IsHeld = false;
             TickIfNeeded(held);
         }

@@ -87,6 +87,7 @@ internal sealed class ReplicaPort(Replica replica, Partition partition) : IParti
         SegmentJitter = Duration(settings.SegmentJitterMs),
         FlushRecords = settings.FlushMessages,
         FlushInterval = Duration(settings.FlushMs),
+        KeepsIndexes = settings.MaxBacklogBytes >= 0,
     };
 
     private static long MaxSegmentBytes(TopicSettings settings) => settings switch

@@ -9,7 +9,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     /// <summary>Whether the handle was opened with O_DIRECT.</summary>
     public bool IsDirect { get; init; }
 
-    /// <summary>Opens the descriptor of a direct append. Null once one has failed, or if they are disabled.</summary>
+    /// <summary>Opens the descriptor of a direct append. Null if those are disabled.</summary>
     public Func<string, int>? OpenDirect { get; set; }
 
     public long Length => RandomAccess.GetLength(handle);
@@ -102,7 +102,6 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
         }
 
         // If the disk is full or broken, this write or its flush reports it.
-        OpenDirect = null;
         Write(pieces, position);
     }
 

@@ -12,10 +12,16 @@ internal sealed class IndexBudget(long bytes)
     private readonly Lock _gate = new();
     private readonly HashSet<LogState> _logs = [];
 
-    public void Join(LogState log)
+    /// <summary>Call when a log opens, and when its options change.</summary>
+    public void Configure(LogState log, LogOptions options)
     {
         lock (_gate)
-            _logs.Add(log);
+        {
+            if (options.KeepsIndexes || log.IsClosed)
+                _logs.Remove(log);
+            else
+                _logs.Add(log);
+        }
     }
 
     public void Leave(LogState log)

@@ -29,6 +29,9 @@ public sealed record LogOptions
     /// </summary>
     public long KeptInPageCache { get; init; } = 32L << 20;
 
+    /// <summary>Whether loaded indexes stay in memory, for a log whose size from an offset must stay exact.</summary>
+    public bool KeepsIndexes { get; init; }
+
     /// <summary>The age at which this segment rolls. The jitter is a hash, so that it survives a restart.</summary>
     internal TimeSpan RollAgeOf(Segment segment)
     {

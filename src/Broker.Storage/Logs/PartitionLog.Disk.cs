@@ -92,7 +92,11 @@ public sealed partial class PartitionLog
     public void RecordProgress(LogIndex stored) => _resources.Journal.Progress.RecordLog(Group, stored);
 
     /// <summary>Any thread. Sets new options, which take effect with the next round of writes.</summary>
-    public void Configure(LogOptions options) => _given = options;
+    public void Configure(LogOptions options)
+    {
+        _given = options;
+        _resources.Indexes.Configure(_state, options);
+    }
 
     /// <summary>
     /// DISK. Deletes the segments below the log start, as far as a checkpoint covers their entries. Rolls the active

@@ -70,7 +70,7 @@ public sealed partial class PartitionLog : IDisposable
         _scrub = new LogScrub(_files, _state, OnDamage);
         _pieces = new SegmentPieces(_files, _state, OnDamage);
         resources.TailCache.Join(this);
-        resources.Indexes.Join(_state);
+        resources.Indexes.Configure(_state, options);
     }
 
     /// <summary>
@@ -191,7 +191,6 @@ public sealed partial class PartitionLog : IDisposable
     public void Dispose()
     {
         _resources.TailCache.Leave(this);
-        _resources.Indexes.Leave(_state);
         _writer.Abandon();
         lock (_state.Gate)
         {
@@ -199,6 +198,7 @@ public sealed partial class PartitionLog : IDisposable
             _state.ClearTail();
         }
 
+        _resources.Indexes.Leave(_state);
         _consumerReads.ReleaseCached();
         _files.Forget(_state.Segments);
     }

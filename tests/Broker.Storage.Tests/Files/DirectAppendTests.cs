@@ -42,7 +42,6 @@ public sealed class DirectAppendTests : IDisposable
         file.Flush();
         file.DropCacheBehind(0, bytes.Length);
         Assert.True(read.AsSpan(0, file.Read(read, 0)).SequenceEqual(bytes.AsSpan(0, length)));
-        Assert.Equal(refused == "nothing", file.OpenDirect is not null);
     }
 
     [Theory]

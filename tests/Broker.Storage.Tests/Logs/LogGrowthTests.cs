@@ -35,6 +35,12 @@ public sealed class LogGrowthTests
         _disk.BeforeLookup = () => lookups++;
         log.ReadBatches(Offset.Zero, new Offset(Entries), 1 << 20, true, slices);
         Assert.InRange(lookups, Entries / 2, Entries);
+
+        long backlog = log.BytesFrom(new Offset(1));
+        log.Configure(bench.Options with { KeepsIndexes = true });
+        resources.Indexes.Trim();
+        resources.Indexes.Trim();
+        Assert.Equal(backlog, log.BytesFrom(new Offset(1)));
     }
 
     [Theory]

@@ -73,6 +73,23 @@ public sealed class OfflineReplicaTests
     }
 
     [Fact]
+    public void A_group_elects_a_leader_although_other_logs_are_slow_to_open_on_every_broker()
+    {
+        using Scenario scenario = Hibernating();
+        foreach (ReplicaSeat seat in scenario.Seats)
+        {
+            seat.Kill();
+            seat.OpeningTime = TimeSpan.FromSeconds(20);
+            seat.Start();
+        }
+
+        scenario.For(35_000);
+
+        Assert.DoesNotContain(scenario.Seats, seat => seat.IsComplete);
+        Assert.Contains(scenario.Seats, seat => seat.Find(scenario.Group)!.Status.IsLeaderReady);
+    }
+
+    [Fact]
     public void A_replica_that_returns_within_the_same_session_catches_up()
     {
         using Scenario scenario = Hibernating();
