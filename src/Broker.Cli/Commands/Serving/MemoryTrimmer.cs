@@ -23,6 +23,7 @@ internal sealed class MemoryTrimmer : IDisposable
     /// <summary>Writes allocate little, so only their CPU time shows that a collection would delay them.</summary>
     private static readonly TimeSpan IdleCpuTime = Interval / 10;
 
+    private readonly HeapGrowth _growth = new();
     private readonly Timer _timer;
     private long _allocated;
     private TimeSpan _cpuTime;
@@ -41,7 +42,12 @@ internal sealed class MemoryTrimmer : IDisposable
         (_allocated, _cpuTime, _idleIntervals) = (allocated, cpuTime, isIdle ? _idleIntervals + 1 : 0);
         bool hasGrown = _idleIntervals >= IdleIntervals && Environment.WorkingSet >= _settledBytes + MinGrowthBytes;
         if (!hasGrown && !(_awaitsExpiry && _idleIntervals >= ExpiredIntervals))
+        {
+            if (_growth.IsCollectionDue(GC.GetTotalMemory(forceFullCollection: false)))
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
             return;
+        }
+
         _awaitsExpiry = _idleIntervals < ExpiredIntervals;
 
         GCGenerationInfo old = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration];
