@@ -18,14 +18,9 @@ public sealed class MoveLimitTests
     [InlineData(2)]
     public void No_more_partitions_are_filled_at_once_than_the_setting_says(int limit)
     {
-        var world = new ClusterWorld(11, Calm) { MovesAtOnce = limit };
+        ClusterWorld world = WithBusyLeader(limit);
         try
         {
-            world.StartAll();
-            Assert.True(world.RunUntil(Patience, world.AllReady));
-            world.Workload.Begin();
-            Assert.True(world.RunUntil(Patience, () => MostLed(world) > limit + 1));
-
             Dictionary<PartitionLedger, BrokerId[]> targets = world.Workload.Live()
                 .ToDictionary(partition => partition, partition => Swapped(world.ReplicasOf(partition.Id)));
             foreach ((PartitionLedger partition, BrokerId[] target) in targets)
@@ -44,6 +39,24 @@ public sealed class MoveLimitTests
         {
             world.End();
         }
+    }
+
+    // The workload draws its topics at random, so not every seed gives one broker enough partitions.
+    private static ClusterWorld WithBusyLeader(int limit)
+    {
+        for (int seed = 11; seed < 31; seed++)
+        {
+            var world = new ClusterWorld(seed, Calm) { MovesAtOnce = limit };
+            world.StartAll();
+            Assert.True(world.RunUntil(Patience, world.AllReady));
+            world.Workload.Begin();
+            if (world.RunUntil(Patience / 6, () => MostLed(world) > limit + 1))
+                return world;
+            world.End();
+            Assert.Null(world.Findings.First);
+        }
+
+        throw new InvalidOperationException("No seed gives one broker enough partitions to lead.");
     }
 
     private static int MostLed(ClusterWorld world) => world.Seats.Max(
