@@ -1,7 +1,7 @@
 using Broker.Cli.Commands.Serving;
 using Xunit;
 
-namespace Broker.Cli.Tests.Commands;
+namespace Broker.Cli.Tests.Commands.Serving;
 
 public sealed class HeapGrowthTests
 {
