@@ -31,15 +31,9 @@ internal sealed class PageSlab
 
     public PageSlab()
     {
-        HeapGuard.BeforeAllocation(ArrayBytes);
-        _bytes = GC.AllocateUninitializedArray<byte>(ArrayBytes, pinned: true);
-        nint first = Marshal.UnsafeAddrOfPinnedArrayElement(_bytes, 0);
-        _start = (int)(-first & (PageBytes - 1));
-        _address = first + _start;
-
-        // The heap may have used this memory before, with small pages.
-        ResidentPages.PreferHuge(_address, Bytes, true);
-        ResidentPages.TryRelease(_address, Bytes);
+        ArraySegment<byte> pages = AlignedMemory.AllocateHugePages(Pages);
+        (_bytes, _start) = (pages.Array!, pages.Offset);
+        _address = Marshal.UnsafeAddrOfPinnedArrayElement(_bytes, _start);
         ByArray.Add(_bytes, this);
     }
 

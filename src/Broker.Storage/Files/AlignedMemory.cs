@@ -15,17 +15,21 @@ internal static class AlignedMemory
         return bytes.AsMemory((int)(-address & (PageSize - 1)), length);
     }
 
-    /// <summary>Returns one pinned huge page, which a disk transfers as a single piece. Linux only.</summary>
-    public static Memory<byte> AllocateHugePage()
+    /// <summary>
+    /// Returns pinned huge pages, each of which a disk transfers as a single piece. Their array is one page longer, to
+    /// allow for alignment. Linux only.
+    /// </summary>
+    public static ArraySegment<byte> AllocateHugePages(int count)
     {
-        const int size = PageSlab.PageBytes;
-        byte[] bytes = GC.AllocateUninitializedArray<byte>(2 * size, pinned: true);
+        int length = count * PageSlab.PageBytes;
+        HeapGuard.BeforeAllocation(length + PageSlab.PageBytes);
+        byte[] bytes = GC.AllocateUninitializedArray<byte>(length + PageSlab.PageBytes, pinned: true);
         nint address = Marshal.UnsafeAddrOfPinnedArrayElement(bytes, 0);
-        int start = (int)(-address & (size - 1));
+        int start = (int)(-address & (PageSlab.PageBytes - 1));
 
         // The heap may have used this memory before, with small pages.
-        ResidentPages.PreferHuge(address + start, size, true);
-        ResidentPages.TryRelease(address + start, size);
-        return bytes.AsMemory(start, size);
+        ResidentPages.PreferHuge(address + start, length, true);
+        ResidentPages.TryRelease(address + start, length);
+        return new(bytes, start, length);
     }
 }

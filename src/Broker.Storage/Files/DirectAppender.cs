@@ -16,7 +16,7 @@ internal static class DirectAppender
     /// <param name="direct">The same file as <paramref name="cached"/>, opened with O_DIRECT.</param>
     public static bool TryAppend(IFile cached, IFile direct, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
     {
-        Staging staging = Buffers.TryTake() ?? new(AlignedMemory.AllocateHugePage());
+        Staging staging = Buffers.TryTake() ?? new(AlignedMemory.AllocateHugePages(1));
         try
         {
             Append(cached, direct, staging.Memory.Span, pieces, position);
