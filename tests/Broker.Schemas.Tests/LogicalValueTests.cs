@@ -15,6 +15,10 @@ public sealed class LogicalValueTests
     private const string Date = "{'type':'int','logicalType':'date'}";
     private const string Instant = "{'type':'long','logicalType':'timestamp-millis'}";
     private const string Local = "{'type':'long','logicalType':'local-timestamp-nanos'}";
+    private const string Cents = "'logicalType':'decimal','precision':9,'scale':2";
+    private const string Connect = "'type':'bytes','connect.name':'org.apache.kafka.connect.data.Decimal'";
+    private const string ConnectPrice = $"{{{Connect},'connect.parameters':{{'scale':'2'}}}}";
+    private const string Plain = "{'type':'fixed','name':'F','size':5}";
 
     [Theory]
     [InlineData(Price, "'12.50'", "12.50")]
@@ -28,6 +32,15 @@ public sealed class LogicalValueTests
     [InlineData(Wide, "12.5", "12.50000000000000000000000000000000000000")]
     [InlineData(Big, "'12.50'", "12.50")]
     [InlineData("{'type':{'type':'bytes'},'logicalType':'decimal','precision':4}", "'12'", "12")]
+    [InlineData($"{{'type':{{'type':'fixed','name':'F','size':5,'precision':9,'scale':2}},{Cents}}}", "1", "1.00")]
+    [InlineData($"{{{Connect},{Cents}}}", "'12.50'", "12.50")]
+    [InlineData($"{Price},'logicalType':'decimal'", "'12.50'", "12.50")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':4,'scale':'0'}", "12", "12")]
+    [InlineData($"'string',{Cents}", "'12.50'", "'12.50'")]
+    [InlineData("{'type':'bytes','logicalType':'json'}", "'12.50'", "'12.50'")]
+    [InlineData("'bytes','precision':255,'scale':0", "'text'", "'text'")]
+    [InlineData("'long','logicalType':'timestamp-millis'", "5", "5")]
+    [InlineData($"[{ConnectPrice},'double']", "12.5", "{'double':12.5}")]
     [InlineData($"['null',{Price}]", "{'bytes':'12.50'}", "12.50")]
     [InlineData($"[{Price},'string']", "'n/a'", "{'string':'n/a'}")]
     [InlineData($"[{Price},{{'type':'map','values':'string'}}]", "{'hex':'12'}", "{'map':{'hex':'12'}}")]
@@ -45,6 +58,9 @@ public sealed class LogicalValueTests
         AssertReadsBack(AvroField(type), input, output);
 
     [Theory]
+    [InlineData(ConnectPrice, "'12.50'", "0404E2")]
+    [InlineData($"{{{Connect},'connect.parameters':{{'scale':'-2'}},'logicalType':'decimal'}}", "1200", "020C")]
+    [InlineData($"'bytes',{Cents}", "{'hex':'04e2'}", "0404E2")]
     [InlineData(Big, "12.50", "080404E204")]
     [InlineData(Uuid, "'00112233-4455-6677-8899-AABBCCDDEEFF'", "00112233445566778899AABBCCDDEEFF")]
     [InlineData(Period, "'P1Y2M3DT0.1S'", "0E0000000300000064000000")]
@@ -55,6 +71,8 @@ public sealed class LogicalValueTests
     [InlineData(Price, "'12,50'|'1,250.00'|'$12'|'£12'|'12 €'|' 12'|'12.50\\r'|''|'\\u00a0'|'NaN'|'BOI='|'09'|'0.001'")]
     [InlineData(Price, "1e17|1e999999999|true|{'hex':'1'}|{'hex':1}|'(12)'|'1\\u00a0250'|'١٢'")]
     [InlineData(Fixed, "'12,50'|{'hex':'01'}")]
+    [InlineData(ConnectPrice, "'12,50'|12.505|'BOI='")]
+    [InlineData($"{{{Connect},'connect.parameters':{{'scale':'0','connect.decimal.precision':'2'}}}}", "100")]
     [InlineData(Big, "'12,50'|1e9999")]
     [InlineData(Uuid, "'0011223344556677'|7")]
     [InlineData(Period, "'three months'|'P'|'PT0.0001S'|'PT9999H'")]
@@ -67,12 +85,69 @@ public sealed class LogicalValueTests
         AssertAllRefused(AvroField($"['null',{type}]"), inputs);
     }
 
+    [Theory]
+    [InlineData("{'type':'bytes','logicalType':'decimal','scale':2}", "'12.50'", "Set 'precision'")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':'9'}", "12.50", "Set 'precision'")]
+    [InlineData("['null','int',{'type':'bytes','logicalType':'decimal','precision':0}]", "'1'", "Set 'precision'")]
+    [InlineData("{'type':'fixed','name':'F','size':5,'logicalType':'decimal'}", "'12.50'", "Set 'precision'")]
+    [InlineData($"{{'type':{Plain},'logicalType':'decimal'}}", "'12.50'", "Set 'precision'")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'2'}", "12", "Set 'scale'")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':-1}", "'10'", "Set 'scale'")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':1,'scale':2}", "'0.01'", "Set 'scale'")]
+    [InlineData("{'type':'bytes','logicalType':'DECIMAL','precision':9}", "'12'", "'logicalType': 'decimal'")]
+    [InlineData("{'type':'bytes','logical_type':'decimal','precision':9}", "'12'", "'logicalType': 'decimal'")]
+    [InlineData("{'type':'bytes','precision':9,'scale':2}", "'12.50'", "'logicalType': 'decimal'")]
+    [InlineData($"{{{Connect}}}", "'12.50'", "connect.parameters")]
+    [InlineData($"{{{Connect},'connect.parameters':{{'scale':'-2147483648'}}}}", "'1'", "connect.parameters")]
+    [InlineData($"'bytes',{Cents}", "'12.50'", "on the field")]
+    [InlineData($"['null',{Plain}],{Cents}", "'12.50'", "on the field")]
+    [InlineData($"{{'type':['null','bytes'],{Cents}}}", "'12.50'", "on the union")]
+    [InlineData($"{{'type':'array','items':'bytes',{Cents}}}", "['12.50']", "on the array")]
+    [InlineData("{'type':'fixed','name':'F','size':5,'logicalType':'big-decimal'}", "'12.50'", "to bytes")]
+    [InlineData("{'type':'bytes','logicalType':'uuid'}", "'00112233-4455-6677-8899-aabbccddeeff'", "size 16")]
+    [InlineData("{'type':'fixed','name':'F','size':3,'logicalType':'duration'}", "'P1D'", "size 12")]
+    [InlineData("'int','logicalType':'date'", "'2030-01-31'", "on the field")]
+    [InlineData("{'type':'int','logicalType':'timestamp-millis'}", "'2030-01-31T12:00Z'", "to long")]
+    [InlineData(
+        "{'type':'record','name':'io.debezium.data.VariableScaleDecimal','fields':[{'name':'value','type':'bytes'}]}",
+        "{'value':'12.50'}", "unscaled")]
+    public void Text_for_a_malformed_logical_type_is_refused_with_the_cause(string type, string input, string cause)
+    {
+        var error = Assert.Throws<PayloadException>(() => AvroField(type).Encode($"{{'f':{input}}}")).Error;
+        Assert.StartsWith("$.f", error.Path);
+        Assert.Contains(Quoted(cause), error.Reason);
+    }
+
+    [Theory]
+    [InlineData(Plain, 2, false)]
+    [InlineData(Fixed, 4, false)]
+    [InlineData(Fixed, 2, true)]
+    public void A_logical_type_on_a_name_must_agree_with_the_definition(string definition, int scale, bool agrees)
+    {
+        string record = "{'type':'record','name':'R','fields':[{'name':'other','type':'F'}," +
+            $"{{'name':'f','type':{{'type':'F','logicalType':'decimal','precision':9,'scale':{scale}}}}}]}}";
+        (string, string)[][] orders = [[("a", definition), ("b", record)], [("a", record), ("b", definition)]];
+        Assert.All(orders, references =>
+        {
+            var schema = Parse(SchemaFormat.Avro, "'R'", references);
+            var refusal = Xunit.Record.Exception(() => schema.Encode("{'other':'12.50','f':'12.50'}"));
+            Assert.Equal(agrees ? null : "$.f", ((PayloadException?)refusal)?.Error.Path);
+        });
+    }
+
+    [Theory]
+    [InlineData($"'bytes',{Cents}")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'2'}")]
+    public void Correcting_a_logical_type_is_compatible(string type) =>
+        Assert.Empty(AvroField(Price).CheckCanRead(AvroField(type)));
+
     [Fact]
     public void A_default_that_looks_like_an_amount_is_valid_but_not_written()
     {
         var schema = AvroField(Price + ",'default':'0.00'");
         Assert.Null(schema.Warning);
         AssertFault(Assert.Throws<PayloadException>(() => schema.Encode("{}")).Error, "$.f: the default \"0.00\"");
+        Assert.Throws<PayloadException>(() => AvroField($"'bytes',{Cents},'default':'0.00'").Encode("{}"));
         Assert.Equal([2, 0], AvroField(Price + ",'default':'\\u0000'").Encode("{}"));
     }
 
@@ -80,6 +155,10 @@ public sealed class LogicalValueTests
     [InlineData(Small, null)]
     [InlineData(Wide, null)]
     [InlineData(Big, null)]
+    [InlineData(ConnectPrice, null)]
+    [InlineData($"'bytes',{Cents}", null)]
+    [InlineData("{'type':'bytes','logicalType':'uuid'}", null)]
+    [InlineData($"{Plain},{Cents}", 5)]
     [InlineData(Fixed, 5)]
     [InlineData(Uuid, 16)]
     [InlineData(Period, 12)]

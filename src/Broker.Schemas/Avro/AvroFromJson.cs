@@ -29,13 +29,17 @@ internal sealed class AvroFromJson(WorkBudget budget)
     /// <summary>Ranks a union's branches, so that a value is converted or rounded only if no branch keeps it.</summary>
     private static int LossOf(AvroType branch, JsonElement value) => (value.ValueKind, branch.Kind) switch
     {
-        (JsonValueKind.String, not AvroKind.String) when branch.Logical is not null =>
+        (JsonValueKind.String, not AvroKind.String) when branch.Meaning is not null =>
             AvroLogicalValues.IsBinary(branch) && AvroLogicalValues.IsByteString(branch, value) ? 0 : 1,
         (JsonValueKind.Object, AvroKind.Bytes or AvroKind.Fixed) => 1,
+        (JsonValueKind.Number, AvroKind.Bytes or AvroKind.Fixed) when branch.Intent is not null => 1,
         (JsonValueKind.Number, AvroKind.Double) when JsonNumber.IsRounded(value, single: false) => 1,
         (JsonValueKind.Number, AvroKind.Float) when JsonNumber.IsRounded(value, single: true) => 2,
         _ => 0,
     };
+
+    private static bool IsNumberOrString(JsonElement value) =>
+        value.ValueKind is JsonValueKind.Number or JsonValueKind.String;
 
     private Fault? Value(AvroType type, JsonElement value, bool isDefault, int depth)
     {
@@ -76,7 +80,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
                 when !isDefault && AvroLogicalValues.IsBinary(type) && !AvroLogicalValues.IsByteString(type, value):
                 return Logical(type, value);
             case AvroKind.Bytes or AvroKind.Fixed when kind == JsonValueKind.String:
-                return isDefault && !_isCheck && type.Logical is { IsAmount: true } && Amount.Of(value) is not null
+                return isDefault && !_isCheck && type.Meaning is { IsAmount: true } && Amount.Of(value) is not null
                     ? new Fault(
                         $"the default {Excerpt.Of(value)} looks like an amount, but Avro reads it as the bytes of " +
                         "another one. Give the field a value.")
@@ -98,7 +102,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
             case AvroKind.Union:
                 return Union(type, value, isDefault, depth);
             default:
-                return Fault.Expected(isDefault ? type.ToString() : AvroLogicalValues.Describe(type), value);
+                return isDefault ? Fault.Expected(type.ToString(), value) : AvroLogicalValues.Mismatch(type, value);
         }
     }
 
@@ -128,7 +132,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
         if (AvroLogicalValues.ToBytes(type, value) is not { } bytes ||
             (type.Kind == AvroKind.Fixed && bytes.Length > type.Size))
         {
-            return Fault.Expected(AvroLogicalValues.Describe(type), value);
+            return AvroLogicalValues.Mismatch(type, value);
         }
 
         Spend(bytes.Length);
@@ -233,8 +237,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
         }
 
         var branches = Enumerable.Range(0, union.Children.Length);
-        if (!isDefault && !union.IsOptional &&
-            (value.ValueKind is JsonValueKind.Number or JsonValueKind.String || AvroLogicalValues.IsHex(value)))
+        if (!isDefault && !union.IsOptional && (IsNumberOrString(value) || AvroLogicalValues.IsHex(value)))
         {
             Spend(union.Children.Length * (1L + (JsonMarshal.GetRawUtf8Value(value).Length / 64)) / 4);
             branches = branches.OrderBy(index => LossOf(union.Children[index], value));
@@ -248,6 +251,7 @@ internal sealed class AvroFromJson(WorkBudget budget)
             }
 
             fault = union.IsOptional && union.Children[i].Kind != AvroKind.Null ? plain : fault;
+            fault ??= union.Children[i].Intent is not null && IsNumberOrString(value) ? plain : null;
         }
 
         return named >= 0 && union.IsOptional

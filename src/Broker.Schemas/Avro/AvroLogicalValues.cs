@@ -17,13 +17,13 @@ internal static class AvroLogicalValues
     /// <summary>Whether the type gives its bytes a meaning.</summary>
     public static bool IsBinary(AvroType type) =>
         type is { Logical.IsAmount: true } or { Logical.Name: "uuid", Size: 16 }
-            or { Logical.Name: "duration", Size: 12 };
+            or { Logical.Name: "duration", Size: 12 } or { Intent: not null, Kind: AvroKind.Bytes or AvroKind.Fixed };
 
     public static bool IsHex(JsonElement value) =>
         value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1 &&
         value.TryGetProperty(Hex, out var hex) && hex.ValueKind == JsonValueKind.String;
 
-    public static bool LooksLikeBytes(AvroType type, string text) => !type.Logical!.IsAmount
+    public static bool LooksLikeBytes(AvroType type, string text) => !type.Meaning!.IsAmount
         ? text.AsSpan().ContainsAnyExceptInRange(' ', '~')
         : text.Any(letter => char.IsControl(letter) && letter is not ('\t' or '\n' or '\r')) ||
             !(text.AsSpan().ContainsAnyInRange(' ', '~') || string.IsNullOrWhiteSpace(text));
@@ -42,12 +42,17 @@ internal static class AvroLogicalValues
             return FromHex(type, value);
         }
 
+        if (type.Intent?.Problem is not null)
+        {
+            return null;
+        }
+
         string text = value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
         var output = new ByteWriter();
-        switch (type.Logical!.Name)
+        switch (type.Meaning!.Name)
         {
-            case "decimal" when Amount.Of(value)?.WithScale(type.Logical.Scale) is { } scaled:
-                return scaled.Precision <= type.Logical.Precision ? scaled.Bytes : null;
+            case "decimal" when Amount.Of(value)?.WithScale(type.Meaning.Scale) is { } scaled:
+                return scaled.Precision <= type.Meaning.Precision ? scaled.Bytes : null;
             case "big-decimal" when Amount.Of(value) is { Bytes: var unscaled, Scale: var scale }:
                 output.WriteZigZag(unscaled.Length);
                 output.Write(unscaled);
@@ -95,10 +100,15 @@ internal static class AvroLogicalValues
         return nanos is { } exact && (Int128)(long)(exact / unit) * unit == exact ? (long)(exact / unit) : null;
     }
 
-    /// <summary>What to write for a type, to follow "expected".</summary>
-    public static string Describe(AvroType type) => type.Logical?.Name.Split('-') switch
+    /// <summary>Why a value does not fit its type, and what to write instead.</summary>
+    public static Fault Mismatch(AvroType type, JsonElement value) => type.Intent?.Problem is { } problem
+        ? new($"cannot convert {Excerpt.Of(value)}: {problem}, or write " +
+            (IsBinary(type) ? $"the bytes as {{\"{Hex}\": \"...\"}}." : $"a number of type {type}."))
+        : Fault.Expected(Describe(type), value);
+
+    private static string Describe(AvroType type) => type.Meaning?.Name.Split('-') switch
     {
-        [.., "decimal"] => $"a number that fits {type.Logical}, without grouping or a currency",
+        [.., "decimal"] => $"a number that fits {type.Meaning}, without grouping or a currency",
         ["uuid"] when IsBinary(type) => "a UUID of 32 hexadecimal digits",
         ["duration"] when IsBinary(type) => "a duration such as \"P1M2DT3.5S\"",
         ["date"] => "a date such as \"2030-01-31\", or days since 1970",

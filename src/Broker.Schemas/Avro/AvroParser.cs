@@ -8,6 +8,8 @@ internal sealed class AvroParser : IDisposable
     /// <summary>Defaults can expand exponentially, so text beyond this size earns no more work for them.</summary>
     private const int MaxDefaultsBudgetBytes = 32 << 10;
 
+    private const int IntentBytes = 520;
+
     private static readonly Dictionary<string, AvroType> Primitives = Enumerable
         .Range(0, (int)AvroKind.String + 1)
         .Select(kind => new AvroType((AvroKind)kind, ((AvroKind)kind).ToString().ToLowerInvariant()))
@@ -18,6 +20,7 @@ internal sealed class AvroParser : IDisposable
     private readonly List<(AvroType Type, SchemaJson Json, JsonElement At)> _forward = [];
     private readonly List<(AvroField Field, SchemaJson Json, JsonElement At)> _defaults = [];
     private readonly List<AvroDeclaration> _replaced = [];
+    private readonly List<(AvroType Use, AvroType Type, AvroIntent Intent, bool IsOnName)> _forwardIntents = [];
 
     /// <summary>Of a type that several documents define, the last definition.</summary>
     public AvroDeclarations Declarations { get; } = [];
@@ -49,6 +52,12 @@ internal sealed class AvroParser : IDisposable
             ? kind.GetString()
             : null;
 
+    public static int? Integer(JsonElement json, string key) =>
+        json.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.Number &&
+        value.TryGetInt32(out int number)
+            ? number
+            : null;
+
     /// <summary>The JSON is valid until the parser is disposed.</summary>
     public (AvroType Root, JsonElement Json) Parse(SchemaSource main, List<SchemaSource> references)
     {
@@ -65,6 +74,7 @@ internal sealed class AvroParser : IDisposable
                     : throw UnknownType(json, at));
         }
 
+        _forwardIntents.ForEach(each => each.Use.CopyFrom(WithIntent(each.Type, each.Intent, each.IsOnName)));
         var root = ParseDocument(main);
         CheckRepeatedTypes();
         CheckDefaults(main.Text.Length + references.Sum(reference => reference.Text.Length));
@@ -89,35 +99,6 @@ internal sealed class AvroParser : IDisposable
 
         return name.Length > 0 && !char.IsDigit(name[0]);
     }
-
-    /// <summary>The specification says to ignore a logical type that is unknown or invalid.</summary>
-    private static AvroLogicalType? LogicalTypeOf(JsonElement json, AvroKind kind)
-    {
-        if (!json.TryGetProperty("logicalType", out var logical) || logical.ValueKind != JsonValueKind.String)
-        {
-            return null;
-        }
-
-        string name = logical.GetString()!;
-        int precision = Integer(json, "precision") ?? 0, scale = Integer(json, "scale") ?? 0;
-        return (name, kind) switch
-        {
-            ("decimal", AvroKind.Bytes or AvroKind.Fixed) when precision > 0 && scale >= 0 && scale <= precision =>
-                new AvroLogicalType(name, precision, scale),
-            ("date" or "time-millis", AvroKind.Int) or ("big-decimal", AvroKind.Bytes) or ("duration", AvroKind.Fixed)
-                or ("uuid", AvroKind.String or AvroKind.Fixed)
-                or ("time-micros" or "timestamp-millis" or "timestamp-micros" or "timestamp-nanos", AvroKind.Long)
-                or ("local-timestamp-millis" or "local-timestamp-micros" or "local-timestamp-nanos", AvroKind.Long) =>
-                new AvroLogicalType(name),
-            _ => null,
-        };
-    }
-
-    private static int? Integer(JsonElement json, string key) =>
-        json.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.Number &&
-        value.TryGetInt32(out int number)
-            ? number
-            : null;
 
     private AvroType ParseDocument(SchemaSource source)
     {
@@ -236,11 +217,11 @@ internal sealed class AvroParser : IDisposable
             var inner = ParseType(kind, space, depth + 1);
             if (KindOf(kind) is "record" or "enum" or "fixed")
             {
-                inner.Logical ??= LogicalTypeOf(json, inner.Kind);
+                ReadLogicalType(inner, json);
                 Declarations[inner.FullName] = Declarations[inner.FullName] with { Wrapper = json };
             }
 
-            return inner.Logical is null ? WithLogicalType(inner, json) : inner;
+            return WithLogicalType(inner, json);
         }
 
         switch (kind.GetString())
@@ -251,30 +232,85 @@ internal sealed class AvroParser : IDisposable
                 return ParseEnum(json, space);
             case "fixed":
                 var type = Declare(json, AvroKind.Fixed, space);
-                type.Logical = LogicalTypeOf(json, AvroKind.Fixed);
                 type.Size = Integer(json, "size") is int size and >= 0
                     ? size
                     : throw Json.Error(json, "a fixed needs a \"size\". Set it to its number of bytes.");
+                ReadLogicalType(type, json);
                 return type;
             case "array" or "map":
                 Definitions.Add(200);
                 bool array = kind.ValueEquals("array");
                 var items = ParseType(Require(json, array ? "items" : "values"), space, depth + 1);
+                items = WithIntent(items, AvroLogicalTypes.Misplaced(json, kind.GetString()!));
                 return new AvroType(array ? AvroKind.Array : AvroKind.Map, kind.GetString()!) { Children = [items] };
             default:
                 return WithLogicalType(Find(kind, space), json);
         }
     }
 
+    private void ReadLogicalType(AvroType type, JsonElement json)
+    {
+        if (type.Logical is null)
+        {
+            type.Logical = AvroLogicalTypes.Of(json, type.Kind);
+            type.Intent = AvroLogicalTypes.Malformed(json, type) ?? (type.Logical is null ? type.Intent : null);
+            Definitions.Bytes += type.Intent is null ? 0 : IntentBytes;
+        }
+    }
+
     private AvroType WithLogicalType(AvroType type, JsonElement json)
     {
-        if (type.IsNamed || LogicalTypeOf(json, type.Kind) is not { } logical)
+        if (type.IsNamed || type.Kind == AvroKind.Undefined)
+        {
+            return WithIntent(type, AvroLogicalTypes.Misplaced(json, "use of a named type"), isOnName: true);
+        }
+
+        if (type.Children.Length > 0 || type.Logical is not null)
+        {
+            return WithIntent(type, AvroLogicalTypes.Misplaced(json, type.FullName));
+        }
+
+        var own = new AvroType(type.Kind, type.FullName);
+        ReadLogicalType(own, json);
+        if (own.Logical is not null)
+        {
+            Definitions.Add(240);
+        }
+
+        return own.Meaning is null ? type : own;
+    }
+
+    /// <summary>Marks one use of a type. Primitive and named types are shared, so they are copied.</summary>
+    /// <param name="isOnName">There, .NET prefers a valid logical type to the definition's, and Java does not.</param>
+    private AvroType WithIntent(AvroType type, AvroIntent? intent, bool isOnName = false)
+    {
+        if (intent is null || type.Intent is not null)
         {
             return type;
         }
 
-        Definitions.Add(240);
-        return new AvroType(type.Kind, type.FullName) { Logical = logical };
+        for (int i = 0; i < type.Children.Length; i++)
+        {
+            type.Children[i] = WithIntent(type.Children[i], intent);
+        }
+
+        bool isUnclear = type.Logical is not { } own ||
+            (isOnName && intent.Logical.IsDecimal && (!own.IsDecimal || own.Scale != intent.Logical.Scale));
+        if (type.Kind != AvroKind.Undefined && !(isUnclear && AvroLogicalTypes.Concerns(intent, type)))
+        {
+            return type;
+        }
+
+        Definitions.Bytes += IntentBytes;
+        var use = new AvroType(type.Kind, type.FullName);
+        use.CopyFrom(type);
+        use.Intent = intent;
+        if (type.Kind == AvroKind.Undefined)
+        {
+            _forwardIntents.Add((use, type, intent, isOnName));
+        }
+
+        return use;
     }
 
     private AvroType ParseRecord(JsonElement json, string space, int depth)
@@ -292,6 +328,7 @@ internal sealed class AvroParser : IDisposable
 
             string name = AddName(record, Require(item, "name"), "field");
             var type = ParseType(Require(item, "type"), inner, depth + 1);
+            type = WithIntent(type, AvroLogicalTypes.OfField(record, item));
             bool hasDefault = item.TryGetProperty("default", out var value);
             fields.Add(new AvroField(name, type, Aliases(item, ""), hasDefault ? value.Clone() : null));
             if (hasDefault)

@@ -101,7 +101,7 @@ internal static class AvroToJson
 
     public static void WriteBytes(AvroType type, ReadOnlySpan<byte> bytes, JsonOutput output)
     {
-        if (AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
+        if (type.Intent is null && AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
         {
             output.Writer.WriteRawValue(amount.ToString());
             return;

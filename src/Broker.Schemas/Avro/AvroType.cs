@@ -54,6 +54,11 @@ internal sealed class AvroType(AvroKind kind, string fullName)
 
     public AvroLogicalType? Logical { get; set; }
 
+    public AvroIntent? Intent { get; set; }
+
+    /// <summary>The logical type by which JSON input is read.</summary>
+    public AvroLogicalType? Meaning => Intent?.Logical ?? Logical;
+
     /// <summary>Whether a union has one branch at most besides null, so that its JSON needs no branch name.</summary>
     public bool IsOptional =>
         Children.Length < 2 ||
@@ -63,7 +68,7 @@ internal sealed class AvroType(AvroKind kind, string fullName)
     {
         (Kind, FullName, Aliases, Fields) = (other.Kind, other.FullName, other.Aliases, other.Fields);
         (Symbols, HasDefaultSymbol, Positions) = (other.Symbols, other.HasDefaultSymbol, other.Positions);
-        (Size, Logical) = (other.Size, other.Logical);
+        (Size, Logical, Intent) = (other.Size, other.Logical, other.Intent);
     }
 
     public override string ToString() => Kind == AvroKind.Union
@@ -77,12 +82,16 @@ internal sealed record AvroField(string Name, AvroType Type, string[] Aliases, S
     public System.Text.Json.JsonElement? Default { get; set; } = Default;
 }
 
+/// <summary>A logical type that a schema means, but Avro ignores. It affects only the conversion of JSON.</summary>
+/// <param name="Problem">The cause and the remedy, without a final period. Null if values can be converted.</param>
+internal sealed record AvroIntent(AvroLogicalType Logical, string? Problem);
+
 /// <summary>A logical type of the specification. Precision and scale are zero except for decimals.</summary>
 internal sealed record AvroLogicalType(string Name, int Precision = 0, int Scale = 0)
 {
     public bool IsDecimal => Precision > 0;
 
-    public bool IsAmount => IsDecimal || Name == "big-decimal";
+    public bool IsAmount => Name is "decimal" or "big-decimal";
 
     public override string ToString() => IsDecimal ? $"decimal({Precision}, {Scale})" : Name;
 }
