@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Broker.SchemaRegistry.State;
 using Broker.Schemas;
+using static Broker.Schemas.SchemaMatch;
 
 namespace Broker.SchemaRegistry.Rules;
 
@@ -71,8 +72,7 @@ internal sealed class Candidate
     /// <summary>The version for a lookup: the closest match, and of those the latest.</summary>
     public SubjectVersion? FindIn(RegistryState state, Deleted deleted, CancellationToken token) =>
         FindText(state, deleted)
-        ?? FindSpellings(state, deleted, SchemaMatch.None, token).FirstOrDefault()
-        ?? FindSpellings(state, deleted, SchemaMatch.Generated, token).FirstOrDefault();
+        ?? LookupMatches().SelectMany(match => FindSpellings(state, deleted, match, token)).FirstOrDefault();
 
     /// <summary>
     /// The version that a registration would repeat. It is stricter than a lookup, so that a new reference or a new
@@ -80,7 +80,7 @@ internal sealed class Candidate
     /// </summary>
     public SubjectVersion? FindRepeated(RegistryState state, CancellationToken token) =>
         FindText(state, Deleted.Exclude)
-        ?? FindSpellings(state, Deleted.Exclude, _isDescriptor ? SchemaMatch.Generated : SchemaMatch.None, token)
+        ?? FindSpellings(state, Deleted.Exclude, _isDescriptor ? (Generated, Generated) : (None, None), token)
             .FirstOrDefault(each => Schema.References.Length == 0
                 || OwnReferences(Schema).SetEquals(OwnReferences(state.Schemas[each.Id])));
 
@@ -149,18 +149,32 @@ internal sealed class Candidate
         .Where(each => each.Matches(deleted))
         .MaxBy(each => (!each.IsDeleted, each.Version));
 
+    /// <summary>Closest first. Rewriting both sides would match two schemas that state different meanings.</summary>
+    private IEnumerable<(SchemaMatch Own, SchemaMatch Stored)> LookupMatches()
+    {
+        yield return (None, None);
+        yield return (Generated, Generated);
+
+        // A Java client has rewritten the registered file. It leaves normalizing to the registry.
+        if (Schema.Format == SchemaFormat.Avro)
+            yield return (Generated, Generated | Rewritten);
+
+        // Confluent's registry has rewritten the client's text, and that version was imported.
+        yield return (Generated | Rewritten, Generated);
+    }
+
     /// <summary>A cancelled search has not been in vain: the identities of stored schemas are kept.</summary>
     private IEnumerable<SubjectVersion> FindSpellings(
-        RegistryState state, Deleted deleted, SchemaMatch match, CancellationToken token)
+        RegistryState state, Deleted deleted, (SchemaMatch Own, SchemaMatch Stored) match, CancellationToken token)
     {
-        match |= _isNormalized ? SchemaMatch.Normalized : SchemaMatch.None;
+        SchemaMatch order = _isNormalized ? Normalized : None;
         foreach (SubjectVersion version in state.VersionsOf(Subject, deleted).Reverse().OrderBy(each => each.IsDeleted))
         {
             token.ThrowIfCancellationRequested();
             StoredSchema other = state.Schemas[version.Id];
             if (other.Format == Schema.Format && FitsMetadata(other)
-                && _identities.Get(match, () => Parse(state)) is { } own
-                && own == SchemaIdentities.Of(state, other, match))
+                && _identities.Get(match.Own | order, () => Parse(state)) is { } own
+                && own == SchemaIdentities.Of(state, other, match.Stored | order))
             {
                 yield return version;
             }

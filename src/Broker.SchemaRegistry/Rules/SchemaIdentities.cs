@@ -13,7 +13,7 @@ internal sealed class SchemaIdentities
     /// <summary>An entry lasts as long as a copy of the registry has its schema.</summary>
     private static readonly ConditionalWeakTable<StoredSchema, SchemaIdentities> Stored = [];
 
-    private readonly UInt128[] _byMatch = new UInt128[4];
+    private readonly UInt128[] _byMatch = new UInt128[8];
     private bool _isInvalid;
 
     public static UInt128? Of(RegistryState state, StoredSchema schema, SchemaMatch match) => Stored

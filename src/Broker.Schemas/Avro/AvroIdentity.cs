@@ -16,8 +16,10 @@ internal sealed class AvroIdentity(AvroDeclarations declarations, Digest digest,
     private static readonly string[] FieldKeys = ["name", "type", "doc", "aliases", "order", "default"];
 
     private readonly Queue<AvroDeclaration> _pending = new();
-    private readonly HashSet<string> _used = [];
     private readonly bool _generated = match.HasFlag(SchemaMatch.Generated);
+
+    /// <summary>The named types so far, each with the logical type of its definition.</summary>
+    private readonly Dictionary<string, string?> _used = [];
 
     private bool IgnoresDocs { get; init; }
 
@@ -41,6 +43,22 @@ internal sealed class AvroIdentity(AvroDeclarations declarations, Digest digest,
     private static string TextOf(JsonElement json, string key) =>
         json.TryGetProperty(key, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 
+    private static string? LogicalTypeIn(IEnumerable<JsonElement> objects) => objects
+        .Where(json => TextOf(json, "logicalType") != "")
+        .Select(json => $"{TextOf(json, "logicalType")} {AvroParser.Integer(json, "precision")} " +
+            $"{AvroParser.Integer(json, "scale") ?? 0}")
+        .FirstOrDefault();
+
+    /// <summary>Java drops all attributes on a use of a name, but Apache.Avro for .NET obeys a logical type.</summary>
+    private void AddUse(List<JsonElement> objects, AvroDeclaration named)
+    {
+        if (!match.HasFlag(SchemaMatch.Rewritten) && LogicalTypeIn(objects) is { } logical &&
+            logical != _used[named.FullName])
+        {
+            digest.Add("@" + logical);
+        }
+    }
+
     private void AddType(JsonElement type, string space)
     {
         List<JsonElement> objects = [];
@@ -58,11 +76,13 @@ internal sealed class AvroIdentity(AvroDeclarations declarations, Digest digest,
         if (declarations.Find(type, space) is { } named)
         {
             digest.Add("." + named.FullName);
-            if (_used.Add(named.FullName))
+            if (!_used.ContainsKey(named.FullName))
             {
+                _used[named.FullName] = LogicalTypeIn([named.Json, named.Wrapper ?? named.Json]);
                 _pending.Enqueue(named);
             }
 
+            AddUse(objects, named);
             return;
         }
 

@@ -117,7 +117,10 @@ internal sealed class ProtoIdentity(ProtoFile file, ProtoSymbols symbols, Digest
     private void AddEnum(string scope, EnumDescriptorProto type)
     {
         // The first value is the default, but Confluent's normalized text has sorted it with the others.
-        digest.Add(_generated ? type.Name : $"{type.Name} {(int)type.Visibility} {type.Value[0].Name}");
+        var first = _sorted && match.HasFlag(SchemaMatch.Rewritten)
+            ? type.Value.OrderBy(value => value.Number).ThenBy(value => value.Name, StringComparer.Ordinal).First()
+            : type.Value[0];
+        digest.Add($"{type.Name} {(_generated ? 0 : (int)type.Visibility)} {first.Name}");
         AddOptions("EnumOptions", scope, type.Options, type.Options?.UninterpretedOption);
         digest.Add(Sort(type.Value, value => value.Name), value =>
         {

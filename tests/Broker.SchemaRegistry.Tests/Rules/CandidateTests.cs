@@ -66,6 +66,55 @@ public sealed class CandidateTests : IDisposable
     }
 
     [Fact]
+    public async Task Of_the_attributes_on_a_use_of_an_Avro_name_only_another_logical_type_counts()
+    {
+        static SchemaRequest Using(string use) => Request(
+            "[{'type':'fixed','name':'F','size':8,'logicalType':'decimal','precision':9,'scale':2}," +
+            $"{{'type':'array','items':{use}}}]");
+        static SchemaRequest Scaled(int scale) =>
+            Using($"{{'type':'F','logicalType':'decimal','precision':9,'scale':{scale}}}");
+        SchemaRequest java = Using("'F'"), dotnet = Request(Avro.Schema.Parse(Scaled(3).Text).ToString());
+
+        int id = await _bench.RegisterAsync("s", Scaled(3));
+        Assert.Equal(id, await FindAsync("s", java));
+        await RefusedAsync(SchemaNotFound, () => FindAsync("s", Scaled(4)));
+        Assert.NotEqual(id, await _bench.RegisterAsync("s", Scaled(4)));
+        Assert.Equal(id, await FindAsync("s", dotnet));
+
+        int imported = await _bench.RegisterAsync("imported", java);
+        Assert.Equal(imported, await FindAsync("imported", dotnet));
+        Assert.Equal(imported, await _bench.RegisterAsync("imported", Scaled(2)));
+        Assert.Equal(imported, await _bench.RegisterAsync("imported", Using("{'type':'F','doc':'a','tag':1}")));
+        Assert.NotEqual(imported, await _bench.RegisterAsync("imported", dotnet));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_enums_default_counts_unless_Confluent_may_have_sorted_it_away(bool isDescriptor)
+    {
+        await Service.SetConfigAsync(Caller, new("") { Normalize = true });
+        int id = await _bench.RegisterAsync("s", Ordered("BAC"));
+        Assert.Equal(id, await FindAsync("s", Ordered("BCA")));
+        await RefusedAsync(SchemaNotFound, () => FindAsync("s", Ordered("CAB")));
+        await RefusedAsync(SchemaNotFound, () => FindAsync("s", Ordered("ABC")));
+
+        int imported = await _bench.RegisterAsync("imported", Ordered("ABC"));
+        Assert.Equal(imported, await FindAsync("imported", Ordered("CAB")));
+        int added = await _bench.RegisterAsync("imported", Ordered("CAB"));
+        Assert.NotEqual(imported, added);
+        Assert.Equal(added, await FindAsync("imported", Ordered("CBA")));
+
+        SchemaRequest Ordered(string names)
+        {
+            string values = string.Concat(names.Select(name => $"{name} = {(int)name};"));
+            string text = $"syntax = \"proto2\"; enum E {{ {values} }} message M {{ optional E e = 1; }}";
+            return new(
+                SchemaFormat.Protobuf, isDescriptor ? ProtobufNetParser.Parse(text).ToByteString().ToBase64() : text);
+        }
+    }
+
+    [Fact]
     public async Task Nothing_that_an_older_broker_cannot_read_is_stored_before_the_upgrade_is_final()
     {
         SchemaRequest newer = Request("edition = '2024'; local message M {}", SchemaFormat.Protobuf);
