@@ -56,14 +56,23 @@ internal sealed class SchemaFileOptions
 
     /// <summary>
     /// Whether two arguments are SUBJECT FILE. A subject may be an import path, but a mistyped file name must not
-    /// become one, so a subject with a schema's extension must be a URL or have the name of its file.
+    /// become one, so a subject with a schema's extension must be a URL or have the name of its file. What cannot be
+    /// an import path must be the end of the file's path.
     /// </summary>
     internal static bool IsSubject(string first, string second)
     {
         if (IsFile(first))
             return IsFile(second) && Path.GetFullPath(first) == Path.GetFullPath(second);
-        return !SchemaFormats.TryFromFileName(first, out _) || second == RecordInput.StandardInput
-            || Path.GetFileName(first) == Path.GetFileName(second) || first.Contains("://", StringComparison.Ordinal);
+        if (!SchemaFormats.TryFromFileName(first, out SchemaFormat format) || second == RecordInput.StandardInput
+            || first.Contains("://", StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        bool mayBeImport = format == SchemaFormat.Json
+            || (format == SchemaFormat.Protobuf && !first.StartsWith('.') && !Path.IsPathRooted(first));
+        return Path.GetFileName(first) == Path.GetFileName(second)
+            && (mayBeImport || second.EndsWith(first, StringComparison.Ordinal));
     }
 
     private static bool IsFile(string path) => path == RecordInput.StandardInput || File.Exists(path);
