@@ -77,6 +77,11 @@ public interface ISchemaRegistryClient
     /// <summary>Sets a subject's level, or the registry's for a null subject. A null level removes it.</summary>
     Task SetCompatibilityAsync(string? subject, CompatibilityLevel? level, CancellationToken token = default);
 
+    /// <summary>Lists the versions of all subjects in the default context, soft-deleted ones included.</summary>
+    /// <exception cref="SchemaRegistryException">A request fails, or there are over a million versions.</exception>
+    Task<IReadOnlyList<ListedVersion>> ListAllVersionsAsync(CancellationToken token = default) =>
+        throw new NotSupportedException($"This client does not implement {nameof(ListAllVersionsAsync)}.");
+
     /// <summary>
     /// Returns a subject's config, or the registry's for a null subject, by the names of the REST API, such as
     /// <c>normalize</c>. Values other than strings are JSON. Empty for a subject that has no config of its own.

@@ -10,6 +10,8 @@ namespace Broker.Client.SchemaRegistry;
 public sealed class SchemaRegistryClient : ISchemaRegistryClient, IDisposable
 {
     private const int MaxReferences = 2000;
+    private const int MaxListedVersions = 1_000_000;
+    private const int PageSize = 250;
 
     private readonly RestTransport _rest;
     private readonly LoadingCache<int, SchemaDefinition> _schemas;
@@ -44,6 +46,27 @@ public sealed class SchemaRegistryClient : ISchemaRegistryClient, IDisposable
     public Task<IReadOnlyList<int>> ListVersionsAsync(
         string subject, bool includeDeleted = false, CancellationToken token = default) =>
         GetAsync($"subjects/{Escape(subject)}/versions?deleted={Flag(includeDeleted)}", RestJson.Numbers, token);
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<ListedVersion>> ListAllVersionsAsync(CancellationToken token = default)
+    {
+        OrderedDictionary<SubjectVersion, ListedVersion> found = [];
+        for (int offset = 0; offset <= MaxListedVersions;)
+        {
+            string path = $"schemas?deleted=true&aliases=true&offset={offset}&limit={PageSize}";
+            IReadOnlyList<ListedVersion> page = await GetAsync(path, RestJson.Listed, token).ConfigureAwait(false);
+            int before = found.Count;
+            foreach (ListedVersion version in page)
+                found[new(version.Subject, version.Version)] = version;
+
+            // A registry may shorten a page, or ignore the offset.
+            if (found.Count == before)
+                return [.. found.Values];
+            offset += page.Count;
+        }
+
+        throw new SchemaRegistryException($"the registry has over {MaxListedVersions} versions; list them by subject");
+    }
 
     /// <inheritdoc/>
     public Task<RegisteredSchema> GetVersionAsync(

@@ -19,6 +19,14 @@ internal static class RestJson
     public static IReadOnlyList<SubjectVersion> Uses(JsonElement json) =>
         [.. json.EnumerateArray().Select(use => new SubjectVersion(Subject(use), Version(use)))];
 
+    public static IReadOnlyList<ListedVersion> Listed(JsonElement json) =>
+    [
+        .. json.EnumerateArray().Select(each => new ListedVersion(Subject(each), Version(each), Id(each))
+        {
+            Aliases = Optional(each, "aliases") is { } aliases ? Strings(aliases) : [],
+        }),
+    ];
+
     public static int Id(JsonElement json) => json.GetProperty("id").GetInt32();
 
     public static RegisteredSchema Registered(JsonElement json) =>

@@ -52,6 +52,12 @@ internal sealed class ImportPlan
             AddSetting(subject, name, value);
         }
 
+        Warnings.AddRange(source.Aliases.Where(e => !source.Settings.ContainsKey((e.Name, "alias"))).Select(e =>
+            $"{e.Name}: it is an alias of {e.Subject}, and aliases are not supported; "
+            + $"configure its clients to use {e.Subject}"));
+        if (source.ListingFailure is { } failure)
+            Warnings.Add($"the source's aliases and the ids of unread subjects are unknown: {failure}");
+
         Conflicts.AddRange(_locked.Select(subject =>
             $"{subject}: it has its own mode in the target; run `broker schema configure {subject} --mode default`"));
         Conflicts.AddRange(
@@ -79,18 +85,23 @@ internal sealed class ImportPlan
 
     /// <summary>
     /// The id after which the target must continue, or null if it cannot assign the id of a schema that is not copied.
-    /// The gap covers subjects that were not read, and what the source registers until the next import.
+    /// The gap covers subjects that were not listed, and what the source registers until the next import.
     /// </summary>
     public int? IdToReserve
     {
         get
         {
-            int used = Highest(Additions.Select(each => each.Entry.Id).Concat(_targetIds.Keys));
-            int known = Highest(_source.Versions.Values
-                .Where(each => !IsInContext(each.Entry.Subject)).Select(each => each.Entry.Id));
             bool hasUnread = !_source.LeftOut.Concat(_source.Unreadable.Keys).All(IsInContext);
+            int used = Highest(Additions.Select(each => each.Entry.Id).Concat(_targetIds.Keys));
+            int known = Highest(_source.Versions.Values.Select(each => (each.Entry.Subject, each.Entry.Id))
+                .Concat(_source.Listed.Where(_ => hasUnread).Select(each => (each.Subject, each.Id)))
+                .Where(each => !IsInContext(each.Subject)).Select(each => each.Id));
             int reserved = Math.Min(((known / IdGap) + 2) * IdGap, MaxReservedId);
-            return used < (hasUnread ? reserved : known) ? reserved : null;
+
+            // An interrupted reservation is repeated, which deletes its placeholder.
+            return used < (hasUnread ? reserved : known)
+                ? reserved
+                : _target.Versions.GetValueOrDefault(new(ImportWriter.Placeholder, 1))?.Entry.Id;
 
             static int Highest(IEnumerable<int> ids) => ids.Where(id => id <= MaxReservedId).DefaultIfEmpty().Max();
         }

@@ -13,6 +13,14 @@ internal sealed class ImportSchemasCommand : SchemaCommand
     private const int Conflicting = 3;
     private const string EndImport = ImportWriter.EndImport;
 
+    /// <summary>What the target may lack after any import.</summary>
+    private static readonly string[] Notes =
+    [
+        "registries do not list subjects that have only a config or a mode, and older ones do not list aliases; "
+            + "name any config or alias with --subject",
+        "modes are not copied; set them afterwards with `broker schema configure SUBJECT --mode MODE`",
+    ];
+
     private readonly Option<string?> _from = new("--from") { Description = "The source registry, URL,…" };
     private readonly Option<string?> _fromProfile = new("--from-profile")
     {
@@ -102,8 +110,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
     {
         foreach (string line in plan.Changes.Concat(plan.Conflicts.Select(each => $"skipped: {each}")))
             Console.WriteLine(line);
-        Console.WriteLine("note: registries do not list aliases or other subjects that have only a config; "
-            + "name any with --subject");
+        Array.ForEach(Notes, each => Console.WriteLine($"note: {each}"));
         if (lookups is not null)
         {
             lookups.Differences.ForEach(each => Console.WriteLine($"difference: {each}"));
@@ -135,6 +142,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
             ["conflicts"] = plan.Conflicts.ToJson(),
             ["leftOut"] = leftOut.ToJson(),
             ["warnings"] = plan.Warnings.ToJson(),
+            ["notes"] = Notes.ToJson(),
             ["failures"] = failures.ToJson(),
             ["lookups"] = lookups.Count,
             ["differences"] = lookups.Differences.ToJson(),

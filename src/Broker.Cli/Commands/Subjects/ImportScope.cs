@@ -9,8 +9,7 @@ internal sealed record ImportScope(string[] Included, string[] Excluded, bool Sk
 {
     public static ImportScope All { get; } = new([], [], SkipsConflicts: false);
 
-    public IEnumerable<string> Select(IReadOnlyList<string> subjects) =>
-        subjects.Where(subject => Included.Length == 0 || Included.Any(pattern => Matches(pattern, subject)));
+    public bool Includes(string subject) => Included.Length == 0 || Included.Any(pattern => Matches(pattern, subject));
 
     /// <summary>The names that match no listed subject. A subject that has only a config is not listed.</summary>
     public IEnumerable<string> Unlisted(IReadOnlyList<string> subjects) =>

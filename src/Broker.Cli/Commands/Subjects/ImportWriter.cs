@@ -6,8 +6,7 @@ namespace Broker.Cli.Commands.Subjects;
 internal sealed class ImportWriter(ISchemaRegistryClient target, CancellationToken token)
 {
     public const string EndImport = "`broker schema configure --mode readwrite`";
-
-    private const string Placeholder = "__import_reserved_ids";
+    public const string Placeholder = "__import_reserved_ids";
 
     private readonly List<string> _failures = [];
     private string _step = "setting the IMPORT mode";

@@ -30,6 +30,15 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
     /// <summary>The subjects outside the scope.</summary>
     public IReadOnlyList<string> LeftOut { get; init; } = [];
 
+    /// <summary>The versions of a source, also those outside the scope.</summary>
+    public IReadOnlyList<ListedVersion> Listed { get; init; } = [];
+
+    /// <summary>Why the source did not list its versions and aliases, or null.</summary>
+    public string? ListingFailure { get; init; }
+
+    /// <summary>The aliases that are in the scope, or whose subjects were read.</summary>
+    public IReadOnlyList<(string Name, string Subject)> Aliases { get; init; } = [];
+
     /// <summary>Reads the subjects in the scope, and those that they refer to.</summary>
     /// <param name="source">For a target: a subject can have a mode or a level before it has a version.</param>
     public static async Task<RegistrySnapshot> ReadAsync(
@@ -42,7 +51,10 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
         ConcurrentDictionary<string, string> unreadable = [];
         ParallelOptions parallel = new() { MaxDegreeOfParallelism = ParallelRequests, CancellationToken = token };
         IReadOnlyList<string> subjects = await registry.ListSubjectsAsync(includeDeleted: true, token: token);
-        string[] unlisted = [.. scope.Unlisted(subjects)];
+        var (listed, listingFailure) = source is null ? await TryListAsync(registry, token) : ([], null);
+        (string Name, string Subject)[] aliases =
+            [.. listed.SelectMany(each => each.Aliases.Select(name => (name, each.Subject))).Distinct()];
+        string[] unlisted = [.. scope.Unlisted([.. subjects, .. aliases.Select(each => each.Name)])];
         foreach (string name in unlisted)
         {
             if (name.Length == 0 || name.Contains('*') || (await registry.GetConfigAsync(name, token)).Count == 0)
@@ -50,7 +62,7 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
         }
 
         HashSet<string> unread = [.. subjects];
-        IEnumerable<string> wanted = scope.Select(subjects);
+        IEnumerable<string> wanted = subjects.Where(scope.Includes);
         while (wanted.Where(subject => !scope.Excludes(subject) && unread.Remove(subject)).ToList() is [_, ..] due)
         {
             await ForEachAsync(due, async (subject, cancel) =>
@@ -78,6 +90,10 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
             Settings = settings,
             Unreadable = unreadable,
             LeftOut = [.. subjects.Where(unread.Contains)],
+            Listed = listed,
+            ListingFailure = listingFailure,
+            Aliases = [.. aliases.Where(each =>
+                !scope.Excludes(each.Name) && (scope.Includes(each.Name) || !unread.Contains(each.Subject)))],
         };
 
         async Task<CompatibilityLevel?> ReadConfigAsync(string? subject, CancellationToken cancel)
@@ -100,6 +116,20 @@ internal sealed record RegistrySnapshot(IReadOnlyDictionary<SubjectVersion, Stor
                     unreadable[subject] = e.Message;
                 }
             });
+    }
+
+    // Not every registry has this route, or grants it to a principal that may read subjects.
+    private static async Task<(IReadOnlyList<ListedVersion> Versions, string? Failure)> TryListAsync(
+        ISchemaRegistryClient registry, CancellationToken token)
+    {
+        try
+        {
+            return (await registry.ListAllVersionsAsync(token), null);
+        }
+        catch (SchemaRegistryException e)
+        {
+            return ([], e.Message);
+        }
     }
 
     /// <summary>False for an outage. A registry responds with 500 for a stored schema that it cannot parse.</summary>

@@ -112,6 +112,17 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
 
         await _source.RegisterAsync("c", Enum("Third"), token: Token);
         Assert.Contains("Imported 2 versions", (await ImportAsync()).Success());
+
+        // A subject that is left out may have an id far above the others.
+        await _source.SetModeAsync(null, RegistryMode.Import, force: true, Token);
+        await _source.ImportAsync(new("high", 1, 2_000_002, Enum("High")), Token);
+        Assert.Contains("ids above 4000000", (await ImportAsync("--subject", "a")).Error);
+
+        // A killed import leaves its placeholder behind.
+        await _target.SetModeAsync(null, RegistryMode.Import, force: true, Token);
+        await _target.ImportAsync(new("__import_reserved_ids", 1, 4_000_000, new(SchemaType.Avro, "\"null\"")), Token);
+        Assert.Contains("have only a config", (await ImportAsync("--format", "json")).Output);
+        Assert.Empty(await _target.ListSubjectsAsync("__", includeDeleted: true, Token));
     }
 
     private static SchemaDefinition Enum(string name) =>
