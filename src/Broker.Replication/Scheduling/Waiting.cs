@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 
 namespace Broker.Replication;
@@ -5,10 +6,18 @@ namespace Broker.Replication;
 /// <summary>
 /// Replacements for the framework's WaitAsync, WhenAny and WhenAll, which continue on the thread pool if the task
 /// completes asynchronously. These continue in the caller's context, as a plain await does, and so keep a simulated
-/// broker on its single thread.
+/// broker on its single thread. A wait that ends first leaves nothing on its task, so it can be repeated without limit.
 /// </summary>
 public static class Waiting
 {
+    private const TaskContinuationOptions AtOnce =
+        TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.HideScheduler;
+
+    private static readonly InlineScheduler Inline = new();
+
+    /// <summary>The tasks that have outlasted a wait.</summary>
+    private static readonly ConditionalWeakTable<Task, object?> Abandoned = [];
+
     /// <summary>Waits for the task, or until the token is cancelled.</summary>
     /// <exception cref="OperationCanceledException">The token was cancelled first; the task keeps running.</exception>
     public static async Task OrCancelledAsync(this Task task, CancellationToken token)
@@ -18,12 +27,15 @@ public static class Waiting
             TaskCompletionSource<Task> first = NewRace();
             using (token.UnsafeRegister(static over => ((TaskCompletionSource<Task>)over!).TrySetResult(null!), first))
             {
-                _ = EnterAsync(task, first);
+                Enter(task, first, token);
                 await first.Task;
             }
 
             if (!task.IsCompleted)
+            {
+                IgnoreFailure(task);
                 token.ThrowIfCancellationRequested();
+            }
         }
 
         await task;
@@ -58,9 +70,13 @@ public static class Waiting
     public static async Task<Task> FirstAsync(params Task[] tasks)
     {
         TaskCompletionSource<Task> first = NewRace();
+        using var decided = new CancellationTokenSource();
         foreach (Task task in tasks)
-            _ = EnterAsync(task, first);
-        return await first.Task;
+            Enter(task, first, decided.Token);
+        Task winner = await first.Task;
+        decided.Cancel();
+        Array.ForEach(tasks, IgnoreFailure);
+        return winner;
     }
 
     /// <summary>Waits for all tasks, and then rethrows the first failure in list order.</summary>
@@ -84,17 +100,26 @@ public static class Waiting
 
     private static TaskCompletionSource<Task> NewRace() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private static async Task EnterAsync(Task task, TaskCompletionSource<Task> first)
-    {
-        try
-        {
-            await task;
-        }
-        catch (Exception)
-        {
-            // Code that awaits the task itself observes the exception.
-        }
+    // Unlike an await, a continuation that is cancelled removes itself from its task.
+    private static void Enter(Task task, TaskCompletionSource<Task> first, CancellationToken end) => task.ContinueWith(
+        static (done, race) => ((TaskCompletionSource<Task>)race!).TrySetResult(done), first, end, AtOnce, Inline);
 
-        first.TrySetResult(task);
+    // Otherwise the host of an embedded broker would get an UnobservedTaskException.
+    private static void IgnoreFailure(Task task)
+    {
+        if (task.IsCompleted)
+            _ = task.Exception;
+        else if (Abandoned.TryAdd(task, null))
+            task.ContinueWith(static done => done.Exception, CancellationToken.None, AtOnce, Inline);
+    }
+
+    /// <summary>Runs a continuation on the completing thread, even if its task runs others asynchronously.</summary>
+    private sealed class InlineScheduler : TaskScheduler
+    {
+        protected override void QueueTask(Task task) => TryExecuteTask(task);
+
+        protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => TryExecuteTask(task);
+
+        protected override IEnumerable<Task> GetScheduledTasks() => [];
     }
 }

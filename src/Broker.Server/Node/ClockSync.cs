@@ -61,9 +61,6 @@ internal sealed class ClockSync : IPeerObserver
             Task connected = _connected.Next;
             await CompareAsync(PeersOf(log), cancellation);
             await connected.WithinAsync(Interval, _clock, cancellation);
-
-            // Releases the continuation of a wait that timed out.
-            _connected.Fire();
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -88,6 +89,23 @@ public sealed class WaitingTests
         right.SetResult(1);
 
         await Assert.ThrowsAsync<IOException>(() => waiting);
+    });
+
+    [Fact]
+    public void A_wait_that_has_ended_leaves_no_continuation_on_the_task() => OneThread.Run(async () =>
+    {
+        Task never = NewSource().Task;
+        for (int i = 0; i < 100; i++)
+        {
+            using var stop = new CancellationTokenSource();
+            Task<Task> waiting = Waiting.FirstAsync(never, never.OrCancelledAsync(stop.Token));
+            stop.Cancel();
+            Assert.True((await waiting).IsCanceled);
+        }
+
+        // The one that remains observes a later failure.
+        var field = typeof(Task).GetField("m_continuationObject", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        Assert.Single(((List<object?>)field.GetValue(never)!).OfType<object>());
     });
 
     private static TaskCompletionSource<int> NewSource() => new(TaskCreationOptions.RunContinuationsAsynchronously);
