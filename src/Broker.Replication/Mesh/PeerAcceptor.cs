@@ -8,11 +8,15 @@ namespace Broker.Replication;
 internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory directory, LaneRelay relay)
     : IPeerChannelReceiver
 {
+    /// <summary>In silence limits. A dialer that is running gives up first.</summary>
+    private const int HalfOpenAfter = 4;
+
     /// <summary>Slows down guessing, as after a failed SASL login.</summary>
     private static readonly TimeSpan RejectionDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly List<IPeerConnection> _open = [];
+    private readonly List<PeerChannel> _channels = [];
     private int _handshakes;
     private bool _stopped;
 
@@ -51,6 +55,21 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
 
         foreach (IPeerConnection connection in open)
             await connection.DisposeAsync();
+    }
+
+    /// <summary>
+    /// Call once per ping interval. Closes the connections on which pings have stopped: if the dialer closed one during
+    /// a network partition, or lost power, nothing else would end it.
+    /// </summary>
+    public async Task CloseHalfOpenAsync()
+    {
+        (TimeSpan interval, TimeSpan limit) = (context.Options.PingInterval, context.Options.SilenceLimit);
+        List<PeerChannel> silent;
+        lock (_gate)
+            silent = _channels.FindAll(each => each.Activity.HasTimedOut(interval, HalfOpenAfter * limit));
+
+        foreach (PeerChannel channel in silent.Where(each => !each.Activity.HasUnreadData))
+            await channel.CloseAsync();
     }
 
     public void Received(PeerChannel channel, in ReceivedFrame frame)
@@ -112,7 +131,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     {
         if (greeted.Lane != PeerLane.Main)
         {
-            await new PeerChannel(connection, greeted.From, context, this).RunAsync();
+            await RunAsync(new PeerChannel(connection, greeted.From, context, this));
             return;
         }
 
@@ -121,12 +140,27 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         context.Inbound[greeted.From.Broker] = channel.Activity;
         try
         {
-            await channel.RunAsync();
+            await RunAsync(channel);
         }
         finally
         {
             context.Inbound.TryRemove(KeyValuePair.Create(greeted.From.Broker, channel.Activity));
             directory.Messages?.SessionChanged(greeted.From);
+        }
+    }
+
+    private async Task RunAsync(PeerChannel channel)
+    {
+        lock (_gate)
+            _channels.Add(channel);
+        try
+        {
+            await channel.RunAsync();
+        }
+        finally
+        {
+            lock (_gate)
+                _channels.Remove(channel);
         }
     }
 

@@ -331,6 +331,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     {
         foreach (PeerLinks links in _links)
             links.Ping();
+        _ = _acceptor.CloseHalfOpenAsync();
         Topology.Tick();
     }
 }

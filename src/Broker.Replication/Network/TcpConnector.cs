@@ -93,9 +93,10 @@ internal sealed class TcpConnector(Func<string, Task<IPAddress[]>> resolve)
     {
         if (endPoint.Address.IsIPv4MappedToIPv6)
             endPoint.Address = endPoint.Address.MapToIPv4();
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            PeerSockets.Configure(socket);
             await socket.ConnectAsync(endPoint, token);
             // Dialling an unused port in the ephemeral range can connect a socket to itself.
             return Equals(socket.LocalEndPoint, socket.RemoteEndPoint)

@@ -15,7 +15,9 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
     private const int ReceiveSize = 64 * 1024;
 
     private readonly GatheredSend _gatheredSend = new(socket);
-    private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(ReceiveSize);
+
+    /// <summary>Allocated by the first receive. A TLS connection detaches the socket before that.</summary>
+    private byte[] _received = [];
     private volatile bool _disposed;
     private int _from;
     private int _to;
@@ -103,6 +105,9 @@ internal sealed class TcpPeerConnection(PolledSocket socket, string remote) : IP
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<bool> FillPrefixAsync(CancellationToken token)
     {
+        if (_received.Length == 0)
+            _received = GC.AllocateUninitializedArray<byte>(ReceiveSize);
+
         while (_to - _from < PeerFrame.PrefixSize)
         {
             if (ReceiveSize - _from < PeerFrame.PrefixSize || _from == _to)

@@ -16,7 +16,7 @@ internal sealed class TcpPeerListener(Socket socket, HostAndPort address) : IPee
             try
             {
                 Socket accepted = await socket.AcceptAsync(token);
-                accepted.NoDelay = true;
+                PeerSockets.Configure(accepted);
                 return new TcpPeerConnection(accepted, accepted.RemoteEndPoint?.ToString() ?? "?");
             }
             catch (SocketException) when (!_disposed)

@@ -21,7 +21,8 @@ internal sealed class MeshUnderTest : IAsyncDisposable
         ClusterId? cluster = null,
         HostAndPort? bind = null,
         Incarnation? incarnation = null,
-        IPeerNetwork? network = null)
+        IPeerNetwork? network = null,
+        TimeProvider? time = null)
     {
         var random = new Random();
         var self = new PeerIdentity(
@@ -33,7 +34,7 @@ internal sealed class MeshUnderTest : IAsyncDisposable
             self,
             Options,
             new PeerMeshEnvironment(
-                network ?? new TcpPeerNetwork(), TimeProvider.System, random, NullLoggerFactory.Instance));
+                network ?? new TcpPeerNetwork(), time ?? TimeProvider.System, random, NullLoggerFactory.Instance));
         Mesh.Observe(Observer);
         Address = new PeerAddress(new BrokerId(broker), Mesh.Start(bind ?? new HostAndPort("127.0.0.1", 0)));
     }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Broker.Model;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Broker.Replication.Tests.Mesh;
@@ -27,6 +28,30 @@ public sealed class PeerMeshTests
 
         Assert.Equal(PeerCallStatus.Ok, reply.Status);
         Assert.Equal("hello", Encoding.UTF8.GetString(reply.Body.Span));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_inbound_connection_is_closed_once_its_pings_stop(bool isBulk)
+    {
+        var time = new FakeTimeProvider();
+        await using var one = new MeshUnderTest(1);
+        await using var two = new MeshUnderTest(2, time: time);
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        await using IPeerConnection connection = (await new PeerDialer(one.Mesh.Context).DialAsync(
+            two.Address.Broker, two.Address.Address, isBulk ? PeerLane.Bulk : PeerLane.Main, Token)).Connection;
+        TimeSpan limit = two.Mesh.Context.Options.SilenceLimit;
+        for (int i = 0; i < 5; i++)
+        {
+            await connection.SendAsync([new PeerFrame().Begin(PeerFrameKind.Ping).Seal()], Token);
+            Assert.Equal(PeerFrameKind.Pong, (await connection.ReceiveAsync(100, deadline.Token))?.Kind);
+            time.Advance(2 * limit);
+        }
+
+        time.Advance(3 * limit);
+
+        Exception? end = await Record.ExceptionAsync(
+            async () => Assert.Null(await connection.ReceiveAsync(100, deadline.Token)));
+        Assert.True(end is null or PeerConnectionException && !deadline.IsCancellationRequested, $"{end}");
     }
 
     [Fact]

@@ -67,5 +67,6 @@ public sealed class TcpConnectorTests : IDisposable
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using Socket socket = await _connector.ConnectAsync(_peer, timeout.Token);
         Assert.Equal(_live.LocalEndPoint, socket.RemoteEndPoint);
+        Assert.NotEqual(0, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
     }
 }
