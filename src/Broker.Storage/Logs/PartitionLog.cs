@@ -51,14 +51,15 @@ public sealed partial class PartitionLog : IDisposable
         _staged = new StagedSegments(resources, _files);
         _base = new SnapshotFile(resources, _files, _staged);
         IReadOnlyList<string> names = resources.FileSystem.ListFiles(directory);
+        bool isSnapshot = false;
         if (names.Contains(SnapshotFile.Name))
         {
-            _base.CarryOut(group, incarnation, _checkpoint);
+            isSnapshot = _base.CarryOut(group, incarnation, _checkpoint);
             names = resources.FileSystem.ListFiles(directory);
         }
 
         long started = resources.Time.GetTimestamp();
-        Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run(names);
+        Recovery = new LogRecovery(resources, _files, _state, group, incarnation).Run(names, isSnapshot);
         Report(resources.Time.GetElapsedTime(started));
         _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
         _writer = new LogWriter(_files, _state, _marks, options, resources, _trim);

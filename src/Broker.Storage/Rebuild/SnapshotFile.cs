@@ -39,9 +39,11 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
     }
 
     /// <summary>Installs the stored snapshot. Call before the log is recovered.</summary>
-    public void CarryOut(PartitionId group, Incarnation incarnation, CheckpointFile checkpoint)
+    /// <returns>False if the file was incomplete, which changes nothing.</returns>
+    public bool CarryOut(PartitionId group, Incarnation incarnation, CheckpointFile checkpoint)
     {
-        if (Read() is { } begin)
+        LogBase? begin = Read();
+        if (begin is not null)
         {
             VoteJournal journal = resources.Journal;
             journal.RecordBase(group, begin.Index);
@@ -58,6 +60,7 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
         resources.OpenFiles.Forget(_path);
         _fileSystem.DeleteFile(_path);
         files.FlushDirectory();
+        return begin is not null;
     }
 
     private LogBase? Read()

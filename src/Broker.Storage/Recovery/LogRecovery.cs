@@ -48,7 +48,8 @@ internal sealed class LogRecovery
     }
 
     /// <param name="names">The files in the log's directory, in order.</param>
-    public RecoveryReport Run(IReadOnlyList<string> names)
+    /// <param name="isSnapshot">A snapshot has just replaced them. A compacted one starts at the first entry.</param>
+    public RecoveryReport Run(IReadOnlyList<string> names, bool isSnapshot)
     {
         _names = names;
         List<Segment> segments = _chain.Read(
@@ -89,7 +90,7 @@ internal sealed class LogRecovery
             TailBound = _tail.Bound,
             Damage = damage,
             ComesBack = segments.Count == 0 && broken is null && _damaged.Names.Count == 0 && _known.IsLogForgotten,
-            IsDamageReplaced = damage?.At == _known.DamagedAt && _known.DamagedAt < _state.FirstIndex
+            IsDamageReplaced = damage?.At == _known.DamagedAt && (isSnapshot || _known.DamagedAt < _state.FirstIndex)
                 && broken is null && _damaged.Names.Count == 0,
             SetAside = _damaged.Names,
         };

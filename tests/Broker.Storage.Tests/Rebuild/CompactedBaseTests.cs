@@ -59,6 +59,24 @@ public sealed class CompactedBaseTests
     }
 
     [Fact]
+    public void A_quarantine_that_outlasts_the_snapshot_is_not_reported_as_new_corruption()
+    {
+        var disk = new SimulatedFileSystem(new Random(1));
+        using LogBench source = Compacted(disk);
+        LogBench target = Filled(disk, "/target", 30);
+        target.Journal.RecordDamage(LogBench.Group, new LogIndex(1));
+        target.Journal.Flush();
+        LogBase begin = BaseOf(source.Log);
+        Fetch(source.Log, target.Log, begin);
+        target.Log.BeginAnewFrom(begin);
+
+        using LogBench installed = target.Reopen();
+
+        Assert.NotNull(installed.Log.Damage);
+        Assert.True(installed.Log.Recovery.IsDamageReplaced);
+    }
+
+    [Fact]
     public void What_is_damaged_on_either_side_is_not_taken()
     {
         var disk = new SimulatedFileSystem(new Random(1));
