@@ -70,6 +70,7 @@ internal sealed class Outbox(
                 + $"raise it together with max.message.bytes of topic '{record.Topic}'");
         }
 
+        byte[]? group = record.Partition is null ? OrderedGroups.Find(record.Headers ?? [], key is not null) : null;
         context.Add(new OutboxRecord
         {
             Topic = record.Topic,
@@ -78,7 +79,7 @@ internal sealed class Outbox(
             Value = value,
             Headers = headers,
             Timestamp = record.Timestamp?.ToUnixTimeMilliseconds(),
-            OrderingKey = OrderingKey(record.Topic, key, record.Partition),
+            OrderingKey = OrderingKey(record.Topic, group ?? key, record.Partition),
             Size = (int)size,
             CreatedAt = clock.GetUtcNow().ToUnixTimeMilliseconds(),
         });
@@ -100,8 +101,9 @@ internal sealed class Outbox(
     {
         List<KeyValuePair<string, byte[]?>> headers =
         [
-            .. (record.Headers ?? []).Where(header => header.Key != RecordIds.Header),
+            .. (record.Headers ?? []).Where(header => header.Key != RecordIds.Header && !OrderedGroups.IsOwn(header)),
             new(RecordIds.Header, RecordIds.New(record.Topic)),
+            .. (record.Headers ?? []).Where(OrderedGroups.IsOwn),
         ];
         if (Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } span
             && !headers.Exists(header => header.Key == "traceparent"))
@@ -114,7 +116,7 @@ internal sealed class Outbox(
         return headers;
     }
 
-    // Records without a key are ordered only if they name a partition.
+    // Records without a key or group are ordered only if they name a partition.
     private static long OrderingKey(string topic, byte[]? key, int? partition)
     {
         if (key is null && partition is null)

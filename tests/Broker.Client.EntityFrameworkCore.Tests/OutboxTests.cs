@@ -55,6 +55,27 @@ public sealed class OutboxTests(Servers servers)
     }
 
     [Fact]
+    public async Task An_ordered_group_keeps_its_partition_and_order_whatever_the_keys()
+    {
+        await using Scenario app = await CreateAsync(servers, Engine.Sqlite);
+        string topic = $"{app.Topic}-wide";
+        await servers.Cluster.CreateTopicAsync(topic, 4, Token);
+        const string First = "k"; // Hashes to partition 0.
+        string?[] keys = [null, "a", "b", "c", "d", "e", null];
+        await app.SaveAsync(
+            keys.Select((key, i) => new ProducerRecord<string, string>(topic, key!, $"{i}").WithGroupId(First)));
+
+        // A header that was only copied yields to the key.
+        await app.SaveAsync([new(topic, First, "7") { Headers = [new("broker-group-id", "u"u8.ToArray())] }]);
+        await using NotesContext db = app.Open();
+        Assert.Single(await db.Set<OutboxRecord>().Select(row => row.OrderingKey).Distinct().ToListAsync(Token));
+        await app.StartAsync();
+
+        await app.UntilPendingAsync(0);
+        Assert.Equal("01234567", string.Concat(await app.ValuesAsync(topic)));
+    }
+
+    [Fact]
     public async Task An_asynchronous_serde_needs_AddAsync_and_its_failure_adds_nothing()
     {
         await using Scenario app = await CreateAsync(servers, Engine.Sqlite);

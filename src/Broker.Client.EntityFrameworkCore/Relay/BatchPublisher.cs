@@ -84,7 +84,7 @@ internal sealed class BatchPublisher(BrokerClient client, ProducerOptions shared
     private static ProducerRecord<byte[], byte[]> ToRecord(OutboxRecord row) => new(row.Topic, row.Key, row.Value)
     {
         Partition = row.Partition,
-        Headers = HeaderCodec.Decode(row.Headers),
+        Headers = OrderedGroups.Restore(HeaderCodec.Decode(row.Headers)),
         Timestamp = row.Timestamp is { } timestamp ? DateTimeOffset.FromUnixTimeMilliseconds(timestamp) : null,
     };
 }
