@@ -23,6 +23,8 @@ internal sealed class MetadataHandler(
 {
     private const short FirstWithNullNames = 12;
 
+    private uint _redirects;
+
     // A wait for a leader must not delay the connection's other requests.
     public override bool Overlaps => true;
 
@@ -61,9 +63,9 @@ internal sealed class MetadataHandler(
         {
             named.UnionWith(cluster.Image.Brokers.Keys.Where(cluster.Image.IsAlive));
 
-            // An admin client reconnects to the controller, and any broker can act as one.
-            response.ControllerId =
-                named.Order().FirstOrDefault(broker => !cluster.IsAlive(broker), response.ControllerId);
+            // An admin client reconnects to the controller, and any broker can act as one. Some may really be down.
+            if (named.Where(broker => !cluster.IsAlive(broker)).Order().ToArray() is [_, ..] beyond)
+                response.ControllerId = beyond[Interlocked.Increment(ref _redirects) % beyond.Length];
             context.Session.End();
         }
 

@@ -27,6 +27,11 @@ public sealed class CutOffBrokerTests : IDisposable
         _time.Advance(TimeSpan.FromSeconds(3));
 
         Assert.Equal(3, (await _bench.AskAsync(request, 9)).ControllerId.Value);
+
+        // One of them may really be down.
+        _bench.Cluster.Kill(2);
+        MetadataResponse[] next = [await _bench.AskAsync(request, 9), await _bench.AskAsync(request, 9)];
+        Assert.Equal([2, 3], next.Select(each => each.ControllerId.Value).Order());
     }
 
     [Theory]
