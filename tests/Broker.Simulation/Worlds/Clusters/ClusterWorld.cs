@@ -28,6 +28,7 @@ public sealed class ClusterWorld : World
     private readonly List<BrokerSeat> _seats = [];
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(1);
 
+    private readonly ReducedTargets _reduced = new();
     private readonly GroupWatch _groups;
     private readonly long[] _downAt;
 
@@ -43,7 +44,11 @@ public sealed class ClusterWorld : World
         {
             FoundingLevel = SeatOptions.FoundingLevelOf(options, seed),
             HasHungDisk = broker => Seat(broker).Pace.IsHung,
-            Committed = (entry, before) => drained.Committed(entry.Records, before, entry.Image),
+            Committed = (entry, before) =>
+            {
+                drained.Committed(entry.Records, before, entry.Image);
+                _reduced.Committed(entry.Records, before);
+            },
         };
         HasLosses = options.HasLosses ?? (options.HasNemesis && seed % 5 == 3);
         HostOptions = SeatOptions.WithScrub(this, DrawHostOptions());
@@ -309,7 +314,7 @@ public sealed class ClusterWorld : World
             seat.Stop();
         if (!RunUntil(Options.Recovery, () => _seats.TrueForAll(seat => !seat.IsUp)))
             return Findings.First ?? $"Liveness: not all brokers end when told to: {Describe()}";
-        return DiskAgreement.Check(_seats, Workload.Topics, Metadata.Image);
+        return DiskAgreement.Check(_seats, Workload.Topics, Metadata.Image, _reduced);
     }
 
     // What leaders report of their followers becomes true in every broker's image.

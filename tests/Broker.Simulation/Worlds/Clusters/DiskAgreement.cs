@@ -17,7 +17,7 @@ namespace Broker.Simulation.Worlds.Clusters;
 internal static class DiskAgreement
 {
     public static string? Check(
-        IReadOnlyList<BrokerSeat> seats, IReadOnlyList<TopicLedger> topics, ClusterImage image)
+        IReadOnlyList<BrokerSeat> seats, IReadOnlyList<TopicLedger> topics, ClusterImage image, ReducedTargets reduced)
     {
         var disks = new MountedDisks(
             seats.ToDictionary(seat => $"/{seat.Id}", IFileSystem (seat) => seat.TakeDiskOut()));
@@ -30,7 +30,8 @@ internal static class DiskAgreement
         return problem is not null
             ? $"ReplicasAgree: {problem}"
             : seats.Select(seat => StrayOn(seat)).FirstOrDefault(found => found is not null)
-                ?? topics.Select(topic => CheckCopies(topic, seats, image)).FirstOrDefault(found => found is not null);
+                ?? topics.Select(topic => CheckCopies(topic, seats, image, reduced))
+                    .FirstOrDefault(found => found is not null);
     }
 
     private static string? StrayOn(BrokerSeat seat) =>
@@ -38,7 +39,8 @@ internal static class DiskAgreement
             ? $"NothingIsStray: {seat.Name} has set {stray} aside"
             : null;
 
-    private static string? CheckCopies(TopicLedger topic, IReadOnlyList<BrokerSeat> seats, ClusterImage image)
+    private static string? CheckCopies(
+        TopicLedger topic, IReadOnlyList<BrokerSeat> seats, ClusterImage image, ReducedTargets reduced)
     {
         foreach (PartitionLedger partition in topic.Partitions)
         {
@@ -48,10 +50,8 @@ internal static class DiskAgreement
             if (topic.IsGoing)
                 continue;
             BrokerId[] replicas = [.. image.FindPartition(partition.Id)!.Replicas.Order()];
-
-            // A reassignment that adds replicas ends between two counts if it drops an offline broker from its target.
-            bool hasValidCount =
-                replicas.Length >= partition.ReplicaCounts.Min && replicas.Length <= partition.ReplicaCounts.Max;
+            bool hasValidCount = partition.ReplicaCounts.Contains(replicas.Length)
+                || reduced.Contains(partition.Id, replicas.Length);
             if (!hasValidCount || !copies.SequenceEqual(replicas))
             {
                 return $"DeletedOnlyIfCommitted: brokers {string.Join(',', copies)} have data of {partition}, whose "
