@@ -16,6 +16,13 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
     /// <summary>The directories that this process has flushed, which made their existing entries durable.</summary>
     private readonly HashSet<string> _durable = new(StringComparer.Ordinal);
 
+    /// <summary>Call after deletions. A later opening flushes its parent directories again.</summary>
+    public void ForgetDirectories()
+    {
+        lock (_durable)
+            _durable.Clear();
+    }
+
     public GroupOwner Open(ReplicaSpec spec, IReplicaStateMachine machine, OwnerLoop loop, WriteLane lane)
     {
         long begun = environment.Time.GetTimestamp();

@@ -257,6 +257,22 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
+    /// Drops the votes and log positions of deleted topics, also for replicas that had moved away. Their deletion must
+    /// be committed, and their replicas stopped.
+    /// </summary>
+    public void ForgetTopics(Predicate<TopicId> isDeleted)
+    {
+        VoteJournal journal = _environment.Storage.Journal;
+        PartitionId[] deleted = [.. journal.Groups().Where(group => isDeleted(group.Topic))];
+        if (deleted.Length == 0)
+            return;
+
+        Array.ForEach(deleted, journal.Forget);
+        _opening.ForgetDirectories();
+        _votes.FlushSoon();
+    }
+
+    /// <summary>
     /// Called at the start of a drain. The function that it returns picks each group's next leader from the in-sync
     /// replicas. Without a pick, or if that replica cannot lead at once, the one with the longest log does.
     /// </summary>

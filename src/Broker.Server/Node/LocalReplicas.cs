@@ -42,6 +42,8 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
         storage.Delete(id);
     }
 
+    public void ForgetTopics(Predicate<TopicId> isDeleted) => host.ForgetTopics(isDeleted);
+
     // The loss of the log is recorded durably before the deletion, so files that survive it or reappear are not
     // trusted.
     public async Task RemoveAsync(PartitionId id)

@@ -21,6 +21,9 @@ internal interface ILocalReplicas
     /// <summary>Deletes a stopped replica's data. Allowed only after the deletion of its topic is committed.</summary>
     Task DeleteAsync(PartitionId id);
 
+    /// <summary>Drops the votes of deleted topics. Their data must have been deleted.</summary>
+    void ForgetTopics(Predicate<TopicId> isDeleted);
+
     /// <summary>
     /// Deletes a replica's data after its reassignment to other brokers is committed. The votes are kept: if the
     /// partition returns, this broker is the same Raft member, with a lost log.

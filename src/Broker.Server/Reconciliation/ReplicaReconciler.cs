@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -32,6 +33,9 @@ internal sealed class ReplicaReconciler(
     private readonly Lock _gate = new();
     private readonly SortedSet<PartitionId> _damaged = [];
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The deleted topics whose votes have been dropped.</summary>
+    private ImmutableDictionary<TopicId, long>? _forgotten;
 
     /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
@@ -85,6 +89,12 @@ internal sealed class ReplicaReconciler(
             partitions.Update(kept.Id, kept.Settings);
 
         bool done = await RemoveAsync(plan, running) && closed;
+        if (done && !ReferenceEquals(image.DeletedTopics, _forgotten))
+        {
+            replicas.ForgetTopics(image.DeletedTopics.ContainsKey);
+            _forgotten = image.DeletedTopics;
+        }
+
         return await StartAsync(plan.Start, cancellation) && done;
     }
 

@@ -104,7 +104,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             while (true)
             {
                 await Task.Delay(SweepInterval, time, stop);
-                Producers.Expire();
+                Producers.Expire(Leaders.Cluster.Image);
                 Receivers.Expire();
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);

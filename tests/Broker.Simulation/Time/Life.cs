@@ -20,6 +20,9 @@ public sealed class Life
 
     public bool IsAlive { get; private set; } = true;
 
+    /// <summary>The timers that are set. Like real ones, they keep their callbacks alive.</summary>
+    public HashSet<ITimer> Timers { get; } = [];
+
     /// <summary>In simulated ticks.</summary>
     public long PausedUntil { get; set; }
 

@@ -27,14 +27,14 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            _setting++;
+            Cancel();
             _period = period;
             if (dueTime != Timeout.InfiniteTimeSpan)
                 Arm(dueTime);
             return true;
         }
 
-        public void Dispose() => _setting++;
+        public void Dispose() => Cancel();
 
         public ValueTask DisposeAsync()
         {
@@ -42,8 +42,15 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
             return ValueTask.CompletedTask;
         }
 
+        private void Cancel()
+        {
+            _setting++;
+            life.Timers.Remove(this);
+        }
+
         private void Arm(TimeSpan due)
         {
+            life.Timers.Add(this);
             long setting = _setting;
             long late = queue.Draw(0, EventQueue.TicksPerMillisecond);
             queue.After(due.Ticks + late, life, "timer", () => Fire(setting));
@@ -56,6 +63,8 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
 
             if (_period > TimeSpan.Zero)
                 Arm(_period);
+            else
+                life.Timers.Remove(this);
             callback();
         }
     }

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
@@ -48,15 +49,15 @@ internal sealed class ProducerPool(TransactionService producerIds, Deadlines dea
         }
     }
 
-    /// <summary>Drops unused producers, including those of deleted topics.</summary>
-    public void Expire()
+    /// <summary>Drops unused producers, and those of deleted topics.</summary>
+    public void Expire(ClusterImage image)
     {
         lock (_gate)
         {
             foreach ((PartitionId partition, var idle) in _idle)
             {
                 idle.RemoveAll(each => deadlines.Since(each.Since) > MaxIdle);
-                if (idle.Count == 0)
+                if (idle.Count == 0 || image.DeletedTopics.ContainsKey(partition.Topic))
                     _idle.Remove(partition);
             }
         }

@@ -1,0 +1,135 @@
+using System.Diagnostics.Metrics;
+using Broker.Model;
+using Broker.Protocol.Admin;
+using Broker.Server.Configuration;
+using Broker.Server.Routing;
+using Broker.Simulation.Disks;
+using Broker.Simulation.Metadata;
+using Broker.Simulation.Network;
+using Broker.Simulation.Tests.Worlds.Clusters;
+using Broker.Simulation.Time;
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Broker.Tiering.Stores;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Memory;
+
+/// <summary>Repeats an activity, and requires that no field of a broker holds more memory after each round.</summary>
+public sealed class LeakTests : IDisposable
+{
+    private const int Rounds = 5;
+    private const int ToleranceBytes = 1024;
+
+    /// <summary>These have a fixed limit, which the tests do not reach.</summary>
+    private static readonly string[] Bounded =
+    [
+        "Interval.Latencies", "TrafficHistory._ring", "TopicTraffic._topics", "ElectionHistory._ring",
+        "EarlyMessages._order",
+
+        // The names and ids of the latest deleted topics.
+        "PartitionNames._deleted", "ClusterImage.DeletedTopics", "ReplicaReconciler._forgotten", "BackupPoint.Metadata",
+    ];
+
+    private static readonly FetchOptions Briefly = new(10, TimeSpan.FromMilliseconds(500));
+
+    private readonly RoutedWorld _world =
+        new(seed: 4, isTiered: true, backup: new BackupOptions { Interval = TimeSpan.FromSeconds(5) });
+
+    public void Dispose() => _world.Dispose();
+
+    [Fact]
+    public void An_idle_cluster_does_not_grow()
+    {
+        _world.Create("jobs");
+
+        AssertLevel(() => _world.World.RunFor(TimeSpan.FromSeconds(20)));
+    }
+
+    [Fact]
+    public void Polls_that_time_out_leave_nothing_behind()
+    {
+        Destination queue = _world.Create("jobs", partitions: 3);
+        BrokerId broker = _world.LeaderOf(queue);
+        ICallerSession session = _world.Open(broker);
+
+        AssertLevel(() =>
+        {
+            for (int i = 0; i < 30; i++)
+                Assert.Empty(RoutedWorld.Values(_world.Run(broker, () => ReceiveAsync(session, queue))));
+        });
+    }
+
+    [Fact]
+    public void Finished_jobs_and_closed_sessions_leave_nothing_behind()
+    {
+        Destination queue = _world.Create("jobs", partitions: 3);
+
+        AssertLevel(() =>
+        {
+            for (int i = 0; i < 60; i++)
+                RunJob(new BrokerId(1 + (i % 3)), queue);
+        });
+    }
+
+    [Fact]
+    public void Deleted_queues_leave_only_their_names_and_ids_behind()
+    {
+        (BrokerId broker, int created) = (new BrokerId(1), 0);
+
+        AssertLevel(() =>
+        {
+            for (int i = 0; i < 8; i++)
+            {
+                Destination queue = _world.Create($"jobs-{created++}", partitions: 3);
+                RunJob(broker, queue);
+                _world.Finish(_world.Start(broker, QueueOperations.Delete, new(queue.Name)));
+            }
+
+            _world.World.RunFor(TimeSpan.FromSeconds(16));
+        });
+    }
+
+    private static Task<FetchResult> ReceiveAsync(ICallerSession session, Destination queue) =>
+        session.ReceiveAsync(queue, queue.Name, Briefly, CancellationToken.None);
+
+    private static HeapCensus CensusOf(BrokerSeat seat) => new(
+        [seat.Node!, .. seat.Life.Timers],
+        found => found is World or Machine or EventQueue or Life or Meter or Thread or SimulatedBucket or MemoryBucket
+            or MetadataGroup or SimulatedFileSystem or Inode or SimulatedNetwork or ClientNetwork or Direction
+            or ClientEnd);
+
+    private void RunJob(BrokerId broker, Destination queue) => Assert.Null(Assert.Single(_world.Run(broker, async () =>
+    {
+        using ICallerSession session = _world.Open(broker);
+        Assert.Null((await session.ProduceAsync(queue, RoutedWorld.Records("job")))[0].Error);
+        Receipt[] receipts = [];
+        while (receipts.Length == 0)
+            receipts = RoutedWorld.Receipts(await ReceiveAsync(session, queue));
+        return await session.AcknowledgeAsync(queue.Name, receipts, Settlement.Accept);
+    })));
+
+    private void AssertLevel(Action round)
+    {
+        HeapCensus[] brokers = [];
+        List<Dictionary<string, long>> samples = [];
+        for (int i = 0; i < Rounds; i++)
+        {
+            round();
+            brokers = [.. _world.World.Seats.Select(CensusOf)];
+            samples.Add(brokers.SelectMany(census => census.Sizes)
+                .AggregateBy(each => each.Field, 0L, (sum, each) => sum + each.Bytes).ToDictionary());
+        }
+
+        // A list or dictionary grows only when it doubles, so this compares the first, second and last round.
+        string[] leaks =
+        [
+            .. from field in samples[^1].Keys.Except(Bounded)
+               let bytes = samples.ConvertAll(sample => sample.GetValueOrDefault(field))
+               where bytes[1] > bytes[0] && bytes[^1] > (2 * bytes[1]) - bytes[0] + ToleranceBytes
+               let paths = brokers.SelectMany(census => census.PathsTo(field)).CountBy(path => path)
+               select $"{string.Join(", ", bytes)} bytes: {paths.MaxBy(each => each.Value).Key}",
+        ];
+        Assert.True(leaks.Length == 0, string.Join('\n', leaks));
+    }
+}
