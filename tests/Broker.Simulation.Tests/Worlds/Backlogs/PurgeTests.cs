@@ -23,6 +23,9 @@ public sealed class PurgeTests : IDisposable
     public void The_active_segment_is_freed(string how, bool isFull)
     {
         _cluster.Produce(40);
+
+        // A lagging replica would roll at another entry, and keep a remainder that is too small to rewrite.
+        _cluster.World.RunFor(TimeSpan.FromSeconds(1));
         if (isFull)
             _cluster.LeaveFree(0, _cluster.Seats);
         long last = _cluster.End - 1;
@@ -80,6 +83,9 @@ public sealed class PurgeTests : IDisposable
     public void A_full_follower_applies_a_deletion_that_it_cannot_store_and_catches_up()
     {
         _cluster.Configure("segment.bytes", 5 * RecordBytes);
+        _cluster.Until(
+            () => _cluster.Seats.All(seat => seat.SettingsOf(_cluster.Partition)?.SegmentBytes == 5 * RecordBytes),
+            "all replicas roll at the same entries");
         _cluster.Produce(90);
         BrokerSeat follower = _cluster.Seats.First(seat => seat != _cluster.Responder);
         _cluster.LeaveFree(0, follower);
