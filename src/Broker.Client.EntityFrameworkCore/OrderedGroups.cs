@@ -12,9 +12,8 @@ internal static class OrderedGroups
 
     public static bool IsOwn(KeyValuePair<string, byte[]?> header) => ReferenceEquals(header.Key, OwnName);
 
-    /// <summary>The group that selects the record's partition, if any.</summary>
-    public static byte[]? Find(IEnumerable<KeyValuePair<string, byte[]?>> headers, bool hasKey) => headers
-        .LastOrDefault(header => header.Key == OwnName && header.Value?.Length > 0 && (!hasKey || IsOwn(header))).Value;
+    public static byte[]? Find(IEnumerable<KeyValuePair<string, byte[]?>> headers, bool ownOnly) => headers
+        .LastOrDefault(each => each.Key == OwnName && each.Value?.Length > 0 && (!ownOnly || IsOwn(each))).Value;
 
     /// <summary>Restores the name's instance in a row's decoded headers.</summary>
     public static List<KeyValuePair<string, byte[]?>> Restore(List<KeyValuePair<string, byte[]?>> headers)

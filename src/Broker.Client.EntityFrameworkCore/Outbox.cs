@@ -70,7 +70,7 @@ internal sealed class Outbox(
                 + $"raise it together with max.message.bytes of topic '{record.Topic}'");
         }
 
-        byte[]? group = record.Partition is null ? OrderedGroups.Find(record.Headers ?? [], key is not null) : null;
+        byte[]? group = OrderedGroups.Find(record.Headers ?? [], ownOnly: key is not null || record.Partition >= 0);
         context.Add(new OutboxRecord
         {
             Topic = record.Topic,

@@ -64,15 +64,16 @@ public sealed class OutboxTests(Servers servers)
         string?[] keys = [null, "a", "b", "c", "d", "e", null];
         await app.SaveAsync(
             keys.Select((key, i) => new ProducerRecord<string, string>(topic, key!, $"{i}").WithGroupId(First)));
+        await app.SaveAsync([new ProducerRecord<string, string>(topic, "f", "7") { Partition = 0 }.WithGroupId(First)]);
 
         // A header that was only copied yields to the key.
-        await app.SaveAsync([new(topic, First, "7") { Headers = [new("broker-group-id", "u"u8.ToArray())] }]);
+        await app.SaveAsync([new(topic, First, "8") { Headers = [new("broker-group-id", "u"u8.ToArray())] }]);
         await using NotesContext db = app.Open();
         Assert.Single(await db.Set<OutboxRecord>().Select(row => row.OrderingKey).Distinct().ToListAsync(Token));
         await app.StartAsync();
 
         await app.UntilPendingAsync(0);
-        Assert.Equal("01234567", string.Concat(await app.ValuesAsync(topic)));
+        Assert.Equal("012345678", string.Concat(await app.ValuesAsync(topic)));
     }
 
     [Fact]
