@@ -23,8 +23,6 @@ internal sealed class MetadataHandler(
 {
     private const short FirstWithNullNames = 12;
 
-    private uint _redirects;
-
     // A wait for a leader must not delay the connection's other requests.
     public override bool Overlaps => true;
 
@@ -63,9 +61,10 @@ internal sealed class MetadataHandler(
         {
             named.UnionWith(cluster.Image.Brokers.Keys.Where(cluster.Image.IsAlive));
 
-            // An admin client reconnects to the controller, and any broker can act as one. Some may really be down.
+            // An admin client reconnects to the controller, and any broker can act as one. Some may really be down,
+            // so the choice varies.
             if (named.Where(broker => !cluster.IsAlive(broker)).Order().ToArray() is [_, ..] beyond)
-                response.ControllerId = beyond[Interlocked.Increment(ref _redirects) % beyond.Length];
+                response.ControllerId = beyond[time.GetUtcNow().ToUnixTimeMilliseconds() % beyond.Length];
             context.Session.End();
         }
 

@@ -30,8 +30,9 @@ public sealed class CutOffBrokerTests : IDisposable
 
         // One of them may really be down.
         _bench.Cluster.Kill(2);
-        MetadataResponse[] next = [await _bench.AskAsync(request, 9), await _bench.AskAsync(request, 9)];
-        Assert.Equal([2, 3], next.Select(each => each.ControllerId.Value).Order());
+        int one = (await _bench.AskAsync(request, 9)).ControllerId.Value;
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal([2, 3], new[] { one, (await _bench.AskAsync(request, 9)).ControllerId.Value }.Order());
     }
 
     [Theory]
