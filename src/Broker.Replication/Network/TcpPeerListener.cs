@@ -13,15 +13,17 @@ internal sealed class TcpPeerListener(Socket socket, HostAndPort address) : IPee
     {
         while (!_disposed)
         {
+            Socket? accepted = null;
             try
             {
-                Socket accepted = await socket.AcceptAsync(token);
+                accepted = await socket.AcceptAsync(token);
                 PeerSockets.Configure(accepted);
                 return new TcpPeerConnection(accepted, accepted.RemoteEndPoint?.ToString() ?? "?");
             }
             catch (SocketException) when (!_disposed)
             {
                 // The connection failed while it was in the backlog. Accept the next one.
+                accepted?.Dispose();
             }
             catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
             {

@@ -6,7 +6,7 @@ namespace Broker.Replication;
 /// <summary>
 /// Replacements for the framework's WaitAsync, WhenAny and WhenAll, which continue on the thread pool if the task
 /// completes asynchronously. These continue in the caller's context, as a plain await does, and so keep a simulated
-/// broker on its single thread. A wait that ends first leaves nothing on its task, so it can be repeated without limit.
+/// broker on its single thread. Waits that end before their task do not accumulate on it.
 /// </summary>
 public static class Waiting
 {

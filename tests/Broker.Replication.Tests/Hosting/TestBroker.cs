@@ -23,6 +23,8 @@ internal sealed class TestBroker(int id, string directory, ClusterOptions option
 
     public PeerMesh Mesh { get; private set; } = null!;
 
+    public VoteJournal Journal => _journal!;
+
     public ReplicaHost Host { get; private set; } = null!;
 
     /// <summary>Of the process that runs, or ran last.</summary>

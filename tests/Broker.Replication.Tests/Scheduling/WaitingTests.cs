@@ -92,7 +92,7 @@ public sealed class WaitingTests
     });
 
     [Fact]
-    public void A_wait_that_has_ended_leaves_no_continuation_on_the_task() => OneThread.Run(async () =>
+    public void Waits_that_have_ended_do_not_accumulate_on_the_task() => OneThread.Run(async () =>
     {
         Task never = NewSource().Task;
         for (int i = 0; i < 100; i++)

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -74,6 +75,10 @@ internal sealed class HeapCensus
     {
         string text => 2L * text.Length,
         Array array => array.LongLength * SizeOf(array.GetType().GetElementType()!),
+
+        // Their arrays grow only when they double, so each element counts here too.
+        IEnumerable when found.GetType() is { Namespace: "System.Collections.Generic", IsNested: false } type
+            && type.GetProperty("Count")?.GetValue(found) is int count => LayoutOf(type).Bytes + count,
         _ => LayoutOf(found.GetType()).Bytes,
     };
 

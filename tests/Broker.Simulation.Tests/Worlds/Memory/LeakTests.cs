@@ -121,12 +121,12 @@ public sealed class LeakTests : IDisposable
                 .AggregateBy(each => each.Field, 0L, (sum, each) => sum + each.Bytes).ToDictionary());
         }
 
-        // A list or dictionary grows only when it doubles, so this compares the first, second and last round.
         string[] leaks =
         [
             .. from field in samples[^1].Keys.Except(Bounded)
                let bytes = samples.ConvertAll(sample => sample.GetValueOrDefault(field))
-               where bytes[1] > bytes[0] && bytes[^1] > (2 * bytes[1]) - bytes[0] + ToleranceBytes
+               where bytes.Zip(bytes.Skip(1)).Count(pair => pair.Second > pair.First) >= Rounds - 2
+               where Math.Min(bytes[^1], bytes[^2]) > Math.Max(bytes[0], bytes[1]) + ToleranceBytes
                let paths = brokers.SelectMany(census => census.PathsTo(field)).CountBy(path => path)
                select $"{string.Join(", ", bytes)} bytes: {paths.MaxBy(each => each.Value).Key}",
         ];
