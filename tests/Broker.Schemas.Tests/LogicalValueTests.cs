@@ -36,6 +36,13 @@ public sealed class LogicalValueTests
     [InlineData($"{{{Connect},{Cents}}}", "'12.50'", "12.50")]
     [InlineData($"{Price},'logicalType':'decimal'", "'12.50'", "12.50")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':4,'scale':'0'}", "12", "12")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'2'}", "12.5", "12.50")]
+    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':2.0}", "12.5", "12.50")]
+    [InlineData("{'type':'bytes','precision':255,'scale':0}", "'hello'", "'hello'")]
+    [InlineData("{'type':'bytes','precision':255,'scale':0}", "''", "''")]
+    [InlineData("{'type':'bytes','logicalType':'uuid'}", "'0-1'", "'0-1'")]
+    [InlineData(ConnectPrice, "'A'", "'A'")]
+    [InlineData(ConnectPrice, "0.50", @"'\u0032'")]
     [InlineData($"'string',{Cents}", "'12.50'", "'12.50'")]
     [InlineData("{'type':'bytes','logicalType':'json'}", "'12.50'", "'12.50'")]
     [InlineData("'bytes','precision':255,'scale':0", "'text'", "'text'")]
@@ -58,7 +65,7 @@ public sealed class LogicalValueTests
         AssertReadsBack(AvroField(type), input, output);
 
     [Theory]
-    [InlineData(ConnectPrice, "'12.50'", "0404E2")]
+    [InlineData(ConnectPrice, "12.50", "0404E2")]
     [InlineData($"{{{Connect},'connect.parameters':{{'scale':'-2'}},'logicalType':'decimal'}}", "1200", "020C")]
     [InlineData($"'bytes',{Cents}", "{'hex':'04e2'}", "0404E2")]
     [InlineData(Big, "12.50", "080404E204")]
@@ -71,7 +78,7 @@ public sealed class LogicalValueTests
     [InlineData(Price, "'12,50'|'1,250.00'|'$12'|'£12'|'12 €'|' 12'|'12.50\\r'|''|'\\u00a0'|'NaN'|'BOI='|'09'|'0.001'")]
     [InlineData(Price, "1e17|1e999999999|true|{'hex':'1'}|{'hex':1}|'(12)'|'1\\u00a0250'|'١٢'")]
     [InlineData(Fixed, "'12,50'|{'hex':'01'}")]
-    [InlineData(ConnectPrice, "'12,50'|12.505|'BOI='")]
+    [InlineData(ConnectPrice, "'12,50'|12.505|'2'|'12.50'|'.5'|'1e3'|'£1.50'|'12.50 EUR'")]
     [InlineData($"{{{Connect},'connect.parameters':{{'scale':'0','connect.decimal.precision':'2'}}}}", "100")]
     [InlineData(Big, "'12,50'|1e9999")]
     [InlineData(Uuid, "'0011223344556677'|7")]
@@ -91,7 +98,6 @@ public sealed class LogicalValueTests
     [InlineData("['null','int',{'type':'bytes','logicalType':'decimal','precision':0}]", "'1'", "Set 'precision'")]
     [InlineData("{'type':'fixed','name':'F','size':5,'logicalType':'decimal'}", "'12.50'", "Set 'precision'")]
     [InlineData($"{{'type':{Plain},'logicalType':'decimal'}}", "'12.50'", "Set 'precision'")]
-    [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'2'}", "12", "Set 'scale'")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':-1}", "'10'", "Set 'scale'")]
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':1,'scale':2}", "'0.01'", "Set 'scale'")]
     [InlineData("{'type':'bytes','logicalType':'DECIMAL','precision':9}", "'12'", "'logicalType': 'decimal'")]
@@ -104,7 +110,6 @@ public sealed class LogicalValueTests
     [InlineData($"{{'type':['null','bytes'],{Cents}}}", "'12.50'", "on the union")]
     [InlineData($"{{'type':'array','items':'bytes',{Cents}}}", "['12.50']", "on the array")]
     [InlineData("{'type':'fixed','name':'F','size':5,'logicalType':'big-decimal'}", "'12.50'", "to bytes")]
-    [InlineData("{'type':'bytes','logicalType':'uuid'}", "'00112233-4455-6677-8899-aabbccddeeff'", "size 16")]
     [InlineData("{'type':'fixed','name':'F','size':3,'logicalType':'duration'}", "'P1D'", "size 12")]
     [InlineData("'int','logicalType':'date'", "'2030-01-31'", "on the field")]
     [InlineData("{'type':'int','logicalType':'timestamp-millis'}", "'2030-01-31T12:00Z'", "to long")]
@@ -120,9 +125,9 @@ public sealed class LogicalValueTests
 
     [Theory]
     [InlineData(Plain, 2, false)]
-    [InlineData(Fixed, 4, false)]
+    [InlineData(Fixed, 4, true)]
     [InlineData(Fixed, 2, true)]
-    public void A_logical_type_on_a_name_must_agree_with_the_definition(string definition, int scale, bool agrees)
+    public void Only_the_definition_gives_a_name_its_logical_type(string definition, int scale, bool converts)
     {
         string record = "{'type':'record','name':'R','fields':[{'name':'other','type':'F'}," +
             $"{{'name':'f','type':{{'type':'F','logicalType':'decimal','precision':9,'scale':{scale}}}}}]}}";
@@ -131,7 +136,7 @@ public sealed class LogicalValueTests
         {
             var schema = Parse(SchemaFormat.Avro, "'R'", references);
             var refusal = Xunit.Record.Exception(() => schema.Encode("{'other':'12.50','f':'12.50'}"));
-            Assert.Equal(agrees ? null : "$.f", ((PayloadException?)refusal)?.Error.Path);
+            Assert.Equal(converts ? null : "$.f", ((PayloadException?)refusal)?.Error.Path);
         });
     }
 
@@ -140,6 +145,10 @@ public sealed class LogicalValueTests
     [InlineData("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'2'}")]
     public void Correcting_a_logical_type_is_compatible(string type) =>
         Assert.Empty(AvroField(Price).CheckCanRead(AvroField(type)));
+
+    [Fact]
+    public void A_change_of_scale_is_incompatible_also_in_quotes() => Assert.NotEmpty(
+        AvroField("{'type':'bytes','logicalType':'decimal','precision':9,'scale':'4'}").CheckCanRead(AvroField(Price)));
 
     [Fact]
     public void A_default_that_looks_like_an_amount_is_valid_but_not_written()

@@ -75,10 +75,10 @@ internal static class AvroLogicalTypes
             ? new(new("decimal"), "these bytes are a decimal's unscaled value. Escape each byte")
             : Misplaced(field, "field");
 
-    /// <summary>False where a value has only one reading, as an amount in a string, or a UUID in 36 bytes.</summary>
+    /// <summary>False where a value has one reading, as an amount in a string, or a UUID's text in bytes.</summary>
     public static bool Concerns(AvroIntent intent, AvroType type) => intent.Logical.Name switch
     {
-        "uuid" => type.Kind == AvroKind.Bytes || type.Size == 16,
+        "uuid" => type.Size == 16,
         "decimal" or "big-decimal" or "duration" => type.Kind is AvroKind.Bytes or AvroKind.Fixed,
         _ => type.Kind is AvroKind.Int or AvroKind.Long,
     };
@@ -103,12 +103,9 @@ internal static class AvroLogicalTypes
             $"the schema's logical type is missing or misspelled. Give the type \"logicalType\": \"{name}\"",
         "decimal" when AvroParser.Integer(json, "precision") is not > 0 =>
             "the schema's decimal has no valid precision. Set \"precision\" to a positive integer without quotes",
-        "decimal" =>
-            "the schema's decimal has an invalid scale. Set \"scale\" to an integer from 0 to the precision, " +
-            "without quotes",
+        "decimal" => "the schema's decimal has an invalid scale. Set \"scale\" to an integer from 0 to the precision",
         _ => $"Avro ignores the logical type {name} on this {NameOf(kind)} type. Change the type to " + name switch
         {
-            "uuid" => "string or a fixed of size 16",
             "duration" => "a fixed of size 12",
             _ => NameOf(Kinds[name][0]),
         },
@@ -126,9 +123,10 @@ internal static class AvroLogicalTypes
             int.TryParse(TextOf(parameters, key), CultureInfo.InvariantCulture, out int number) ? number : null;
     }
 
-    /// <summary>A malformed zero is harmless, because zero is the default.</summary>
-    private static int? ScaleOf(JsonElement json) =>
-        TextOf(json, "scale") is "" or "0" or "0.0" ? 0 : AvroParser.Integer(json, "scale");
+    /// <summary>A scale such as "2" or 2.0 is malformed too, but has only one meaning.</summary>
+    private static int? ScaleOf(JsonElement json) => TextOf(json, "scale") is not { Length: > 0 } text ? 0
+        : int.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out int scale) ? scale
+        : null;
 
     private static string TextOf(JsonElement json, string key) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(key, out var value) ? value.ToString() : "";

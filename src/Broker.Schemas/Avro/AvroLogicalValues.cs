@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Broker.Schemas;
 
@@ -9,7 +10,7 @@ namespace Broker.Schemas;
 /// The JSON spellings of logical types. Avro's own encoding writes bytes as characters, so "12.50" would also be five
 /// bytes of another amount. A string therefore counts as bytes only if it cannot be text that a person wrote.
 /// </summary>
-internal static class AvroLogicalValues
+internal static partial class AvroLogicalValues
 {
     /// <summary>The property of the object that holds bytes which look like text.</summary>
     public const string Hex = "hex";
@@ -23,16 +24,22 @@ internal static class AvroLogicalValues
         value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() == 1 &&
         value.TryGetProperty(Hex, out var hex) && hex.ValueKind == JsonValueKind.String;
 
-    public static bool LooksLikeBytes(AvroType type, string text) => !type.Meaning!.IsAmount
-        ? text.AsSpan().ContainsAnyExceptInRange(' ', '~')
-        : text.Any(letter => char.IsControl(letter) && letter is not ('\t' or '\n' or '\r')) ||
-            !(text.AsSpan().ContainsAnyInRange(' ', '~') || string.IsNullOrWhiteSpace(text));
+    /// <summary>Without a valid logical type, bytes are the usual form, so only a well-formed value is text.</summary>
+    public static bool LooksLikeBytes(AvroType type, string text) => type switch
+    {
+        { Intent.Logical.Name: "uuid" } => !Guid.TryParse(text, out _),
+        { Intent.Logical.Name: "duration" } => IsoTime.Period(text) is null,
+        { Intent: not null } => !AmountText().IsMatch(text),
+        { Logical.IsAmount: false } => text.AsSpan().ContainsAnyExceptInRange(' ', '~'),
+        _ => text.Any(letter => char.IsControl(letter) && letter is not ('\t' or '\n' or '\r')) ||
+            !(text.AsSpan().ContainsAnyInRange(' ', '~') || string.IsNullOrWhiteSpace(text)),
+    };
 
     /// <summary>Also true for a string in which every character is escaped without need.</summary>
     public static bool IsByteString(AvroType type, JsonElement value) =>
-        value.ValueKind == JsonValueKind.String && value.GetString() is { Length: > 0 } text &&
-        (LooksLikeBytes(type, text) ||
-            (Ascii.IsValid(text) && JsonMarshal.GetRawUtf8Value(value).Length == 2 + (6L * text.Length)));
+        value.ValueKind == JsonValueKind.String && value.GetString() is { } text &&
+        (LooksLikeBytes(type, text) || (text.Length > 0 && (type.Intent is not null || Ascii.IsValid(text)) &&
+            JsonMarshal.GetRawUtf8Value(value).Length == 2 + (6L * text.Length)));
 
     /// <summary>The bytes of a value of a binary type, or null. A decimal is not padded to a fixed size.</summary>
     public static byte[]? ToBytes(AvroType type, JsonElement value)
@@ -42,7 +49,7 @@ internal static class AvroLogicalValues
             return FromHex(type, value);
         }
 
-        if (type.Intent?.Problem is not null)
+        if (ProblemWith(type, value) is not null)
         {
             return null;
         }
@@ -101,10 +108,20 @@ internal static class AvroLogicalValues
     }
 
     /// <summary>Why a value does not fit its type, and what to write instead.</summary>
-    public static Fault Mismatch(AvroType type, JsonElement value) => type.Intent?.Problem is { } problem
+    public static Fault Mismatch(AvroType type, JsonElement value) => ProblemWith(type, value) is { } problem
         ? new($"cannot convert {Excerpt.Of(value)}: {problem}, or write " +
             (IsBinary(type) ? $"the bytes as {{\"{Hex}\": \"...\"}}." : $"a number of type {type}."))
         : Fault.Expected(Describe(type), value);
+
+    // Such a field is printed as bytes, so "2" may be 0.50 as well as 2.
+    private static string? ProblemWith(AvroType type, JsonElement value) =>
+        type.Intent is { Problem: null } && value.ValueKind == JsonValueKind.String
+            ? "this string could be an amount or its bytes. Write a number without quotes"
+            : type.Intent?.Problem;
+
+    /// <summary>A plain number, or short text with a separator between digits, such as "12,50 EUR".</summary>
+    [GeneratedRegex(@"\A(?:[+-]?[0-9]+(?:[eE][+-]?[0-9]+)?|[+-]?\.[0-9]+|[ -~£¥]{0,40}[0-9][.,][0-9][ -~£¥]{0,80})\z")]
+    private static partial Regex AmountText();
 
     private static string Describe(AvroType type) => type.Meaning?.Name.Split('-') switch
     {

@@ -20,7 +20,7 @@ internal sealed class AvroParser : IDisposable
     private readonly List<(AvroType Type, SchemaJson Json, JsonElement At)> _forward = [];
     private readonly List<(AvroField Field, SchemaJson Json, JsonElement At)> _defaults = [];
     private readonly List<AvroDeclaration> _replaced = [];
-    private readonly List<(AvroType Use, AvroType Type, AvroIntent Intent, bool IsOnName)> _forwardIntents = [];
+    private readonly List<(AvroType Use, AvroType Type, AvroIntent Intent)> _forwardIntents = [];
 
     /// <summary>Of a type that several documents define, the last definition.</summary>
     public AvroDeclarations Declarations { get; } = [];
@@ -74,7 +74,7 @@ internal sealed class AvroParser : IDisposable
                     : throw UnknownType(json, at));
         }
 
-        _forwardIntents.ForEach(each => each.Use.CopyFrom(WithIntent(each.Type, each.Intent, each.IsOnName)));
+        _forwardIntents.ForEach(each => each.Use.CopyFrom(WithIntent(each.Type, each.Intent)));
         var root = ParseDocument(main);
         CheckRepeatedTypes();
         CheckDefaults(main.Text.Length + references.Sum(reference => reference.Text.Length));
@@ -262,7 +262,7 @@ internal sealed class AvroParser : IDisposable
     {
         if (type.IsNamed || type.Kind == AvroKind.Undefined)
         {
-            return WithIntent(type, AvroLogicalTypes.Misplaced(json, "use of a named type"), isOnName: true);
+            return WithIntent(type, AvroLogicalTypes.Misplaced(json, "use of a named type"));
         }
 
         if (type.Children.Length > 0 || type.Logical is not null)
@@ -281,8 +281,7 @@ internal sealed class AvroParser : IDisposable
     }
 
     /// <summary>Marks one use of a type. Primitive and named types are shared, so they are copied.</summary>
-    /// <param name="isOnName">There, .NET prefers a valid logical type to the definition's, and Java does not.</param>
-    private AvroType WithIntent(AvroType type, AvroIntent? intent, bool isOnName = false)
+    private AvroType WithIntent(AvroType type, AvroIntent? intent)
     {
         if (intent is null || type.Intent is not null)
         {
@@ -294,9 +293,7 @@ internal sealed class AvroParser : IDisposable
             type.Children[i] = WithIntent(type.Children[i], intent);
         }
 
-        bool isUnclear = type.Logical is not { } own ||
-            (isOnName && intent.Logical.IsDecimal && (!own.IsDecimal || own.Scale != intent.Logical.Scale));
-        if (type.Kind != AvroKind.Undefined && !(isUnclear && AvroLogicalTypes.Concerns(intent, type)))
+        if (type.Kind != AvroKind.Undefined && !(type.Logical is null && AvroLogicalTypes.Concerns(intent, type)))
         {
             return type;
         }
@@ -307,7 +304,7 @@ internal sealed class AvroParser : IDisposable
         use.Intent = intent;
         if (type.Kind == AvroKind.Undefined)
         {
-            _forwardIntents.Add((use, type, intent, isOnName));
+            _forwardIntents.Add((use, type, intent));
         }
 
         return use;

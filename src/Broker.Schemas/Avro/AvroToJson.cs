@@ -101,7 +101,7 @@ internal static class AvroToJson
 
     public static void WriteBytes(AvroType type, ReadOnlySpan<byte> bytes, JsonOutput output)
     {
-        if (type.Intent is null && AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
+        if (AvroLogicalValues.ToAmount(type.Logical, bytes) is { } amount)
         {
             output.Writer.WriteRawValue(amount.ToString());
             return;
@@ -113,6 +113,13 @@ internal static class AvroToJson
         if (!AvroLogicalValues.IsBinary(type) || AvroLogicalValues.LooksLikeBytes(type, text))
         {
             output.WriteString(Encoding.UTF8.GetBytes(text));
+            return;
+        }
+
+        if (type.Intent is not null)
+        {
+            output.Reserve(6L * bytes.Length);
+            output.Writer.WriteRawValue($"\"{string.Concat(text.Select(letter => $"\\u{(int)letter:X4}"))}\"");
             return;
         }
 
