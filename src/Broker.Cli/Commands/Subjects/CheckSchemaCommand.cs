@@ -12,7 +12,7 @@ internal sealed class CheckSchemaCommand : SchemaCommand
 {
     private const int InvalidCode = 2, IncompatibleCode = 3;
 
-    private readonly SchemaFileOptions _files = new();
+    private readonly SchemaFileOptions _files = new(isCheck: true);
     private readonly Option<int?> _version = new("--version")
     {
         Description = "Compare with this version; default: with those that the compatibility level requires",

@@ -7,7 +7,8 @@ using Broker.Schemas;
 namespace Broker.Cli.Commands.Subjects;
 
 /// <summary>The arguments and options that <c>register</c> and <c>check</c> share.</summary>
-internal sealed class SchemaFileOptions
+/// <param name="isCheck">A check passes for a new subject, so it must never take a mistyped path for one.</param>
+internal sealed class SchemaFileOptions(bool isCheck = false)
 {
     private readonly Argument<string[]> _files = new("files")
     {
@@ -37,8 +38,11 @@ internal sealed class SchemaFileOptions
     {
         string[] texts = parsed.GetRequiredValue(_files);
         string? subject = parsed.GetValue(_subject);
-        if (subject is null && texts is [var first, var second] && !first.Contains('=') && IsSubject(first, second))
+        if (subject is null && texts is [var first, var second] && !first.Contains('=')
+            && IsSubject(first, second, isCheck))
+        {
             (subject, texts) = (first, [second]);
+        }
 
         ReferenceSpec[] references = [.. (parsed.GetValue(_references) ?? []).Select(ParseReference)];
         if (references.CountBy(each => each.Name).FirstOrDefault(each => each.Value > 1).Key is { } repeated)
@@ -59,7 +63,7 @@ internal sealed class SchemaFileOptions
     /// become one, so a subject with a schema's extension must be a URL or have the name of its file. What cannot be
     /// an import path must be the end of the file's path.
     /// </summary>
-    internal static bool IsSubject(string first, string second)
+    internal static bool IsSubject(string first, string second, bool isCheck = false)
     {
         if (IsFile(first))
             return IsFile(second) && Path.GetFullPath(first) == Path.GetFullPath(second);
@@ -71,8 +75,8 @@ internal sealed class SchemaFileOptions
 
         bool mayBeImport = format == SchemaFormat.Json
             || (format == SchemaFormat.Protobuf && !first.StartsWith('.') && !Path.IsPathRooted(first));
-        return Path.GetFileName(first) == Path.GetFileName(second)
-            && (mayBeImport || second.EndsWith(first, StringComparison.Ordinal));
+        return $"/{second.Replace('\\', '/')}".EndsWith($"/{first}", StringComparison.Ordinal)
+            || (mayBeImport && !isCheck && Path.GetFileName(first) == Path.GetFileName(second));
     }
 
     private static bool IsFile(string path) => path == RecordInput.StandardInput || File.Exists(path);

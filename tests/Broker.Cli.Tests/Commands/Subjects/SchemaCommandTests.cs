@@ -108,6 +108,9 @@ public sealed class SchemaCommandTests(CliFixture cli) : IDisposable
         Assert.All(["typo.proto", "typo/crate.proto"], typo => Assert.False(SchemaFileOptions.IsSubject(typo, file)));
         Assert.True(SchemaFileOptions.IsSubject("v2/orders.avsc", "avro/v2/orders.avsc"));
         Assert.False(SchemaFileOptions.IsSubject("typo/orders.avsc", "v2/orders.avsc"));
+        Assert.False(SchemaFileOptions.IsSubject("2/orders.avsc", "v2/orders.avsc"));
+        Assert.False(SchemaFileOptions.IsSubject("typo/slot.proto", file, isCheck: true));
+        Assert.True(SchemaFileOptions.IsSubject("yard/slot.proto", "protos/yard/slot.proto", isCheck: true));
         Assert.False(SchemaFileOptions.IsSubject("./typo/slot.proto", file));
         Assert.False(SchemaFileOptions.IsSubject(Write("crate.proto", ""), file));
         Assert.False(SchemaFileOptions.IsSubject(Path.Combine(_files.FullName, "typo.proto"), file));
