@@ -97,7 +97,7 @@ public sealed class LeakTests : IDisposable
         [seat.Node!, .. seat.Life.Timers],
         found => found is World or Machine or EventQueue or Life or Meter or Thread or SimulatedBucket or MemoryBucket
             or MetadataGroup or SimulatedFileSystem or Inode or SimulatedNetwork or ClientNetwork or Direction
-            or ClientEnd);
+            or ClientEnd or ExecutionContext);
 
     private void RunJob(BrokerId broker, Destination queue) => Assert.Null(Assert.Single(_world.Run(broker, async () =>
     {
