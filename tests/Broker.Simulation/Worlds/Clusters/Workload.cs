@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Simulation.Clients;
 using Broker.Simulation.Clients.Admins;
 using Broker.Simulation.Clients.Queues;
@@ -298,17 +299,12 @@ internal sealed class Workload
             _world.Invariants.ReadWhole(partition, start, content);
         }
 
-        foreach (CommitterClient committer in _committers)
-        {
-            Doing = "committing and fetching offsets";
-            await committer.VerifyAsync();
-        }
+        // Together, because each client may first wait for its request timeout on a paused broker.
+        Doing = "committing and fetching offsets";
+        await Waiting.AllAsync(_committers.Select(committer => committer.VerifyAsync()));
 
-        foreach (TransferClient transfers in _transfers)
-        {
-            Doing = "committing a transaction, and reading all";
-            await transfers.VerifyAsync();
-        }
+        Doing = "committing a transaction, and reading all";
+        await Waiting.AllAsync(_transfers.Select(transfers => transfers.VerifyAsync()));
 
         Doing = "writing and reading a compacted topic";
         if (_keyed is { } keyed)
