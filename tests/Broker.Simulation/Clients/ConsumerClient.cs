@@ -209,7 +209,11 @@ internal sealed class ConsumerClient
         // Where no leader is heard others may have told of more (decision 0004).
         isLate |= ServesWithoutLeader(answering, partition.Id);
         if (!isNear && !isOld)
-            return Take(partition, from, found, isFenced && !isLate);
+        {
+            // The high watermark of such a replica is not the partition's end.
+            var taken = Take(partition, from, found, isFenced && !isLate);
+            return atLeader && isLate ? null : taken;
+        }
 
         // A follower may know of less than a leader has told. What it shows has to hold all the same.
         if (found.ErrorCode != ErrorCode.None)
