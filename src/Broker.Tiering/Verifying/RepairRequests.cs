@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
@@ -24,8 +23,10 @@ internal sealed class RepairRequests
         RequiredLevel = FeatureLevel.VerifiedBackups,
     };
 
+    private readonly Lock _gate = new();
     private volatile HashSet<Guid> _stored = [];
-    private volatile Dictionary<PartitionId, ConcurrentQueue<RemoteEntry>> _tiered = [];
+    private Dictionary<PartitionId, Queue<NeededObject>> _tiered = [];
+    private Dictionary<NeededObject, int> _attempts = [];
     private volatile bool _isErasing;
 
     /// <summary>Leaders should also replace the objects that hold deleted records.</summary>
@@ -34,15 +35,31 @@ internal sealed class RepairRequests
     public void Replace(IReadOnlyList<NeededObject> lost)
     {
         _stored = [.. lost.Select(each => each.Stored?.Id).OfType<Guid>()];
-        _tiered = lost.Where(each => each.Entry is not null).GroupBy(each => each.Partition, each => each.Entry!)
-            .ToDictionary(group => group.Key, group => new ConcurrentQueue<RemoteEntry>(group));
+        lock (_gate)
+        {
+            _attempts = lost.Distinct().ToDictionary(each => each, _attempts.GetValueOrDefault);
+
+            // A repair that keeps failing must not block the others, and an object's repair needs its page.
+            _tiered = lost.Where(each => each.Entry is not null)
+                .OrderBy(each => (_attempts[each], -each.Entry!.Level)).GroupBy(each => each.Partition)
+                .ToDictionary(group => group.Key, group => new Queue<NeededObject>(group));
+        }
     }
 
     public bool IsLost(BackupObject stored) => _stored.Contains(stored.Id);
 
     /// <summary>Removes and returns a lost tiered object of the partition, if there is one.</summary>
-    public RemoteEntry? Take(PartitionId id) =>
-        _tiered.TryGetValue(id, out var lost) && lost.TryDequeue(out RemoteEntry? entry) ? entry : null;
+    public RemoteEntry? Take(PartitionId id)
+    {
+        lock (_gate)
+        {
+            if (!_tiered.TryGetValue(id, out var lost) || !lost.TryDequeue(out NeededObject? next))
+                return null;
+
+            _attempts[next]++;
+            return next.Entry;
+        }
+    }
 
     private static byte[] Encode(IReadOnlyList<NeededObject> lost) =>
         BinaryFields.Encode(writer => writer.WriteList(lost, each => each.Write(writer)));
