@@ -10,6 +10,9 @@ namespace Broker.MetadataQuorum;
 /// </summary>
 internal sealed class ImageFeed(int keptBytes)
 {
+    /// <summary>A small entry takes about twice its bytes in memory.</summary>
+    private const int MaxKeptEntries = 10_000;
+
     private readonly Lock _gate = new();
     private readonly Queue<FollowedEntry> _tail = new();
     private IMetadataSubscriber[] _subscribers = [];
@@ -149,7 +152,7 @@ internal sealed class ImageFeed(int keptBytes)
     {
         _tail.Enqueue(entry);
         _tailBytes += entry.Bytes.Length;
-        while (_tailBytes > keptBytes)
+        while (_tailBytes > keptBytes || _tail.Count > MaxKeptEntries)
         {
             FollowedEntry oldest = _tail.Dequeue();
             _tailBytes -= oldest.Bytes.Length;

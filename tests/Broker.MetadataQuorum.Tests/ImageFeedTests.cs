@@ -38,6 +38,18 @@ public sealed class ImageFeedTests
     }
 
     [Fact]
+    public void The_tail_of_tiny_entries_is_limited_by_their_number()
+    {
+        var feed = new ImageFeed(keptBytes: 4 << 20);
+        feed.Apply([Founding], new byte[1], 1);
+        for (int index = 2; index <= 10_005; index++)
+            feed.Apply([], new byte[1], index);
+
+        Assert.Null(feed.EntriesAfter(4));
+        Assert.NotNull(feed.EntriesAfter(5));
+    }
+
+    [Fact]
     public void An_entry_of_a_newer_version_is_never_passed_over()
     {
         var feed = new ImageFeed(keptBytes: 1000);
