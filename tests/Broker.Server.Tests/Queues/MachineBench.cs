@@ -111,6 +111,9 @@ internal sealed class MachineBench
         WrittenBytes += entry.Length;
     }
 
+    /// <summary>Whether no write has voided the last transfer, so that the next leader gets its locks too.</summary>
+    public bool HasTransfer() => _follower[Group].Transfer is not null;
+
     public void PrepareTransfer()
     {
         Machine.Ledger.Transfer = Machine.Succession.Prepare(Now);

@@ -207,15 +207,14 @@ public sealed class RecordPickerTests
         private void Disturb()
         {
             int kind = _random.Next(12);
-            if (kind == 0)
+            if (kind < 2)
             {
-                _bench.Commit();
-                _bench.FailOver();
-                _jobs.ForEach(job => job.Holder = null);
-            }
-            else if (kind == 1)
-            {
-                _bench.PrepareTransfer();
+                if (kind == 0)
+                    _bench.Commit();
+                else
+                    _bench.PrepareTransfer();
+                if (kind == 0 && !_bench.HasTransfer())
+                    _jobs.ForEach(job => job.Holder = null);
                 _bench.FailOver();
                 Array.ForEach(Members, member => _bench.Machine.Succession.Claim(member, [new(0, _bench.End, Renew)]));
             }
