@@ -23,7 +23,8 @@ begin_jobs() {
 
 # add_job KIND LANE NAME NEEDS COMMAND...
 #   KIND   test, or step for a build or a check
-#   LANE   foreground; alone, which fills the foreground; or background, which gets only CPU time that is left over
+#   LANE   foreground; alone, which fills the foreground; background, which gets only CPU time that is left over; or
+#          timers, for one job at a time that mostly waits. It does not start beside a job that runs alone.
 #   NEEDS  names of jobs that must succeed first; a name that was not added is ignored
 add_job() {
     local name=$3
@@ -76,10 +77,10 @@ check_needs() {
 
 start_ready_jobs() {
     local name lane size readiness waiting=()
-    local -A free=([foreground]=${slots[foreground]} [background]=${slots[background]})
+    local -A free=([foreground]=${slots[foreground]} [background]=${slots[background]} [timers]=1)
     for name in "${running[@]}"; do
         lane=${lanes[$name]/alone/foreground} size=1
-        [ "${lanes[$name]}" != alone ] || size=${slots[foreground]}
+        [ "${lanes[$name]}" != alone ] || size=${slots[foreground]} free[timers]=0
         free[$lane]=$((free[$lane] - size))
     done
     for name in "${queue[@]}"; do
@@ -91,6 +92,7 @@ start_ready_jobs() {
         fi
         lane=${lanes[$name]/alone/foreground} size=1
         [ "${lanes[$name]}" != alone ] || size=${slots[foreground]}
+        [[ ${lanes[$name]} != alone || $readiness == waiting ]] || free[timers]=0
         # A job that does not fit yet keeps its place, so that later ones cannot starve it.
         [ "$readiness" = waiting ] || free[$lane]=$((free[$lane] - size))
         if [[ "$readiness" == ready && ${free[$lane]} -ge 0 ]]; then start_job "$name"; else waiting+=("$name"); fi

@@ -16,6 +16,8 @@ declare -A upgrades=([The_last_release]=1.0.0 [The_release_before_1_0]=0.1.0-lev
     [The_oldest_release]=0.1.0-level6 [A_cluster_at_the_oldest]=0.1.0-level6)
 # In the full tier, this class needs half an hour of CPU time and no timers.
 large_histories=Broker.Chaos.Tests.Checkers.LargeHistoryTests
+# These Interop classes spend a quarter to half an hour each waiting for the brokers' timers.
+link_searches=(BlockedDialTests DroppedPacketTests RandomLinkTests)
 unit_jobs=()
 
 # is_in NAME NAME...
@@ -104,7 +106,7 @@ add_releases() {
 # Interop runs one test at a time, so its classes are split over processes.
 add_interop() {
     local matrix=$INTEROP.Compatibility.CompatibilityTests upgrade=$INTEROP.UpgradeTests apart=() methods releases
-    local shards=$((jobs + 1))
+    local shards=$((jobs + 1)) search
     [ "$tier" != full ] || shards=8
     methods=$("${command[@]}" -list methods)
     # The compatibility matrix runs all stock clients at once and fills the machine.
@@ -117,6 +119,11 @@ add_interop() {
         add_test foreground "$INTEROP-upgrade" "$1$releases" -class "$upgrade"
         apart+=("$upgrade")
     fi
+    for search in "${link_searches[@]}"; do
+        [[ $methods == *"$INTEROP.Links.$search."* ]] || continue
+        add_test timers "$INTEROP-$search" "$1" -class "$INTEROP.Links.$search"
+        apart+=("$INTEROP.Links.$search")
+    done
     add_shards "$shards" foreground "$INTEROP" "$1" "${apart[@]}"
 }
 

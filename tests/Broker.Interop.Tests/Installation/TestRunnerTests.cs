@@ -37,6 +37,18 @@ public sealed class TestRunnerTests : IDisposable
             stop_jobs
             """));
 
+    [Theory]
+    [InlineData("foreground", "running a b c")]
+    [InlineData("alone", "running a")]
+    public async Task One_job_that_waits_for_timers_runs_beside_a_full_foreground(string lane, string expected) =>
+        Assert.Equal($"{expected}\nexit 0", await RunAsync($$"""
+            add_job step {{lane}} a '' true; add_job step foreground b '' true
+            add_job step timers c '' true; add_job step timers d '' true
+            start_ready_jobs; start_ready_jobs
+            echo running $(printf '%s\n' "${running[@]}" | sort)
+            wait
+            """));
+
     private async Task<string> RunAsync(string jobs) => (await ChildProcess.RunAsync("bash", [
         "-c",
         $"""
