@@ -113,6 +113,8 @@ internal sealed class ClusterView(
 
     public bool WasAliveLately(BrokerId broker) => IsAlive(broker) || silent.FellSilentLately(broker);
 
+    public bool MayBeRunning(BrokerRegistration broker) => !IsGone(broker) && reach?.HasStopped(broker.Id) == false;
+
     public ValueTask SettleAsync(IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation) =>
         settling.SettleAsync(this, topics, cancellation);
 

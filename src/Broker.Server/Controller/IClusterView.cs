@@ -54,6 +54,9 @@ public interface IClusterView
     /// <summary>Whether the broker is alive, or disconnected at most <c>broker.session.timeout.ms</c> ago.</summary>
     bool WasAliveLately(BrokerId broker);
 
+    /// <summary>False if the broker's process is known to have stopped. Otherwise clients may still reach it.</summary>
+    bool MayBeRunning(BrokerRegistration broker) => false;
+
     /// <summary>
     /// Waits until the partitions of these topics have leaders that clients can be sent to. Pings the leaders and, only
     /// right after a peer session has ended, waits for elections. Takes less than a second.

@@ -34,11 +34,15 @@ internal sealed class MetadataHandler(
         TopicRef[]? wanted = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0)
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
+        BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
+        HashSet<BrokerId> named = UnlistedBrokers.MustBeListed(cluster, unlisted) ? [.. unlisted] : [];
+        if (wanted is [] && unlisted.Length > named.Count)
+            await Task.Delay(UnlistedBrokers.Delay, time);
+
         IReadOnlyList<DescribedTopic> topics =
             await metadata.DescribeAsync(call, wanted, request.AllowAutoTopicCreation);
 
         LeaderSearch? search = request.ElectedLeadersOnly ? null : context.Session.LeaderSearch;
-        HashSet<BrokerId> named = [];
         response.ClusterId = cluster.Image.ClusterId.IsEmpty ? null : cluster.Image.ClusterId.ToString();
         response.ControllerId = cluster.Controller;
         if (request.IncludeClusterAuthorizedOperations)

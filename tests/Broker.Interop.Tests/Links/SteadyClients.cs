@@ -57,7 +57,9 @@ internal sealed class SteadyClients : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _isStopping = true;
-        await _running;
+
+        // A client library that has deadlocked must not use up the time limit of the whole search.
+        await _running.WaitAsync(TimeSpan.FromMinutes(3));
     }
 
     private static TopicPartition RecordsOf(int partition) => new(LinkCluster.Records, partition);

@@ -36,6 +36,37 @@ public sealed class CutOffBrokerTests : IDisposable
     }
 
     [Theory]
+    [InlineData("confluent-kafka-python 2.10.0", false, true)]
+    [InlineData("librdkafka 2.16.0", true, false)]
+    [InlineData("apache-kafka-java 4.3.1", false, false)]
+    public async Task Librdkafka_gets_time_for_its_requests_to_a_broker_that_it_will_drop(
+        string software, bool hasStopped, bool waits)
+    {
+        _bench.Session.Software = software;
+        _bench.Cluster.Forget(3);
+        if (hasStopped)
+            _bench.Cluster.Kill(3);
+
+        Task<MetadataResponse> response = _bench.AskAsync(new MetadataRequest { Topics = [] }, 12);
+
+        Assert.Equal(waits, !response.IsCompleted);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(2, (await response).Brokers.Count);
+    }
+
+    [Theory]
+    [InlineData("librdkafka 2.16.0", 3)]
+    [InlineData("apache-kafka-java 4.3.1", 1)]
+    public async Task Librdkafka_is_not_left_with_this_broker_alone(string software, int listed)
+    {
+        _bench.Session.Software = software;
+        _bench.Cluster.Forget(2);
+        _bench.Cluster.Forget(3);
+
+        Assert.Equal(listed, (await _bench.AskAsync(new MetadataRequest { Topics = null }, 12)).Brokers.Count);
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_producer_that_cannot_get_an_id_is_disconnected(bool isCutOff)

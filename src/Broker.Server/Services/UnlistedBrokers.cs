@@ -1,0 +1,37 @@
+using Broker.Model;
+using Broker.Server.Controller;
+
+namespace Broker.Server.Services;
+
+/// <summary>
+/// From 2.10 on, librdkafka destroys its connection to a broker that a Metadata response omits, and does not repeat the
+/// Metadata requests in flight there. During a network partition, clients are connected to such brokers.
+/// </summary>
+internal static class UnlistedBrokers
+{
+    /// <summary>
+    /// Each new connection requests the brokers alone. At the same moment, a consumer may request its topics from an
+    /// isolated broker, and without that response it does not join its group. So the first response waits.
+    /// </summary>
+    public static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The Metadata version of librdkafka 2.10.</summary>
+    private const short FirstAffectedVersion = 12;
+
+    /// <summary>The brokers that may be running, and that this client would drop. None for other clients.</summary>
+    public static BrokerId[] Find(IClusterView cluster, string? software, short version) =>
+        version >= FirstAffectedVersion && software is not null && IsLibrdkafka(software)
+            ? [.. cluster.Image.Brokers.Values
+                .Where(each => !cluster.WasAliveLately(each.Id) && cluster.MayBeRunning(each)).Select(each => each.Id)]
+            : [];
+
+    /// <summary>
+    /// A broker that would list only itself sends clients to the others in turn (decision 0004). It lists them all the
+    /// time, because each removal can deadlock librdkafka.
+    /// </summary>
+    public static bool MustBeListed(IClusterView cluster, BrokerId[] unlisted) =>
+        unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1;
+
+    private static bool IsLibrdkafka(string software) => software.Contains("rdkafka", StringComparison.Ordinal)
+        || software.StartsWith("confluent-kafka", StringComparison.Ordinal);
+}
