@@ -10,7 +10,7 @@ namespace Broker.MetadataQuorum;
 /// </summary>
 internal sealed class ImageFeed(int keptBytes)
 {
-    /// <summary>A small entry takes about twice its bytes in memory.</summary>
+    /// <summary>Bounds the overhead per entry, which the byte limit does not count.</summary>
     private const int MaxKeptEntries = 10_000;
 
     private readonly Lock _gate = new();

@@ -79,6 +79,7 @@ public sealed class LogicalValueTests
     [InlineData(Price, "1e17|1e999999999|true|{'hex':'1'}|{'hex':1}|'(12)'|'1\\u00a0250'|'١٢'")]
     [InlineData(Fixed, "'12,50'|{'hex':'01'}")]
     [InlineData(ConnectPrice, "'12,50'|12.505|'2'|'12.50'|'.5'|'1e3'|'£1.50'|'12.50 EUR'")]
+    [InlineData(ConnectPrice, @"'BOI='|'$12'|'12 EUR'|' 12'|'12.'|'1 250'|'12.50\r'")]
     [InlineData($"{{{Connect},'connect.parameters':{{'scale':'0','connect.decimal.precision':'2'}}}}", "100")]
     [InlineData(Big, "'12,50'|1e9999")]
     [InlineData(Uuid, "'0011223344556677'|7")]

@@ -8,7 +8,7 @@ namespace Broker.Schemas;
 
 /// <summary>
 /// The JSON spellings of logical types. Avro's own encoding writes bytes as characters, so "12.50" would also be five
-/// bytes of another amount. A string therefore counts as bytes only if it cannot be text that a person wrote.
+/// bytes of another amount. A string therefore counts as bytes only if it does not look like such text.
 /// </summary>
 internal static partial class AvroLogicalValues
 {
@@ -116,11 +116,13 @@ internal static partial class AvroLogicalValues
     // Such a field is printed as bytes, so "2" may be 0.50 as well as 2.
     private static string? ProblemWith(AvroType type, JsonElement value) =>
         type.Intent is { Problem: null } && value.ValueKind == JsonValueKind.String
-            ? "this string could be an amount or its bytes. Write a number without quotes"
+            ? "this string could be an amount or its bytes. If you mean the amount, write a number without quotes"
             : type.Intent?.Problem;
 
-    /// <summary>A plain number, or short text with a separator between digits, such as "12,50 EUR".</summary>
-    [GeneratedRegex(@"\A(?:[+-]?[0-9]+(?:[eE][+-]?[0-9]+)?|[+-]?\.[0-9]+|[ -~£¥]{0,40}[0-9][.,][0-9][ -~£¥]{0,80})\z")]
+    /// <summary>A number with any currency, short text such as "ca. 12,50", or Kafka Connect's padded base64.</summary>
+    [GeneratedRegex(
+        @"\A[ \t]{0,4}(?:(?:[A-Z]{3} )?[-+$£¥]{0,2}\.?[0-9][0-9 .]{0,80}(?:[eE][-+]?[0-9]+|[$£¥]| [A-Z]{3})?" +
+        @"|[ -~£¥]{0,40}[0-9][.,'_][0-9][ -~£¥]{0,80}|[0-9A-Za-z+/]{2,80}[0-9A-Za-z+/=]=)[ \t\r\n]{0,4}\z")]
     private static partial Regex AmountText();
 
     private static string Describe(AvroType type) => type.Meaning?.Name.Split('-') switch

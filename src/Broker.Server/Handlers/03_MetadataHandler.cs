@@ -15,7 +15,7 @@ namespace Broker.Server.Handlers;
 /// unknown has leader -1 and LEADER_NOT_AVAILABLE. If too few replicas are alive to elect a leader, one of them is
 /// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas (decision 0004).
 /// Right after a leader is lost, the request waits for the election (decision 0005). Topics can be looked up by id from
-/// version 10 on.
+/// version 10 on. <see cref="UnlistedBrokers"/> has two exceptions for librdkafka.
 /// </summary>
 internal sealed class MetadataHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)

@@ -10,12 +10,12 @@ namespace Broker.Server.Services;
 internal static class UnlistedBrokers
 {
     /// <summary>
-    /// Each new connection requests the brokers alone. At the same moment, a consumer may request its topics from an
+    /// Each new connection requests only the broker list. Meanwhile, a consumer may request its topics from an
     /// isolated broker, and without that response it does not join its group. So the first response waits.
     /// </summary>
     public static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The Metadata version of librdkafka 2.10.</summary>
+    /// <summary>The Metadata version of librdkafka 2.10, and of some earlier releases.</summary>
     private const short FirstAffectedVersion = 12;
 
     /// <summary>The brokers that may be running, and that this client would drop. None for other clients.</summary>

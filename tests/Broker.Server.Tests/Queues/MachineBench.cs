@@ -25,6 +25,9 @@ internal sealed class MachineBench
 
     public DeliveryMachine Machine { get; private set; }
 
+    /// <summary>Whether no write has voided the last transfer, so that the next leader gets its locks too.</summary>
+    public bool HasTransfer { get; private set; }
+
     /// <summary>Null for an offset without a record.</summary>
     public Func<long, DeliveryWindow?> WindowOf { get; init; } = _ => DeliveryWindow.Always;
 
@@ -87,6 +90,7 @@ internal sealed class MachineBench
         if (error != ErrorCode.None)
             return error;
         LedgerCodec.Apply(LedgerCodec.Update(Group, Machine.Ledger, Machine.Changes, producer, holds), _follower);
+        HasTransfer = false;
         Machine.Changes.Clear();
         return error;
     }
@@ -106,13 +110,11 @@ internal sealed class MachineBench
         byte[] entry = LedgerCodec.Update(Group, Machine.Ledger, Machine.Changes);
         Machine.Changes.Clear();
         Machine.Repeats.Writing(Task.FromResult(true));
+        HasTransfer = Machine.Ledger.Transfer is not null;
         Machine.Ledger.Transfer = null;
         LedgerCodec.Apply(entry, _follower);
         WrittenBytes += entry.Length;
     }
-
-    /// <summary>Whether no write has voided the last transfer, so that the next leader gets its locks too.</summary>
-    public bool HasTransfer() => _follower[Group].Transfer is not null;
 
     public void PrepareTransfer()
     {

@@ -7,7 +7,7 @@ using Broker.Schemas;
 namespace Broker.Cli.Commands.Subjects;
 
 /// <summary>The arguments and options that <c>register</c> and <c>check</c> share.</summary>
-/// <param name="isCheck">A check passes for a new subject, so it must never take a mistyped path for one.</param>
+/// <param name="isCheck">A check passes for a new subject, so such a subject must end its file's path.</param>
 internal sealed class SchemaFileOptions(bool isCheck = false)
 {
     private readonly Argument<string[]> _files = new("files")

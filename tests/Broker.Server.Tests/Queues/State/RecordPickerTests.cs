@@ -213,7 +213,7 @@ public sealed class RecordPickerTests
                     _bench.Commit();
                 else
                     _bench.PrepareTransfer();
-                if (kind == 0 && !_bench.HasTransfer())
+                if (kind == 0 && !_bench.HasTransfer)
                     _jobs.ForEach(job => job.Holder = null);
                 _bench.FailOver();
                 Array.ForEach(Members, member => _bench.Machine.Succession.Claim(member, [new(0, _bench.End, Renew)]));
