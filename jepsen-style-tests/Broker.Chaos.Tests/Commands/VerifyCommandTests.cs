@@ -119,7 +119,6 @@ public sealed class VerifyCommandTests : IAsyncDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
     public async Task The_canary_exports_an_outage_and_its_end()
     {
         using ChaosProcess chaos = new($"{await StartAsync(1)} --canary --listen 127.0.0.1:0");

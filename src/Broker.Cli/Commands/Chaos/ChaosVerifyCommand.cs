@@ -96,7 +96,8 @@ internal sealed class ChaosVerifyCommand : ClientCommand
         string[] unused = isCanary
             ? ["--scenario", "--workload", "--report", "--junit", "--heal-timeout", "--seed", _requireFailover.Name]
             : [_listen.Name, _partitions.Name];
-        if (Options.FirstOrDefault(each => unused.Contains(each.Name) && parsed.GetResult(each) is not null) is { } bad)
+        IEnumerable<Option> given = Options.Where(each => parsed.GetResult(each) is { Implicit: false });
+        if (given.FirstOrDefault(each => unused.Contains(each.Name)) is { } bad)
             throw new UsageException($"{bad.Name} {(isCanary ? "does not apply to" : "needs")} --canary");
 
         string prefix = parsed.GetRequiredValue(_prefix);
