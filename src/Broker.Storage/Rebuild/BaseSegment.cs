@@ -20,6 +20,10 @@ public readonly record struct BaseSegment(LogIndex FirstIndex, int Generation, l
     /// <summary>The position of the first frame, from the verified first piece of a segment.</summary>
     public static int FramesStartIn(ReadOnlySpan<byte> piece) => SegmentHeader.SizeIn(piece);
 
+    /// <summary>The segment's last entry that compaction has passed over, from its verified first piece.</summary>
+    public static LogIndex CompactedUpToIn(ReadOnlySpan<byte> piece) =>
+        SegmentHeader.CleanedIn(piece) is { } range ? LogIndex.Min(range.CleanTo, range.LastIndex) : LogIndex.Zero;
+
     internal static BaseSegment Of(Segment segment) =>
         new(segment.FirstIndex, segment.Header.Generation, segment.Length, segment.Header.Checksum);
 

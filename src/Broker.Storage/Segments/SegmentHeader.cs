@@ -101,6 +101,11 @@ internal sealed record SegmentHeader
 
     public static int SizeIn(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32LittleEndian(header[8..]);
 
+    public static CleanedRange? CleanedIn(ReadOnlySpan<byte> header) =>
+        BinaryPrimitives.ReadInt32LittleEndian(header[4..]) == CleanedVersion
+            ? CleanedRange.Read(header[(SizeIn(header) - CleanedRange.Size)..])
+            : null;
+
     /// <summary>Reads a header, or returns null and describes the problem.</summary>
     public static SegmentHeader? Read(IFile file, out string problem)
     {

@@ -16,6 +16,12 @@ internal readonly record struct LogPiece(BackupObject Object, LogIndex First, bo
         .. backup.Chunks.Select(each => new LogPiece(each.Object, backup.First, IsCompacted: false, HasHeader: false)),
     ];
 
+    /// <summary>
+    /// Up to this entry, compaction has left only committed records, which therefore need no commit marker. Null unless
+    /// the piece starts a segment.
+    /// </summary>
+    public LogIndex? CompactedUpToIn(byte[] bytes) => HasHeader ? BaseSegment.CompactedUpToIn(bytes) : null;
+
     public IEnumerable<LogEntry> EntriesIn(byte[] bytes)
     {
         LogIndex first = First;

@@ -65,6 +65,7 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
             new(snapshot is null ? [] : StoredState.Read(backup.Id, snapshot.Base.Checkpoint).Aborted);
         (LogIndex first, bool isInstalled, bool hasSkipped) = (FirstIndex(), false, false);
         long? timestamp = null;
+        LogIndex compacted = LogIndex.Zero;
         target.Delete();
         foreach (LogPiece piece in LogPiece.Of(backup))
         {
@@ -74,13 +75,17 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
                 continue;
             }
 
-            foreach (LogEntry entry in piece.EntriesIn(await archive.ReadAsync(piece.Object, cancellation)))
+            byte[] bytes = await archive.ReadAsync(piece.Object, cancellation);
+            compacted = piece.CompactedUpToIn(bytes) ?? compacted;
+            foreach (LogEntry entry in piece.EntriesIn(bytes))
             {
                 if (piece.IsCompacted ? entry.Kind != EntryKind.Data : entry.Index < first)
                     continue;
                 timestamp = entry.MaxTimestamp > 0 ? entry.MaxTimestamp : timestamp;
                 FillUpTo(piece.IsCompacted ? LogIndex.Zero : entry.Index, entry.Offset, entry.Term);
-                if (piece.IsCompacted)
+                if (piece.IsCompacted && entry.Index <= compacted)
+                    target.Log.AppendBatch(entry.Term, RestoredBatches.Committed(entry.Payload.Span));
+                else if (piece.IsCompacted)
                     target.Log.AppendBatch(entry.Term, entry.Payload.Span);
                 else
                     target.Log.AppendCopy(entry, snapshot?.Base.Checkpoint.Index ?? backup.Last);

@@ -21,6 +21,17 @@ internal static class RestoredBatches
         return batch;
     }
 
+    /// <summary>Takes committed records out of their transaction, so that a later abort cannot hide them.</summary>
+    public static ReadOnlySpan<byte> Committed(ReadOnlySpan<byte> batch)
+    {
+        if (RecordBatchHeader.Read(batch).Attributes is not { IsTransactional: true, IsControl: false })
+            return batch;
+
+        byte[] copy = batch.ToArray();
+        RemoveProducer(copy);
+        return copy;
+    }
+
     /// <summary>Makes a batch neither idempotent nor transactional, and leaves its records as they are.</summary>
     public static void RemoveProducer(Span<byte> batch)
     {

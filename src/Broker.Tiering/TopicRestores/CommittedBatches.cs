@@ -58,10 +58,10 @@ internal sealed class CommittedBatches(
             from = tiered.Next;
         }
 
-        LogPiece[] rest = _pieces[await FindPieceAsync(from, token)..];
+        int next = await FindPieceAsync(from, token);
         Func<LogEntry, bool> isWanted =
-            Filter([.. await ScanOmittedAsync(rest, from, token), .. State.Aborted, .. State.Open]);
-        foreach (LogPiece piece in rest)
+            Filter([.. await ScanOmittedAsync(next, from, token), .. State.Aborted, .. State.Open]);
+        foreach (LogPiece piece in _pieces[next..])
         {
             foreach (LogEntry entry in (await EntriesOfAsync(piece, token)).Where(isWanted))
                 yield return entry;
@@ -113,15 +113,22 @@ internal sealed class CommittedBatches(
 
     /// <summary>Finds the aborted transactions that the checkpoint omits, by their markers.</summary>
     private async Task<IReadOnlyList<AbortedTransaction>> ScanOmittedAsync(
-        LogPiece[] pieces, Offset from, CancellationToken token)
+        int first, Offset from, CancellationToken token)
     {
         var scan = new AbortScan();
-        foreach (LogPiece piece in pieces.TakeWhile(_ => from < State.OmittedBelow))
+        LogIndex compacted = LogIndex.Zero;
+        while (first > 0 && _pieces[first] is { IsCompacted: true, HasHeader: false })
+            first--;
+        foreach (LogPiece piece in _pieces[first..].TakeWhile(_ => from < State.OmittedBelow))
         {
-            foreach (LogEntry entry in await EntriesOfAsync(piece, token))
+            if (await losses.ReadAsync(archive.ReadAsync(piece.Object, token)) is not { } bytes)
+                continue;
+
+            compacted = piece.CompactedUpToIn(bytes) ?? compacted;
+            foreach (LogEntry entry in piece.EntriesIn(bytes))
             {
                 from = entry.NextOffset;
-                if (entry.Kind == EntryKind.Data && entry.Offset < State.OmittedBelow)
+                if (entry.Kind == EntryKind.Data && entry.Index > compacted && entry.Offset < State.OmittedBelow)
                     scan.Add(entry.Payload);
             }
         }

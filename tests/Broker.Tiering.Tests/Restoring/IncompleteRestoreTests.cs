@@ -43,6 +43,10 @@ public sealed class IncompleteRestoreTests
                 await (i % 2 == 0 ? transaction.AbortAsync() : transaction.CommitAsync(Token));
             }
 
+            // From then on, markers decide the transactions, and a lost segment takes a commit marker with it.
+            var id = new PartitionId(old[1].Node.Cluster!.Image.Topics["compacted"].Id, 0);
+            await UntilAsync("a trimmed index", () => Task.FromResult(old[1].Node.Services!.Partitions.Find(id)
+                is Server.Partitions.Partition { Transactions.OmittedBelow.Value: > 20 }));
             await UntilAsync("a compacted backup", async () =>
                 BackupOf(point = await site.NextPointAsync(), "compacted").Segments.Length > 4);
             foreach (string topic in topics)
