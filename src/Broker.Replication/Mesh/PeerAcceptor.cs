@@ -59,7 +59,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
 
     /// <summary>
     /// Call once per ping interval. Closes the connections on which pings have stopped: if the dialer closed one during
-    /// a network partition, or lost power, nothing else would end it.
+    /// a network partition, or lost power, only the slower TCP keepalive would end it.
     /// </summary>
     public async Task CloseHalfOpenAsync()
     {
