@@ -40,6 +40,21 @@ public sealed class LargeHistoryTests : IDisposable
     [MemberData(nameof(Workloads))]
     public void The_one_mistake_in_a_run_is_found(string workload) => Check(workload, operations: 10_000);
 
+    [Fact]
+    public void A_fault_does_not_cost_a_pass_over_the_history()
+    {
+        Assert.InRange(AllocatedWith(faults: 100), 1, 2 * AllocatedWith(faults: 1));
+
+        // Each operation that is read is a new object.
+        static long AllocatedWith(int faults)
+        {
+            History history = LargeRun.Record("queue", 20_000, 20_000 / faults);
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.InRange(Report.Of(new RunFacts(), history).Faults.Length, faults, faults + 2);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     /// <summary>Runs itself in a child process, because a heap limit can only be set at the start.</summary>
     [Theory]
     [MemberData(nameof(Workloads))]

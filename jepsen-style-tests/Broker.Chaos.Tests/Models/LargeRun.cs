@@ -13,12 +13,12 @@ internal sealed class LargeRun
 {
     private const int Clients = 10;
     private const int MaxPollRecords = 500;
-    private const int OperationsPerFault = 10_000;
 
     private readonly Random _dice = new(1);
     private readonly StepClock _clock = new();
     private readonly Recorder _recorder;
     private readonly int _operations;
+    private readonly int _operationsPerFault;
     private readonly Dictionary<int, Log> _logs = [];
     private readonly Dictionary<int, long> _committed = [];
     private readonly PriorityQueue<Register, long> _jobs = new();
@@ -30,16 +30,16 @@ internal sealed class LargeRun
     private int _completed;
     private bool _isPlanted;
 
-    private LargeRun(int operations)
+    private LargeRun(int operations, int operationsPerFault)
     {
-        _operations = operations;
+        (_operations, _operationsPerFault) = (operations, operationsPerFault);
         _recorder = new Recorder(_clock);
     }
 
     /// <param name="operations">At least so many are completed, each with two events.</param>
-    public static History Record(string workload, int operations)
+    public static History Record(string workload, int operations, int operationsPerFault = 10_000)
     {
-        LargeRun run = new(operations);
+        LargeRun run = new(operations, operationsPerFault);
         (int Keys, Func<Client, Call> Next) shape = workload switch
         {
             "queue" => (6, run.Queue),
@@ -320,8 +320,8 @@ internal sealed class LargeRun
         client.Pending = null;
         if (type == OperationType.Info)
             (client.Process, client.Positions) = (_nextProcess++, []);
-        if (++_completed % (OperationsPerFault / 2) == 0)
-            Note($"{(_completed % OperationsPerFault == 0 ? Functions.Stop : Functions.Start)}kill", new Told("1"));
+        if (++_completed % (_operationsPerFault / 2) == 0)
+            Note($"{(_completed % _operationsPerFault == 0 ? Functions.Stop : Functions.Start)}kill", new Told("1"));
     }
 
     private void Note(string function, OperationValue value) =>

@@ -20,6 +20,9 @@ internal sealed class FaultEffects
 
     private readonly History _history;
     private readonly ImmutableArray<FaultWindow> _windows;
+
+    /// <summary>For each window, the latest end of it and of those that began earlier.</summary>
+    private readonly long[] _latestEnds;
     private readonly Operation[] _observations;
     private readonly Lazy<TimeSpan> _usualLatency;
     private readonly Lazy<TimeSpan> _usualPause;
@@ -28,6 +31,8 @@ internal sealed class FaultEffects
     private FaultEffects(History history, ImmutableArray<FaultWindow> windows)
     {
         (_history, _windows) = (history, windows);
+        long latest = long.MinValue;
+        _latestEnds = [.. windows.Select(window => latest = Math.Max(latest, window.To))];
         _observations = [.. history.With(name => name is Functions.Failover or Functions.LeftIsr or Functions.Stopped)];
         _usualLatency = new(() => MedianLatency(Writes.Where(write => IsQuiet(write.Time, write.Time))));
         _usualPause = new(() => Outages.Of(history).Where(outage => IsQuiet(outage.From, outage.To))
@@ -77,8 +82,9 @@ internal sealed class FaultEffects
 
     private string? OnClients(FaultWindow window)
     {
-        IEnumerable<Operation> writes =
-            Writes.SkipWhile(write => write.Time < window.From).TakeWhile(write => write.Time <= window.To);
+        IEnumerable<Operation> writes = _history.Operations
+            .OfKind(kind => kind.IsCompletion && Outages.IsWrite(kind), window.FirstIndex)
+            .TakeWhile(write => write.Time <= window.To);
 
         // A write that began earlier may have failed because of the previous fault.
         int failed = writes.Count(write => HasFailed(write) && _history.Pairs.PartnerOf(write)!.Time >= window.From);
@@ -92,7 +98,12 @@ internal sealed class FaultEffects
             : null;
     }
 
-    private bool IsQuiet(long from, long to) => !_windows.Any(window => window.From <= to && from <= window.To);
+    private bool IsQuiet(long from, long to)
+    {
+        // The earliest window that has not ended by then decides.
+        int found = Array.BinarySearch(_latestEnds, from);
+        return found < 0 && (~found == _windows.Length || to < _windows[~found].From);
+    }
 
     private TimeSpan MedianLatency(IEnumerable<Operation> writes)
     {

@@ -12,6 +12,9 @@ namespace Broker.Chaos.Reports;
 internal sealed record FaultWindow(
     string Name, string Victims, string Deeds, long From, long To, TimeSpan LongestOutage)
 {
+    /// <summary>The index of the operation that started it.</summary>
+    public int FirstIndex { get; init; }
+
     /// <summary>The observations that prove that the fault took effect. Empty if there are none.</summary>
     public ImmutableArray<string> Effects { get; init; } = [];
 

@@ -13,12 +13,15 @@ internal static class FaultWindows
         long end = history.Operations.IsEmpty ? 0 : history.Operations[^1].Time;
         Dictionary<string, FaultWindow> open = [];
         List<FaultWindow> found = [];
-        foreach (Operation operation in history.Operations.Where(each => each.Process == Operation.Nemesis))
+        foreach (Operation operation in history.Operations.OfKind(kind => kind.IsNemesis))
         {
             string told = operation.Value is Told said ? said.Text : "";
             if (NameOf(operation, Functions.Start) is { } begun)
             {
-                open[begun] = new FaultWindow(begun, told, "", operation.Time, end, TimeSpan.Zero);
+                open[begun] = new FaultWindow(begun, told, "", operation.Time, end, TimeSpan.Zero)
+                {
+                    FirstIndex = (int)operation.Index,
+                };
             }
             else if (NameOf(operation, Functions.Stop) is { } ended && open.Remove(ended, out FaultWindow? window))
             {

@@ -33,17 +33,18 @@ internal sealed class OperationList(OperationList.StoredBlock[] stored, Operatio
     public static ulong BitOf(OperationKind kind) => 1UL << (kind.Id % 64);
 
     /// <summary>The operations whose kind matches, in order. Blocks without any are not read.</summary>
-    public IEnumerable<Operation> OfKind(Func<OperationKind, bool> filter)
+    /// <param name="first">The index to start at.</param>
+    public IEnumerable<Operation> OfKind(Func<OperationKind, bool> filter, int first = 0)
     {
         bool[] matches = [.. kinds.Select(filter)];
         ulong wanted = kinds.Where(kind => matches[kind.Id]).Aggregate(0UL, (bits, kind) => bits | BitOf(kind));
-        for (int number = 0; number < stored.Length; number++)
+        for (int number = first / BlockLength; number < stored.Length; number++)
         {
             if ((stored[number].Kinds & wanted) == 0)
                 continue;
 
             Block block = _scanned = Load(number);
-            for (int row = 0; row < block.Rows.Length; row++)
+            for (int row = Math.Max(0, first - (number * BlockLength)); row < block.Rows.Length; row++)
             {
                 if (matches[block.Rows[row].Kind])
                     yield return Decode(block, (number * BlockLength) + row);
