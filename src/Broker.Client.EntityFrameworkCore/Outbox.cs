@@ -70,7 +70,8 @@ internal sealed class Outbox(
                 + $"raise it together with max.message.bytes of topic '{record.Topic}'");
         }
 
-        byte[]? group = OrderedGroups.Find(record.Headers ?? [], ownOnly: key is not null || record.Partition >= 0);
+        bool usesGroup = record.PartitionsByGroup || (key is null && record.Partition is null);
+        byte[]? group = usesGroup ? record.Headers?.LastOrDefault(OrderedGroups.IsGroup).Value : null;
         context.Add(new OutboxRecord
         {
             Topic = record.Topic,
@@ -99,11 +100,12 @@ internal sealed class Outbox(
 
     private static List<KeyValuePair<string, byte[]?>> HeadersOf<TKey, TValue>(ProducerRecord<TKey, TValue> record)
     {
+        bool FollowsId(KeyValuePair<string, byte[]?> each) => record.PartitionsByGroup && OrderedGroups.IsGroup(each);
         List<KeyValuePair<string, byte[]?>> headers =
         [
-            .. (record.Headers ?? []).Where(header => header.Key != RecordIds.Header && !OrderedGroups.IsOwn(header)),
+            .. (record.Headers ?? []).Where(header => header.Key != RecordIds.Header && !FollowsId(header)),
             new(RecordIds.Header, RecordIds.New(record.Topic)),
-            .. (record.Headers ?? []).Where(OrderedGroups.IsOwn),
+            .. (record.Headers ?? []).Where(FollowsId),
         ];
         if (Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } id } span
             && !headers.Exists(header => header.Key == "traceparent"))

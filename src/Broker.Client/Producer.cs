@@ -150,6 +150,7 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     {
         Topic = record.Topic,
         Partition = record.Partition,
+        PartitionsByGroup = record.PartitionsByGroup,
         Key = Resolve(record.GivenKey, record.Topic, "key"),
         Value = Resolve(record.GivenValue, record.Topic, "value"),
         Headers = record.Headers,

@@ -15,6 +15,12 @@ public sealed record ProducerRecord
     /// </summary>
     public int? Partition { get; init; }
 
+    /// <summary>
+    /// Whether the ordered group in the headers selects the partition even if there is a key. <c>WithGroupId</c> sets
+    /// it.
+    /// </summary>
+    public bool PartitionsByGroup { get; init; }
+
     /// <summary>The key, or null for none. Null and empty are distinguished as for <see cref="Value"/>.</summary>
     public ReadOnlyMemory<byte>? Key { get => NullIfDefault(GivenKey); init => GivenKey = value; }
 

@@ -67,7 +67,8 @@ public sealed class OutboxTests(Servers servers)
         await app.SaveAsync([new ProducerRecord<string, string>(topic, "f", "7") { Partition = 0 }.WithGroupId(First)]);
 
         // A header that was only copied yields to the key.
-        await app.SaveAsync([new(topic, First, "8") { Headers = [new("broker-group-id", "u"u8.ToArray())] }]);
+        ProducerRecord<string, string> copy = new(topic, First, "8");
+        await app.SaveAsync([copy with { Headers = copy.WithGroupId("u").Headers }]);
         await using NotesContext db = app.Open();
         Assert.Single(await db.Set<OutboxRecord>().Select(row => row.OrderingKey).Distinct().ToListAsync(Token));
         await app.StartAsync();

@@ -81,10 +81,15 @@ internal sealed class BatchPublisher(BrokerClient client, ProducerOptions shared
         _ => null,
     };
 
-    private static ProducerRecord<byte[], byte[]> ToRecord(OutboxRecord row) => new(row.Topic, row.Key, row.Value)
+    private static ProducerRecord<byte[], byte[]> ToRecord(OutboxRecord row)
     {
-        Partition = row.Partition,
-        Headers = OrderedGroups.Restore(HeaderCodec.Decode(row.Headers)),
-        Timestamp = row.Timestamp is { } timestamp ? DateTimeOffset.FromUnixTimeMilliseconds(timestamp) : null,
-    };
+        List<KeyValuePair<string, byte[]?>> headers = HeaderCodec.Decode(row.Headers);
+        return new(row.Topic, row.Key, row.Value)
+        {
+            Partition = row.Partition,
+            PartitionsByGroup = OrderedGroups.FollowsId(headers),
+            Headers = headers,
+            Timestamp = row.Timestamp is { } timestamp ? DateTimeOffset.FromUnixTimeMilliseconds(timestamp) : null,
+        };
+    }
 }

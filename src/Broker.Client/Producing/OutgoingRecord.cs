@@ -8,6 +8,7 @@ internal readonly record struct OutgoingRecord
 {
     public string Topic { get; init; }
     public int? Partition { get; init; }
+    public bool PartitionsByGroup { get; init; }
     public ReadOnlyMemory<byte>? Key { get; init; }
     public ReadOnlyMemory<byte>? Value { get; init; }
     public IReadOnlyList<KeyValuePair<string, byte[]?>>? Headers { get; init; }

@@ -25,7 +25,7 @@ internal sealed class Partitioner(ProducerOptions settings)
         {
             (string name, byte[]? group) = record.Headers![i];
             if (name == QueueHeaders.GroupId && group is { Length: > 0 }
-                && (record.Key is null || ReferenceEquals(name, DeliverySchedule.OwnGroupId)))
+                && (record.Key is null || record.PartitionsByGroup))
             {
                 return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
             }

@@ -10,9 +10,6 @@ namespace Broker.Client;
 /// </summary>
 public static class DeliverySchedule
 {
-    /// <summary>The header's name as a separate instance, which distinguishes it from a copied header.</summary>
-    internal static readonly string OwnGroupId = new(QueueHeaders.GroupId);
-
     /// <summary>Delays the record's delivery by a duration.</summary>
     public static ProducerRecord WithDelay(this ProducerRecord record, TimeSpan delay) =>
         record with { Headers = Set(record.Headers, QueueHeaders.Delay, delay) };
@@ -51,12 +48,12 @@ public static class DeliverySchedule
 
     /// <summary>Puts the record into an ordered group. The id selects the partition, instead of the key.</summary>
     public static ProducerRecord WithGroupId(this ProducerRecord record, string id) =>
-        record with { Headers = Set(record.Headers, OwnGroupId, id) };
+        record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id), PartitionsByGroup = true };
 
     /// <summary>Puts the record into an ordered group. The id selects the partition, instead of the key.</summary>
     public static ProducerRecord<TKey, TValue> WithGroupId<TKey, TValue>(
         this ProducerRecord<TKey, TValue> record, string id) =>
-        record with { Headers = Set(record.Headers, OwnGroupId, id) };
+        record with { Headers = Set(record.Headers, QueueHeaders.GroupId, id), PartitionsByGroup = true };
 
     /// <summary>Sets the priority, from 0 to 9. Higher ones are delivered first, and the default is 4.</summary>
     public static ProducerRecord WithPriority(this ProducerRecord record, int priority) =>

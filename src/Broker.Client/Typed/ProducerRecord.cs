@@ -6,6 +6,12 @@ public readonly record struct ProducerRecord<TKey, TValue>(string Topic, TKey? K
     /// <summary>The target partition. Null lets the partitioner choose.</summary>
     public int? Partition { get; init; }
 
+    /// <summary>
+    /// Whether the ordered group in the headers selects the partition even if there is a key. <c>WithGroupId</c> sets
+    /// it.
+    /// </summary>
+    public bool PartitionsByGroup { get; init; }
+
     /// <summary>The headers, in order, or null for none. Names may repeat.</summary>
     public IReadOnlyList<KeyValuePair<string, byte[]?>>? Headers { get; init; }
 

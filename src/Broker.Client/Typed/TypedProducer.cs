@@ -199,6 +199,7 @@ internal sealed class TypedProducer<TKey, TValue>(
         {
             Topic = record.Topic,
             Partition = record.Partition,
+            PartitionsByGroup = record.PartitionsByGroup,
             Key = fields.Key,
             Value = fields.Value,
             Headers = record.Headers,
