@@ -19,37 +19,12 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
     /// <summary>Downloads the whole backup, and returns what it lacks.</summary>
     public async Task<ImmutableArray<RestoreLoss>> SurveyAsync(CancellationToken cancellation)
     {
-        List<RestoreLoss> losses = [];
-        List<string> lost = [];
         PartitionSnapshot? snapshot = await UnlessLostAsync(archive.ReadSnapshotAsync(backup, cancellation));
-        if (snapshot is null)
-            losses.Add(new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Name]));
-
-        Offset next = snapshot is null ? Offset.Zero : StartOf(snapshot);
-        foreach (LogPiece piece in LogPiece.Of(backup))
-        {
-            if (await UnlessLostAsync(archive.ReadAsync(piece.Object, cancellation)) is not { } bytes)
-            {
-                lost.Add(piece.Object.Name);
-                continue;
-            }
-
-            foreach (LogEntry entry in piece.EntriesIn(bytes))
-            {
-                EndGap(entry.Offset);
-                next = entry.NextOffset;
-            }
-        }
-
-        EndGap(backup.EndOffset);
-        return [.. losses];
-
-        void EndGap(Offset end)
-        {
-            if (lost.Count > 0)
-                losses.Add(new(backup.Id, LossKind.Records, Offset.Min(next, end), end, [.. lost]));
-            lost.Clear();
-        }
+        LogSurvey survey =
+            await SurveyAsync(snapshot, stored => UnlessLostAsync(archive.ReadAsync(stored, cancellation)));
+        return snapshot is null
+            ? [new(backup.Id, LossKind.State, default, default, [backup.SnapshotObject!.Value.Name]), .. survey.Losses]
+            : [.. survey.Losses];
     }
 
     /// <summary>Replaces the log. Returns the partition's checkpoint, unless that is lost.</summary>
@@ -61,21 +36,21 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         PartitionSnapshot? snapshot = losses.Any(loss => loss.Kind == LossKind.State)
             ? null
             : await archive.ReadSnapshotAsync(backup, cancellation);
-        Queue<AbortedTransaction> aborted =
-            new(snapshot is null ? [] : StoredState.Read(backup.Id, snapshot.Base.Checkpoint).Aborted);
+        LogSurvey? survey =
+            losses.Any(loss => loss.Kind == LossKind.Records) ? await SurveyAsync(snapshot, ReadAsync) : null;
+        Queue<AbortedTransaction> aborted = new(StoredState.Of(backup, snapshot).Aborted);
         (LogIndex first, bool isInstalled, bool hasSkipped) = (FirstIndex(), false, false);
         long? timestamp = null;
         LogIndex compacted = LogIndex.Zero;
         target.Delete();
         foreach (LogPiece piece in LogPiece.Of(backup))
         {
-            if (lost.Contains(piece.Object.Name))
+            if (await ReadAsync(piece.Object) is not { } bytes)
             {
                 hasSkipped = true;
                 continue;
             }
 
-            byte[] bytes = await archive.ReadAsync(piece.Object, cancellation);
             compacted = piece.CompactedUpToIn(bytes) ?? compacted;
             foreach (LogEntry entry in piece.EntriesIn(bytes))
             {
@@ -83,7 +58,10 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
                     continue;
                 timestamp = entry.MaxTimestamp > 0 ? entry.MaxTimestamp : timestamp;
                 FillUpTo(piece.IsCompacted ? LogIndex.Zero : entry.Index, entry.Offset, entry.Term);
-                if (piece.IsCompacted && entry.Index <= compacted)
+                LogSurvey.Interrupted? interrupted = survey?.TransactionOf(entry);
+                if (interrupted is { IsCommitted: false })
+                    target.Log.AppendGap(entry.Term, entry.NextOffset, entry.MaxTimestamp);
+                else if (interrupted is not null || (piece.IsCompacted && entry.Index <= compacted))
                     target.Log.AppendBatch(entry.Term, RestoredBatches.Committed(entry.Payload.Span));
                 else if (piece.IsCompacted)
                     target.Log.AppendBatch(entry.Term, entry.Payload.Span);
@@ -96,6 +74,9 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
 
         FillUpTo(backup.Last + 1, backup.EndOffset, backup.LastTerm);
         return snapshot?.Base.Checkpoint;
+
+        async Task<byte[]?> ReadAsync(BackupObject stored) =>
+            lost.Contains(stored.Name) ? null : await archive.ReadAsync(stored, cancellation);
 
         void FillUpTo(LogIndex index, Offset offset, Term term)
         {
@@ -138,6 +119,16 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
         {
             return null;
         }
+    }
+
+    private async Task<LogSurvey> SurveyAsync(PartitionSnapshot? snapshot, Func<BackupObject, Task<byte[]?>> read)
+    {
+        var survey = new LogSurvey(
+            backup, snapshot, StoredState.Of(backup, snapshot), snapshot is null ? Offset.Zero : StartOf(snapshot));
+        foreach (LogPiece piece in LogPiece.Of(backup))
+            survey.Add(piece, await read(piece.Object));
+        survey.Finish();
+        return survey;
     }
 
     private Offset StartOf(PartitionSnapshot snapshot) =>

@@ -15,6 +15,9 @@ internal enum LossKind : byte
 
     /// <summary>Consumers stop at these offsets.</summary>
     Tiered,
+
+    /// <summary>Among these offsets, the transactions whose markers may have been in the gap that follows.</summary>
+    Transactions,
 }
 
 /// <summary>What a restored partition lacks, because objects are missing or corrupt.</summary>
@@ -41,6 +44,8 @@ internal sealed record RestoreLoss(
         {
             LossKind.State => "the state of its producers and queues, which is rebuilt from its log",
             LossKind.Tiered => $"the tiered offsets {First} to {Next - 1}, where consumers will stop",
+            LossKind.Transactions =>
+                $"the transactions in offsets {First} to {Next - 1} that were still open, as their outcome is unknown",
             _ => First < Next ? $"offsets {First} to {Next - 1}" : "no records",
         };
         return $"{CarriedCuts.NameOf(image, Partition)} lacks {what}: {Keys[0]} is corrupt or missing"

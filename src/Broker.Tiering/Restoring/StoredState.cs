@@ -21,6 +21,10 @@ namespace Broker.Tiering.Restoring;
 internal sealed record StoredState(
     List<AbortedTransaction> Aborted, Offset OmittedBelow, AbortedTransaction[] Open, List<byte[]> Enclosing)
 {
+    /// <param name="snapshot">Null if it is lost. All aborted transactions are then omitted.</param>
+    public static StoredState Of(PartitionBackup backup, PartitionSnapshot? snapshot) =>
+        snapshot is null ? new([], backup.EndOffset, [], []) : Read(backup.Id, snapshot.Base.Checkpoint);
+
     public static StoredState Read(PartitionId id, LogCheckpoint checkpoint)
     {
         List<byte[]> enclosing = [];

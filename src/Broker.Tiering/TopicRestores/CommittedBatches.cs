@@ -18,8 +18,7 @@ internal sealed class CommittedBatches(
 {
     private readonly LogPiece[] _pieces = LogPiece.Of(backup);
 
-    public StoredState State { get; } =
-        snapshot is null ? new([], backup.EndOffset, [], []) : StoredState.Read(backup.Id, snapshot.Base.Checkpoint);
+    public StoredState State { get; } = StoredState.Of(backup, snapshot);
 
     public Offset Start => snapshot is null
         ? Offset.Zero
@@ -112,28 +111,15 @@ internal sealed class CommittedBatches(
     }
 
     /// <summary>Finds the aborted transactions that the checkpoint omits, by their markers.</summary>
-    private async Task<IReadOnlyList<AbortedTransaction>> ScanOmittedAsync(
+    private async Task<IEnumerable<AbortedTransaction>> ScanOmittedAsync(
         int first, Offset from, CancellationToken token)
     {
-        var scan = new AbortScan();
-        LogIndex compacted = LogIndex.Zero;
+        var survey = new LogSurvey(backup, snapshot, State, from);
         while (first > 0 && _pieces[first] is { IsCompacted: true, HasHeader: false })
             first--;
-        foreach (LogPiece piece in _pieces[first..].TakeWhile(_ => from < State.OmittedBelow))
-        {
-            if (await losses.ReadAsync(archive.ReadAsync(piece.Object, token)) is not { } bytes)
-                continue;
-
-            compacted = piece.CompactedUpToIn(bytes) ?? compacted;
-            foreach (LogEntry entry in piece.EntriesIn(bytes))
-            {
-                from = entry.NextOffset;
-                if (entry.Kind == EntryKind.Data && entry.Index > compacted && entry.Offset < State.OmittedBelow)
-                    scan.Add(entry.Payload);
-            }
-        }
-
-        var open = scan.Open.Select(each => new AbortedTransaction(each.Key, each.Value, new(long.MaxValue), default));
-        return snapshot is null ? [.. scan.Ended, .. open] : scan.Ended;
+        foreach (LogPiece piece in _pieces[first..].TakeWhile(_ => survey.Next < State.OmittedBelow))
+            survey.Add(piece, await losses.ReadAsync(archive.ReadAsync(piece.Object, token)));
+        survey.Finish();
+        return survey.Unlisted;
     }
 }

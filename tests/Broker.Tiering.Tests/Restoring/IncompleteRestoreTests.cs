@@ -21,7 +21,7 @@ public sealed class IncompleteRestoreTests
     public async Task All_that_is_intact_is_restored_and_the_rest_is_listed_exactly()
     {
         using var site = new BackupSite();
-        string[] topics = ["intact", "first", "middle", "last", "all", "state", "compacted", "jobs"];
+        string[] topics = ["intact", "first", "middle", "last", "all", "state", "undecided", "compacted", "jobs"];
         Dictionary<string, List<Stored>> written = [];
         BackupPoint point = null!;
         await using (TestCluster old = await site.StartAsync("old", 1))
@@ -59,7 +59,8 @@ public sealed class IncompleteRestoreTests
         [
             .. BackupOf(point, "first").Chunks.Take(3).Select(chunk => chunk.Object),
             BackupOf(point, "last").Chunks[^1].Object,
-            BackupOf(point, "middle").Chunks[2].Object, BackupOf(point, "middle").Chunks[5].Object,
+            .. MarkersOf("middle"), BackupOf(point, "middle").Chunks[7].Object,
+            .. MarkersOf("undecided"), BackupOf(point, "undecided").SnapshotObject!.Value,
             .. BackupOf(point, "all").Chunks.Select(chunk => chunk.Object), BackupOf(point, "jobs").Chunks[1].Object,
             BackupOf(point, "state").SnapshotObject!.Value,
             .. BackupOf(point, "compacted").Segments[1..4].Select(copy => copy.Objects[0]),
@@ -72,9 +73,14 @@ public sealed class IncompleteRestoreTests
             (await Assert.ThrowsAsync<BackupException>(() => refused.RunAsync(_ => { }, null, Token))).Message;
         ClusterRestore restore = await site.PlanAsync("new", 1, 1, new() { AcceptsLoss = true });
         await restore.RunAsync(_ => { }, null, Token);
-        Assert.Equal(lost.Select(each => each.Name).Order(), restore.Losses.SelectMany(each => each.Keys).Order());
+        Assert.Equal(lost.Select(each => each.Name).ToHashSet(), [.. restore.Losses.SelectMany(each => each.Keys)]);
         Assert.All(restore.Losses, loss => Assert.Contains(loss.Describe(restore.Plan.Original), listed));
         Assert.Contains("all-0 lacks offsets 0 to 39:", listed);
+        Assert.Equal(
+            [(BackupOf(point, "undecided").Id, 4, 5), (BackupOf(point, "undecided").Id, 14, 15)],
+            from loss in restore.Losses
+            where loss.Kind == LossKind.Transactions
+            select (loss.Partition, loss.First.Value, loss.Next.Value));
 
         await using TestCluster restored = await site.StartAsync("new", 1);
         await using BrokerClient reader = await restored.ConnectAsync(Token);
@@ -85,6 +91,15 @@ public sealed class IncompleteRestoreTests
                 && loss.First.Value <= record.Offset && record.Offset < loss.Next.Value));
             Assert.Equal((topic, topic is "intact" or "state"), (topic, removed == 0));
             Assert.Equal(written[topic], await ReadAsync(reader, topic));
+
+            // The same once the index of aborted transactions is trimmed, and the markers decide.
+            if (topic == "middle")
+            {
+                var index = Assert.IsType<Server.Partitions.Partition>(
+                    restored[1].Node.Services!.Partitions.Find(BackupOf(point, topic).Id)).Transactions;
+                index.Omit(index.AllAborted().Count);
+                Assert.Equal(written[topic], await ReadAsync(reader, topic));
+            }
         }
 
         Assert.Equal(
@@ -106,6 +121,10 @@ public sealed class IncompleteRestoreTests
         var verifier = new BackupVerifier(site.Archive, isQuick: false);
         await UntilAsync("an intact backup", async () =>
             (await verifier.VerifyAsync(await site.NextPointAsync(), Token)).Problems.Count == 0);
+
+        // One starts with an abort marker and one with a commit marker. The first marker after each is the opposite.
+        BackupObject[] MarkersOf(string topic) =>
+            [BackupOf(point, topic).Chunks[2].Object, BackupOf(point, topic).Chunks[4].Object];
     }
 
     [Fact]

@@ -38,6 +38,14 @@ internal sealed class AbortScan
             End(header.ProducerId, header.BaseOffset, isAbort: !marker.IsCommit);
     }
 
+    /// <summary>Removes the open transactions, so that no later marker ends them.</summary>
+    public Dictionary<ProducerId, Offset> TakeOpen()
+    {
+        Dictionary<ProducerId, Offset> open = new(_open);
+        _open.Clear();
+        return open;
+    }
+
     /// <summary>Searches the log for the remaining markers, and so may block. Null if it cannot be read.</summary>
     /// <param name="next">The offset after the read.</param>
     /// <returns>In the order of their markers. Each starts at its first batch in the read.</returns>
