@@ -4,7 +4,7 @@ namespace Broker.Client.EntityFrameworkCore;
 
 /// <summary>
 /// Carries <see cref="ProducerRecord.PartitionsByGroup"/> through the outbox table, which has no column for it. If it
-/// is set, the group's header follows the record's id. Otherwise it precedes it.
+/// is set, the group's header follows the record's id. Otherwise the header precedes the id.
 /// </summary>
 internal static class OrderedGroups
 {
