@@ -10,7 +10,7 @@ namespace Broker.Tiering.Restoring;
 // empty batches, the abort markers that the checkpoint lists there, and no-ops. These never outnumber the lost entries.
 // A compacted segment cannot have a gap, so its batches become ordinary entries just before the first chunk.
 
-/// <summary>Writes all that is intact of a partition whose backup has lost objects. Deterministic.</summary>
+/// <summary>Writes what remains of a partition whose backup has lost objects. Deterministic.</summary>
 /// <param name="time">That of the backup point.</param>
 internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, DateTimeOffset time)
 {
@@ -58,10 +58,10 @@ internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, 
                     continue;
                 timestamp = entry.MaxTimestamp > 0 ? entry.MaxTimestamp : timestamp;
                 FillUpTo(piece.IsCompacted ? LogIndex.Zero : entry.Index, entry.Offset, entry.Term);
-                LogSurvey.Interrupted? interrupted = survey?.TransactionOf(entry);
-                if (interrupted is { IsCommitted: false })
+                bool? isCommitted = survey?.IsCommitted(entry);
+                if (isCommitted == false)
                     target.Log.AppendGap(entry.Term, entry.NextOffset, entry.MaxTimestamp);
-                else if (interrupted is not null || (piece.IsCompacted && entry.Index <= compacted))
+                else if (isCommitted == true || (piece.IsCompacted && entry.Index <= compacted))
                     target.Log.AppendBatch(entry.Term, RestoredBatches.Committed(entry.Payload.Span));
                 else if (piece.IsCompacted)
                     target.Log.AppendBatch(entry.Term, entry.Payload.Span);

@@ -19,6 +19,7 @@ internal sealed class LogSurvey(PartitionBackup backup, PartitionSnapshot? snaps
     private readonly List<string> _lostObjects = [];
     private readonly List<RestoreLoss> _losses = [];
     private readonly Dictionary<ProducerId, List<Interrupted>> _interrupted = [];
+    private readonly LogIndex _checkpoint = snapshot?.Base.Checkpoint.Index ?? backup.Last;
     private LogIndex _compacted;
     private Offset? _next;
 
@@ -51,12 +52,11 @@ internal sealed class LogSurvey(PartitionBackup backup, PartitionSnapshot? snaps
         }
 
         _compacted = piece.CompactedUpToIn(bytes) ?? _compacted;
-        LogIndex last = snapshot?.Base.Checkpoint.Index ?? backup.Last;
         foreach (LogEntry entry in piece.EntriesIn(bytes))
         {
             EndGap(entry.Offset);
             _next = entry.NextOffset;
-            if (entry.Kind == EntryKind.Data && entry.Index > _compacted && entry.Index <= last)
+            if (entry.Kind == EntryKind.Data && entry.Index > _compacted && entry.Index <= _checkpoint)
                 _scan.Add(entry.Payload);
         }
     }
@@ -64,15 +64,21 @@ internal sealed class LogSurvey(PartitionBackup backup, PartitionSnapshot? snaps
     /// <summary>After the last piece.</summary>
     public void Finish() => EndGap(backup.EndOffset);
 
-    /// <summary>Null unless a gap interrupts the entry's transaction, and the checkpoint does not list that.</summary>
-    public Interrupted? TransactionOf(in LogEntry entry)
+    /// <summary>Whether the entry's records count as committed. Null if the restored markers decide that.</summary>
+    public bool? IsCommitted(in LogEntry entry)
     {
+        if (entry.Kind != EntryKind.Data || RecordBatchHeader.Read(entry.Payload.Span)
+            is not { Attributes: { IsTransactional: true, IsControl: false } } header)
+        {
+            return null;
+        }
+
+        // No transaction commits between a queue's checkpoint and the end of its cut.
+        if (entry.Index > _checkpoint)
+            return false;
         Offset offset = entry.Offset;
-        return entry.Kind == EntryKind.Data
-            && RecordBatchHeader.Read(entry.Payload.Span) is { Attributes.IsTransactional: true } header
-                ? _interrupted.GetValueOrDefault(header.ProducerId)
-                    ?.Find(each => each.First <= offset && offset < each.Next)
-                : null;
+        return _interrupted.GetValueOrDefault(header.ProducerId)
+            ?.Find(each => each.First <= offset && offset < each.Next)?.IsCommitted;
     }
 
     private void EndGap(Offset end)
@@ -110,5 +116,5 @@ internal sealed class LogSurvey(PartitionBackup backup, PartitionSnapshot? snaps
 
     /// <summary>The part of a transaction that precedes a gap.</summary>
     /// <param name="IsCommitted">False if its outcome is unknown.</param>
-    internal sealed record Interrupted(Offset First, Offset Next, bool IsCommitted);
+    private sealed record Interrupted(Offset First, Offset Next, bool IsCommitted);
 }

@@ -38,17 +38,19 @@ internal sealed record RestoreLoss(
         writer.WriteList(Keys, writer.Write);
     }
 
-    public string Describe(ClusterImage image)
+    public string Describe(ClusterImage image) => Describe($"{CarriedCuts.NameOf(image, Partition)}");
+
+    public string Describe(string partition)
     {
         string what = Kind switch
         {
             LossKind.State => "the state of its producers and queues, which is rebuilt from its log",
             LossKind.Tiered => $"the tiered offsets {First} to {Next - 1}, where consumers will stop",
             LossKind.Transactions =>
-                $"the transactions in offsets {First} to {Next - 1} that were still open, as their outcome is unknown",
+                $"the transactions from offset {First} that were open at offset {Next}, whose outcome is unknown",
             _ => First < Next ? $"offsets {First} to {Next - 1}" : "no records",
         };
-        return $"{CarriedCuts.NameOf(image, Partition)} lacks {what}: {Keys[0]} is corrupt or missing"
+        return $"{partition} lacks {what}: {Keys[0]} is corrupt or missing"
             + (Keys.Length > 1 ? $", like the {Keys.Length - 1} objects after it" : "");
     }
 }

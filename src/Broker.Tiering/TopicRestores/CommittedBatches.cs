@@ -18,6 +18,9 @@ internal sealed class CommittedBatches(
 {
     private readonly LogPiece[] _pieces = LogPiece.Of(backup);
 
+    /// <summary>These stay lost even if they return, because their transactions have not been scanned.</summary>
+    private readonly HashSet<string> _unscanned = [];
+
     public StoredState State { get; } = StoredState.Of(backup, snapshot);
 
     public Offset Start => snapshot is null
@@ -60,7 +63,7 @@ internal sealed class CommittedBatches(
         int next = await FindPieceAsync(from, token);
         Func<LogEntry, bool> isWanted =
             Filter([.. await ScanOmittedAsync(next, from, token), .. State.Aborted, .. State.Open]);
-        foreach (LogPiece piece in _pieces[next..])
+        foreach (LogPiece piece in _pieces[next..].Where(each => !_unscanned.Contains(each.Object.Name)))
         {
             foreach (LogEntry entry in (await EntriesOfAsync(piece, token)).Where(isWanted))
                 yield return entry;
@@ -120,6 +123,9 @@ internal sealed class CommittedBatches(
         foreach (LogPiece piece in _pieces[first..].TakeWhile(_ => survey.Next < State.OmittedBelow))
             survey.Add(piece, await losses.ReadAsync(archive.ReadAsync(piece.Object, token)));
         survey.Finish();
+        _unscanned.UnionWith(survey.Losses.SelectMany(loss => loss.Keys));
+        foreach (RestoreLoss loss in survey.Losses.Where(loss => loss.Kind == LossKind.Transactions))
+            losses.Report(loss);
         return survey.Unlisted;
     }
 }

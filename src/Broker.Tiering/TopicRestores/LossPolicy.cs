@@ -1,4 +1,5 @@
 using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
 using Broker.Tiering.Verifying;
 
 namespace Broker.Tiering.TopicRestores;
@@ -7,6 +8,9 @@ namespace Broker.Tiering.TopicRestores;
 /// <param name="skipped">Gets the error of each accepted loss.</param>
 internal sealed class LossPolicy(bool accepts, Action<string> skipped)
 {
+    /// <summary>Reports what else an accepted loss costs.</summary>
+    public void Report(RestoreLoss loss) => skipped(loss.Describe($"Partition {loss.Partition.Index}"));
+
     /// <summary>Returns the default value for an accepted loss.</summary>
     public async Task<T?> ReadAsync<T>(Task<T> read)
     {

@@ -2,10 +2,12 @@ using Broker.Client;
 using Broker.Model;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Recovery;
+using Broker.Storage;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Tests.Backups;
+using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Verifying;
 using Xunit;
 using static Broker.Tiering.Tests.Backups.BackupSite;
@@ -55,6 +57,7 @@ public sealed class IncompleteRestoreTests
 
         point = await SplitAsync(site, point);
         await AssertSegmentsResumeAsync(site, point, written["compacted"]);
+        await AssertNoAbortedRecordReturnsAsync(site, BackupOf(point, "undecided"));
         BackupObject[] lost =
         [
             .. BackupOf(point, "first").Chunks.Take(3).Select(chunk => chunk.Object),
@@ -297,6 +300,35 @@ public sealed class IncompleteRestoreTests
                 .RunAsync(state, Token);
             return steps;
         }
+    }
+
+    // Offsets 2, 6, 10 and so on are committed, and the chunk has offsets 15 to 19.
+    private static async Task AssertNoAbortedRecordReturnsAsync(BackupSite site, PartitionBackup backup)
+    {
+        // The chunk is put back between a topic restore's scan and its copy.
+        BackupObject chunk = backup.Chunks[4].Object;
+        site.Corrupt(chunk.Key, chunk.Position);
+        List<string> reported = [];
+        var losses = new LossPolicy(accepts: true, loss =>
+        {
+            if (reported.Count == 0)
+                site.Corrupt(chunk.Key, chunk.Position);
+            reported.Add(loss);
+        });
+        Assert.Equal(
+            [2, 6, 10, 22, 26, 30, 34, 38],
+            await new CommittedBatches(site.Archive, backup, null, losses).ReadAsync(Offset.Zero, Token)
+                .Select(entry => entry.Offset.Value).ToListAsync(Token));
+        Assert.Contains("transactions from offset 14 that were open at offset 15", reported[^1]);
+
+        // As in a queue, whose backup continues after its checkpoint.
+        PartitionSnapshot snapshot = await site.Archive.ReadSnapshotAsync(backup, Token);
+        LogCheckpoint earlier = snapshot.Base.Checkpoint with { Index = backup.Chunks[4].First + 2 };
+        snapshot = snapshot with { Base = snapshot.Base with { Checkpoint = earlier } };
+        var survey = new LogSurvey(backup, snapshot, StoredState.Of(backup, snapshot), Offset.Zero);
+        Assert.Equal(
+            [null, null, null, false, null],
+            LogEntries.In(await site.Archive.ReadAsync(chunk, Token)).Select(entry => survey.IsCommitted(entry)));
     }
 
     // The first run stops at the last segment, and the second cannot download the first again.

@@ -219,6 +219,7 @@ internal sealed class RestoreCommand : BucketCommand
         {
             ["topic"] = CarriedCuts.NameOf(restore.Plan.Original, loss.Partition).Topic,
             ["partition"] = loss.Partition.Index,
+            ["kind"] = loss.Kind.ToString().ToLowerInvariant(),
             ["firstOffset"] = loss.First.Value,
             ["nextOffset"] = loss.Next.Value,
             ["objects"] = loss.Keys.ToJson(),
