@@ -56,6 +56,26 @@ public sealed class SchemaTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Rows.Locator("td")).ToHaveTextAsync(["trips-value", "Avro", "BACKWARD", "2", "2"]);
         await ScreenshotAsync("subjects");
         await RegisterInConsoleAsync();
+        await CopyBytesThatReadAsAnAmountAsync();
+    }
+
+    private async Task CopyBytesThatReadAsAnAmountAsync()
+    {
+        const string Shown = """{"due":"\u0032"}""";
+        await RegisterAsync("dues-value", """
+            {"type":"record","name":"Bill","fields":[{"name":"due","type":{"type":"bytes","logicalType":"decimal"}}]}
+            """);
+        await CreateTopicAsync("dues");
+        await ProduceAsync("dues", new { value = new { due = new { hex = "32" } }, valueVersion = 1, key = "é" });
+        await Button("Cancel").ClickAsync();
+        await OpenAsync("/topics/dues");
+        await Expect(Records).ToHaveTextAsync([Shown]);
+        await Button("Produce record").ClickAsync();
+        await Field("Format").SelectOptionAsync("schema");
+        await Field("Value").FillAsync(Shown);
+        await Button("Produce").ClickAsync();
+        await Expect(Records).ToHaveTextAsync([Shown, Shown]);
+        await FilterAsync("due = 2 and $key = é", Shown);
     }
 
     private async Task RegisterInConsoleAsync()
@@ -91,15 +111,16 @@ public sealed class SchemaTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Records).ToHaveTextAsync(expected);
     }
 
-    private async Task<int> RegisterAsync(string field)
+    private Task<int> RegisterAsync(string field) => RegisterAsync("trips-value", $$$"""
+        {"type":"record","name":"Trip","fields":[
+          {"name":"id","type":"long"},{"name":"tags","type":{"type":"array","items":"string"} }{{{field}}}]}
+        """);
+
+    private async Task<int> RegisterAsync(string subject, string schema)
     {
         await using BrokerClient client = BrokerClient.Create(Fixture.ClientOptions);
         using SchemaRegistryClient registry =
             new(new SchemaRegistryOptions { Urls = await client.Admin.FindSchemaRegistriesAsync(Token) });
-        string schema = $$$"""
-            {"type":"record","name":"Trip","fields":[
-              {"name":"id","type":"long"},{"name":"tags","type":{"type":"array","items":"string"} }{{{field}}}]}
-            """;
-        return await registry.RegisterAsync("trips-value", new(SchemaType.Avro, schema), token: Token);
+        return await registry.RegisterAsync(subject, new(SchemaType.Avro, schema), token: Token);
     }
 }

@@ -51,7 +51,9 @@ function select(value, path) {
     if (path.length > 0) {
         return isContainer(value) && Object.hasOwn(value, path[0]) ? select(value[path[0]], path.slice(1)) : [];
     }
-    return value === undefined ? [] : [typeof value === "string" ? value : JSON.stringify(value)];
+    if (value === undefined) return [];
+    const text = JSON.stringify(value);
+    return [text.startsWith('"') ? JSON.parse(text) : text];
 }
 
 /** Numbers compare by value, also in quotes, as Protobuf writes 64-bit ones. @param {string} a @param {string} b */
