@@ -105,13 +105,6 @@ internal sealed class FaultEffects
         return found < 0 && (~found == _windows.Length || to < _windows[~found].From);
     }
 
-    private TimeSpan MedianLatency(IEnumerable<Operation> writes)
-    {
-        TimeSpan[] rising =
-        [
-            .. writes.Where(write => write.Type == OperationType.Ok)
-                .Select(write => FunctionSummary.Latency(write, _history)).Order(),
-        ];
-        return FunctionSummary.Percentile(rising, 0.5);
-    }
+    private TimeSpan MedianLatency(IEnumerable<Operation> writes) => FunctionSummary.Percentile(
+        FunctionSummary.SortedLatencies(writes.Where(write => write.Type == OperationType.Ok), _history), 0.5);
 }

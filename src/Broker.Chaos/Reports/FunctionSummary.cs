@@ -23,14 +23,23 @@ internal sealed record FunctionSummary(string Function, int Ok, int Fail, int In
     internal static TimeSpan Latency(Operation completion, History history) => TimeSpan.FromTicks(
         (completion.Time - history.Pairs.PartnerOf(completion)!.Time) / TimeSpan.NanosecondsPerTick);
 
+    /// <summary>Counts first: ToArray would leave twice the result's size in the shared array pool.</summary>
+    internal static TimeSpan[] SortedLatencies(IEnumerable<Operation> completions, History history)
+    {
+        var latencies = new TimeSpan[completions.Count()];
+        foreach ((int at, Operation completion) in completions.Index())
+            latencies[at] = Latency(completion, history);
+        Array.Sort(latencies);
+        return latencies;
+    }
+
     // Grouping would hold every operation in memory.
     private static FunctionSummary Of(string function, History history)
     {
         IEnumerable<Operation> Ended(OperationType type) =>
             history.CompletionsOf(kind => kind.Function == function && kind.Type == type);
 
-        TimeSpan[] latencies = [.. Ended(OperationType.Ok).Select(done => Latency(done, history))];
-        Array.Sort(latencies);
+        TimeSpan[] latencies = SortedLatencies(Ended(OperationType.Ok), history);
         return new FunctionSummary(
             function,
             latencies.Length,
