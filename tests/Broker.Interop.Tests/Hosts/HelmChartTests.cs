@@ -137,6 +137,7 @@ public sealed class HelmChartTests
             helm install broker ./chart -f values.json --set restore.enabled=true,config.data.dir=/var/lib/broker/new
             kubectl rollout status statefulset/broker --timeout 5m
             """);
+        await release.WaitForServicesAsync();
         Assert.Equal("hello\n", await release.Admin.RunAsync(
             HelmRelease.Bootstrap, """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
 

@@ -33,8 +33,17 @@ internal sealed class HelmRelease(KubernetesCluster cluster)
             kubectl rollout status statefulset/broker --timeout 5m
             """,
             all);
+        await WaitForServicesAsync();
         await PublishNamesAsync();
     }
+
+    /// <summary>kube-proxy refuses connections to a Service until it has seen a ready pod.</summary>
+    public Task WaitForServicesAsync() => cluster.ShellAsync("""
+        addresses=$(kubectl get services -o 'jsonpath={range .items[*]}{.spec.clusterIP}/{.spec.ports[0].port} {end}')
+        for address in $addresses; do
+            [[ $address == None/* ]] || timeout 60 bash -c "until : <>/dev/tcp/$address; do sleep 0.1; done"
+        done
+        """);
 
     /// <summary>Returns when the hooks have ended. Throws if one fails.</summary>
     public Task UpgradeAsync(params string[] values) =>
