@@ -125,6 +125,7 @@ internal sealed class BackupAgent(
         {
             Packs = image.Level >= FeatureLevel.PackedBackups,
             Erases = repairs.IsErasing,
+            FollowsAnotherCluster = previous?.Cluster != image.ClusterId,
             Repacked = Packer.WithGarbage(live, number - age),
         };
     }

@@ -110,6 +110,24 @@ internal sealed class PartitionCut : IDisposable
         }
     }
 
+    /// <summary>Whether the local log has the chunk's bytes, by their checksum. Blocks on the disk.</summary>
+    public bool Matches(LogChunk chunk)
+    {
+        (uint checksum, long length) = (0, 0);
+        for (LogIndex next = chunk.First; next <= chunk.Last;)
+        {
+            using var slices = new LogSlices();
+            ReadOutcome outcome = Replica.Log.ReadFrames(next, chunk.Last, ChunkPlan.ChunkBytes, Truncations, slices);
+            if (outcome != ReadOutcome.Ok || slices.Entries == 0)
+                return false;
+            foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
+                checksum = Crc32C.Append(checksum, piece.Span);
+            (next, length) = (next + slices.Entries, length + slices.Bytes);
+        }
+
+        return checksum == chunk.Object.Checksum && length == chunk.Object.Length;
+    }
+
     public void Dispose() => Pin.Dispose();
 
     private bool IsAsIn(PartitionBackup? previous, LogIndex applied) =>

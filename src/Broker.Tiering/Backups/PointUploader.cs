@@ -47,6 +47,9 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     /// <summary>No chunk may hold a batch before the log start.</summary>
     public bool Erases { get; init; }
 
+    /// <summary>The previous point is from before a restore or recovery.</summary>
+    public bool FollowsAnotherCluster { get; init; }
+
     public bool NeedsUpload(BackupObject stored) =>
         resources.IsLost(stored) || Repacked.Contains(stored.Id) || !_packer.IsStored(stored);
 
@@ -75,6 +78,10 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         known.Segments.RemoveAll(copy => copy.Objects.Any(NeedsUpload));
         known.Chunks.RemoveAll(chunk => NeedsUpload(chunk.Object));
         known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
+
+        // Only an unproven point can carry another cluster's cut.
+        if (FollowsAnotherCluster || (previous is { IsUnproven: true } && previous.Carried.ContainsKey(outline.Id)))
+            await DropChangedAsync(cut, known, cancellation);
 
         // An idle partition would keep tiered records in its first chunk for good, for the sake of a manifest entry.
         if (Erases || (outline.OmitsTiered && cut.Manifest?.End == outline.EndOffset))
@@ -157,6 +164,20 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         }
 
         return bytes.WrittenMemory;
+    }
+
+    // A restore that accepts data loss changes entries, but keeps their indexes and terms.
+    private async Task DropChangedAsync(PartitionCut cut, Uploaded known, CancellationToken cancellation)
+    {
+        foreach (LogChunk chunk in known.Chunks.FindAll(each => each.Object.Point < number))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (chunk.Last <= known.ComparedUpTo)
+                continue;
+            if (!await resources.Disk.RunAsync(() => cut.Matches(chunk)))
+                known.Chunks.Remove(chunk);
+            known.ComparedUpTo = chunk.Last;
+        }
     }
 
     private async Task<SegmentCopy> CopyAsync(PartitionLog log, BaseSegment segment, CancellationToken cancellation)
@@ -268,5 +289,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         public List<SegmentCopy> Segments { get; } = [.. previous?.Segments ?? ImmutableArray<SegmentCopy>.Empty];
 
         public List<LogChunk> Chunks { get; set; } = [.. previous?.Chunks ?? ImmutableArray<LogChunk>.Empty];
+
+        public LogIndex ComparedUpTo { get; set; }
     }
 }

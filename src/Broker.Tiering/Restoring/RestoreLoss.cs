@@ -46,8 +46,7 @@ internal sealed record RestoreLoss(
         {
             LossKind.State => "the state of its producers and queues, which is rebuilt from its log",
             LossKind.Tiered => $"the tiered offsets {First} to {Next - 1}, where consumers will stop",
-            LossKind.Transactions =>
-                $"the transactions from offset {First} that were open at offset {Next}, whose outcome is unknown",
+            LossKind.Transactions => $"the transactions with an unknown outcome in offsets {First} to {Next - 1}",
             _ => First < Next ? $"offsets {First} to {Next - 1}" : "no records",
         };
         return $"{partition} lacks {what}: {Keys[0]} is corrupt or missing"

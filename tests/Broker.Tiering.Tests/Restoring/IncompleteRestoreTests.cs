@@ -131,6 +131,48 @@ public sealed class IncompleteRestoreTests
     }
 
     [Fact]
+    public async Task The_restored_cluster_reuses_only_the_chunks_that_the_restore_did_not_change()
+    {
+        using var site = new BackupSite();
+        string[] topics = ["intact", "changed"];
+        BackupPoint point;
+        await using (TestCluster old = await site.StartAsync("old", 1))
+        await using (BrokerClient client = await old.ConnectAsync(Token))
+        {
+            await Task.WhenAll(topics.Select(topic => old.CreateTopicAsync(topic, 1, Token)));
+            await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "writer" });
+            for (int i = 0; i < 5; i++)
+            {
+                await using var transaction = await producer.BeginTransactionAsync(Token);
+                foreach (string topic in topics)
+                    await producer.SendAsync(topic, "k", $"{i}", Token);
+                await (i % 2 == 0 ? transaction.AbortAsync() : transaction.CommitAsync(Token));
+            }
+
+            point = await site.NextPointAsync();
+        }
+
+        // Too few chunks to be merged. The objects return, so that no repair replaces them either.
+        point = await SplitAsync(site, point);
+        PartitionBackup changed = BackupOf(point, "changed");
+        string[] lost = [changed.Chunks[^1].Object.Key, changed.SnapshotObject!.Value.Key];
+        Array.ForEach(lost, key => site.Corrupt(key));
+        ClusterRestore restore = await site.PlanAsync("new", 1, 1, new() { Force = true, AcceptsLoss = true });
+        await restore.RunAsync(_ => { }, null, Token);
+        Array.ForEach(lost, key => site.Corrupt(key));
+
+        site.Settings["backup.retained.points"] = "1000";
+        await using TestCluster restored = await site.StartAsync("new", 1);
+        changed = BackupOf(await site.NextPointAsync(), "changed");
+        var batches = new CommittedBatches(
+            site.Archive, changed, await site.Archive.ReadSnapshotAsync(changed, Token), new(false, Assert.Fail));
+        Assert.Equal(
+            [2], await batches.ReadAsync(Offset.Zero, Token).Select(entry => entry.Offset.Value).ToListAsync(Token));
+        BackupPoint first = await site.Archive.ReadPointAsync(point.Number + 1, Token);
+        Assert.Contains(BackupOf(point, "intact").Chunks[^1], BackupOf(first, "intact").Chunks);
+    }
+
+    [Fact]
     public async Task An_interrupted_replica_continues_and_an_old_point_outlives_its_retention()
     {
         using var site = new BackupSite();
@@ -319,7 +361,7 @@ public sealed class IncompleteRestoreTests
             [2, 6, 10, 22, 26, 30, 34, 38],
             await new CommittedBatches(site.Archive, backup, null, losses).ReadAsync(Offset.Zero, Token)
                 .Select(entry => entry.Offset.Value).ToListAsync(Token));
-        Assert.Contains("transactions from offset 14 that were open at offset 15", reported[^1]);
+        Assert.Contains("unknown outcome in offsets 14 to 14", reported[^1]);
 
         // As in a queue, whose backup continues after its checkpoint.
         PartitionSnapshot snapshot = await site.Archive.ReadSnapshotAsync(backup, Token);
