@@ -117,7 +117,7 @@ internal static partial class ReplicationLog
     public static partial void StateRebuilt(this ILogger log, PartitionId partition);
 
     [LoggerMessage(3131, LogLevel.Error,
-        "{Partition}: leading without the state before entry {First}, as an operator accepted. Records are intact, "
+        "{Partition}: leading without the state before entry {First}, as an operator accepted. It keeps its log, "
         + "but retries of older batches may create duplicates, and queues need `broker queue reset`")]
     public static partial void GoesOnWithoutState(this ILogger log, PartitionId partition, LogIndex first);
 

@@ -10,7 +10,7 @@ namespace Broker.Tiering.Restoring;
 // empty batches, the abort markers that the checkpoint lists there, and no-ops. These never outnumber the lost entries.
 // A compacted segment cannot have a gap, so its batches become ordinary entries just before the first chunk.
 
-/// <summary>Writes what remains of a partition whose backup has lost objects. Deterministic.</summary>
+/// <summary>Writes the remaining records of a partition whose backup has lost objects. Deterministic.</summary>
 /// <param name="time">That of the backup point.</param>
 internal sealed class LogSalvage(BackupArchive archive, PartitionBackup backup, DateTimeOffset time)
 {

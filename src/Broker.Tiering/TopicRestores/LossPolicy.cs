@@ -8,8 +8,8 @@ namespace Broker.Tiering.TopicRestores;
 /// <param name="skipped">Gets the error of each accepted loss.</param>
 internal sealed class LossPolicy(bool accepts, Action<string> skipped)
 {
-    /// <summary>Reports what else an accepted loss costs.</summary>
-    public void Report(RestoreLoss loss) => skipped(loss.Describe($"Partition {loss.Partition.Index}"));
+    /// <summary>Reports the transactions that are left out because of a lost object.</summary>
+    public void Report(RestoreLoss loss) => skipped(loss.Describe("The partition"));
 
     /// <summary>Returns the default value for an accepted loss.</summary>
     public async Task<T?> ReadAsync<T>(Task<T> read)

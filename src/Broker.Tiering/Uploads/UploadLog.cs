@@ -43,6 +43,6 @@ internal static partial class UploadLog
         + "now starts at {Start}. Objects below that offset are kept.")]
     public static partial void RecordsMissing(ILogger logger, PartitionId partition, Offset from, Offset start);
 
-    [LoggerMessage(LogLevel.Warning, "{Partition}: the restore leaves out a lost object. {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "{Partition}: the restore accepts data loss. {Reason}")]
     public static partial void LossAccepted(ILogger logger, PartitionId partition, string reason);
 }

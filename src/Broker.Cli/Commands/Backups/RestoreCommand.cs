@@ -33,7 +33,7 @@ internal sealed class RestoreCommand : BucketCommand
 
     private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
     {
-        Description = "Restore all that is intact of a point that has lost objects, or may split a transaction",
+        Description = "Restore a point that has lost objects, or may split a transaction",
     };
 
     private readonly Option<bool> _ifNeeded = new("--if-needed")

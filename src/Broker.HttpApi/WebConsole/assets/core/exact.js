@@ -1,7 +1,7 @@
 /** @type {{ rawJSON?: (text: string) => object, isRawJSON?: (value: unknown) => boolean }} */
 const { rawJSON, isRawJSON } = /** @type {any} */ (JSON);
 
-/** The broker escapes a digit, a letter or "=" only to mark bytes that would otherwise read as an amount. */
+/** The broker escapes a digit, a letter or "=" only to mark bytes that would read as an amount, UUID or duration. */
 const ESCAPED = /^"(?:\\u00[\dA-F]{2}){1,256}"$/;
 
 /** @param {unknown} value @param {string} source */
