@@ -138,7 +138,7 @@ internal sealed class BackupRound(
         while (_brokers.Length > 0)
         {
             if (_firstError is not null || time.GetElapsedTime(begun) > UploadTimeout)
-                throw new BackupException("The upload is still catching up. Check the bandwidth to the store.");
+                throw new BackupException("The upload is still catching up. Check the disks and the network.");
 
             var responses = await CallAllAsync(request with { Step = BackupStep.Upload }, cancellation);
             _brokers = [.. responses.Where(each => each.Response.IsPending).Select(each => each.Broker)];

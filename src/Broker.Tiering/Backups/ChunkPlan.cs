@@ -19,7 +19,7 @@ internal static class ChunkPlan
     public static List<LogChunk> Keep(
         IEnumerable<LogChunk> uploaded, LogIndex first, LogIndex last, Func<LogIndex, Term?> termOf)
     {
-        // By Raft's log matching, an equal last entry proves the whole chunk.
+        // By Raft's log matching, an equal last entry proves the whole chunk within one cluster.
         List<LogChunk> kept =
             [.. uploaded.Where(each => each.Last >= first && each.Last <= last && termOf(each.Last) == each.LastTerm)];
         int run = 0;

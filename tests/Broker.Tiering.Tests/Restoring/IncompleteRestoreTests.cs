@@ -152,7 +152,7 @@ public sealed class IncompleteRestoreTests
             point = await site.NextPointAsync();
         }
 
-        // Too few chunks to be merged. The objects return, so that no repair replaces them either.
+        // Too few chunks to be merged. Corrupting the objects again restores them, so no repair replaces them.
         point = await SplitAsync(site, point);
         PartitionBackup changed = BackupOf(point, "changed");
         string[] lost = [changed.Chunks[^1].Object.Key, changed.SnapshotObject!.Value.Key];
