@@ -23,7 +23,7 @@ internal sealed record FunctionSummary(string Function, int Ok, int Fail, int In
     internal static TimeSpan Latency(Operation completion, History history) => TimeSpan.FromTicks(
         (completion.Time - history.Pairs.PartnerOf(completion)!.Time) / TimeSpan.NanosecondsPerTick);
 
-    /// <summary>Counts first: ToArray would leave twice the result's size in the shared array pool.</summary>
+    /// <summary>Counts first: ToArray would leave its temporary buffers in the shared array pool.</summary>
     internal static TimeSpan[] SortedLatencies(IEnumerable<Operation> completions, History history)
     {
         var latencies = new TimeSpan[completions.Count()];

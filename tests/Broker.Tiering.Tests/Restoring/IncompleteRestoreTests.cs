@@ -76,7 +76,9 @@ public sealed class IncompleteRestoreTests
             (await Assert.ThrowsAsync<BackupException>(() => refused.RunAsync(_ => { }, null, Token))).Message;
         ClusterRestore restore = await site.PlanAsync("new", 1, 1, new() { AcceptsLoss = true });
         await restore.RunAsync(_ => { }, null, Token);
-        Assert.Equal(lost.Select(each => each.Name).ToHashSet(), [.. restore.Losses.SelectMany(each => each.Keys)]);
+        Assert.Equal(
+            lost.Concat(MarkersOf("undecided")).Select(each => each.Name).Order(), // Again for their transactions.
+            restore.Losses.SelectMany(each => each.Keys).Order());
         Assert.All(restore.Losses, loss => Assert.Contains(loss.Describe(restore.Plan.Original), listed));
         Assert.Contains("all-0 lacks offsets 0 to 39:", listed);
         Assert.Equal(
