@@ -44,6 +44,11 @@ internal sealed class DeadlineQueue : IDisposable
     {
         lock (_gate)
         {
+            // Add can re-arm the timer after it has expired but before its callback gets here, so that two callbacks
+            // overlap. The first one arms the timer again for whatever has become due.
+            if (_firing)
+                return;
+
             _firing = true;
             long due = _clock.After(Grain);
             while (_waiting.First is { } first && first.Due <= due)
@@ -53,8 +58,7 @@ internal sealed class DeadlineQueue : IDisposable
             }
         }
 
-        // Outside the lock, because a callback may add or remove deadlines. The timer stays unarmed meanwhile, so a
-        // second firing cannot use this list concurrently.
+        // Outside the lock, because a callback may add or remove deadlines. The firing thread owns the list.
         foreach (Deadline deadline in _expired)
             deadline.Expired();
 

@@ -90,6 +90,26 @@ public sealed class DeadlinesTests : IDisposable
     }
 
     [Fact]
+    public void Overlapping_timer_callbacks_expire_each_deadline_once()
+    {
+        var time = new CapturingTime();
+        using var deadlines = new Deadlines(time);
+        var first = new Noted(() => _expired.Add("first"));
+        first.Then = () =>
+        {
+            first.Then = () => { };
+            deadlines.Add(new Noted(() => _expired.Add("second")), deadlines.After(TimeSpan.FromMilliseconds(1)));
+            time.RunCallback();
+        };
+        deadlines.Add(first, deadlines.After(TimeSpan.FromMilliseconds(10)));
+
+        time.Advance(TimeSpan.FromMilliseconds(10));
+        time.Advance(TimeSpan.FromMilliseconds(10));
+
+        Assert.Equal(["first", "second"], _expired);
+    }
+
+    [Fact]
     public void Never_is_later_than_any_time() =>
         Assert.Equal(long.MaxValue, _deadlines.After(TimeSpan.MaxValue));
 
@@ -98,6 +118,17 @@ public sealed class DeadlinesTests : IDisposable
         var deadline = new Noted(() => _expired.Add(name));
         _deadlines.Add(deadline, _deadlines.After(TimeSpan.FromMilliseconds(milliseconds)));
         return deadline;
+    }
+
+    private sealed class CapturingTime : FakeTimeProvider
+    {
+        public Action RunCallback { get; private set; } = () => { };
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            RunCallback = () => callback(state);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
     }
 
     private sealed class Noted(Action expired) : Deadline
