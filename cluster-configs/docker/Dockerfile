@@ -1,4 +1,4 @@
-# Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:1.1.0 .
+# Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:1.2.0 .
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends binutils gcc libc6-dev zlib1g-dev
 WORKDIR /source
