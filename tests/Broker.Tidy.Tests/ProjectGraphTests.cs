@@ -62,6 +62,9 @@ public sealed class ProjectGraphTests
             // No suites: the simulator itself, which scripts/simulate runs, and what scripts/record-fixtures runs to
             // record stock clients.
             "Broker.Simulation", "Broker.Protocol.Recorder",
+
+            // The library with which suites test thread interleavings.
+            "Broker.Interleaving",
         ];
         var rooms = Repository.Projects.Where(project => project.IsInSource)
             .Select(project => project.Name + ".Tests");

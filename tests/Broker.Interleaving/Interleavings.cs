@@ -1,0 +1,40 @@
+using System.Globalization;
+using Broker.Interleaving.Rewriting;
+using Broker.Interleaving.Scheduling;
+using Tiers;
+
+namespace Broker.Interleaving;
+
+/// <summary>
+/// Runs a scenario under seeded thread schedules. It runs in instrumented copies of the assemblies, so it must create
+/// its own objects, and may capture only enums and values of framework types.
+/// </summary>
+public static class Interleavings
+{
+    internal const string SeedVariable = "BROKER_INTERLEAVING_SEED";
+
+    // Scenarios share the static fields and locks of the instrumented assemblies.
+    private static readonly Lock OneRun = new();
+
+    /// <summary>Tries the seeds from 1 on, and twenty times as many in the full tier.</summary>
+    /// <exception cref="InterleavingException">A schedule failed.</exception>
+    public static void Explore(Func<Run, Task> scenario, int seeds = 300, PlantedRace? planted = null)
+    {
+        IEnumerable<int> chosen = Environment.GetEnvironmentVariable(SeedVariable) is { Length: > 0 } only
+            ? [int.Parse(only, CultureInfo.InvariantCulture)]
+            : Enumerable.Range(1, Tier.IsFull ? seeds * 20 : seeds);
+        foreach (int seed in chosen)
+            Replay(scenario, seed, planted);
+    }
+
+    /// <summary>Runs one schedule.</summary>
+    /// <exception cref="InterleavingException">It failed.</exception>
+    public static void Replay(Func<Run, Task> scenario, int seed, PlantedRace? planted = null)
+    {
+        lock (OneRun)
+        {
+            StaticPools.Reset();
+            new Scheduler(seed, planted).Execute(InstrumentedAssemblies.Instance.Copy(scenario));
+        }
+    }
+}
