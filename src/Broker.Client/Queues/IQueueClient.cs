@@ -51,6 +51,10 @@ public interface IQueueClient
     /// <inheritdoc cref="QueueClient.DeleteAsync(string, bool, CancellationToken)"/>
     Task<bool> DeleteAsync(string group, bool force, CancellationToken token);
 
+    /// <inheritdoc cref="QueueClient.DeleteWithResultAsync"/>
+    async Task<DeleteQueueResponse> DeleteWithResultAsync(string group, bool force, CancellationToken token) =>
+        new(await DeleteAsync(group, force, token).ConfigureAwait(false));
+
     /// <inheritdoc cref="QueueClient.RedriveAsync"/>
     Task<RedriveResult> RedriveAsync(string group, RedriveOptions? options = null, CancellationToken token = default);
 }

@@ -170,24 +170,29 @@ public sealed class QueueClient : IQueueClient
 
     /// <summary>
     /// Deletes a share group without members, with its delivery state. Refuses a consumer group. A queue from
-    /// <see cref="CreateAsync"/> must be empty, and also loses its topic, <c>NAME.dlq</c> and its configs.
+    /// <see cref="CreateAsync"/> must be empty, and also loses its topic, its configs and, unless another group needs
+    /// that, <c>NAME.dlq</c>.
     /// </summary>
     public Task DeleteAsync(string group, CancellationToken token = default) => DeleteAsync(group, false, token);
 
     /// <summary>Deletes a share group or a queue; with force, even a queue that has jobs or dead letters.</summary>
     /// <returns>Whether it was a queue.</returns>
-    public async Task<bool> DeleteAsync(string group, bool force, CancellationToken token)
+    public async Task<bool> DeleteAsync(string group, bool force, CancellationToken token) =>
+        (await DeleteWithResultAsync(group, force, token).ConfigureAwait(false)).WasQueue;
+
+    /// <summary>Like <see cref="DeleteAsync(string, bool, CancellationToken)"/>, and reports what was kept.</summary>
+    public async Task<DeleteQueueResponse> DeleteWithResultAsync(string group, bool force, CancellationToken token)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
         string failed = $"deleting queue or share group '{group}' failed";
         DeleteQueueResponse? response = await Operations
             .TryRunAsync(QueueOperations.Delete, new(group, force), failed, token).ConfigureAwait(false);
         if (response is not null)
-            return response.WasQueue;
+            return response;
         if (await _lifecycle.TryDeleteAsync(group, force, token).ConfigureAwait(false))
-            return true;
+            return new(WasQueue: true);
         await DeleteGroupAsync(group, token).ConfigureAwait(false);
-        return false;
+        return new(WasQueue: false);
     }
 
     internal async Task DeleteGroupAsync(string group, CancellationToken token)

@@ -195,6 +195,8 @@ internal sealed class ControllerService
     private Decision Alter(ClusterImage image, AlterGroupConfigs request)
     {
         Plan plan = _budget.Admit(image, GroupConfigPlanner.Change(image, request.Spec));
+        if (plan.Records is [GroupConfigsChanged change] && DeadLetterReferences.Check(image, change) is { } refusal)
+            plan = refusal;
         var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
         return request.ValidateOnly ? decision with { Records = [] } : decision;
     }

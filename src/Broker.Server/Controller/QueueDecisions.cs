@@ -14,10 +14,13 @@ internal static class QueueDecisions
             && image.QueueDeletions.GetValueOrDefault(request.Queue)?.Topic != request.Deletion.Topic,
         new QueueDeletionChanged(request.Queue, request.Deletion));
 
-    /// <summary>A partition that was added after the check has no fence, and may hold jobs.</summary>
+    /// <summary>
+    /// A partition that was added after the check has no fence, and may hold jobs. The dead-letter topic may also have
+    /// become a queue, or gained a user.
+    /// </summary>
     public static Decision Commit(ClusterImage image, CommitQueueDeletion request) => When(
         image.QueueDeletions.GetValueOrDefault(request.Queue)?.Index == request.Index
-            && request.Topics.All(id => image.FindTopic(id) is not null)
+            && request.Topics.All(id => image.FindTopic(id) is { } topic && BelongsTo(request.Queue, topic, image))
             && request.Topics.Sum(id => image.FindTopic(id)!.Partitions.Count) == request.Partitions,
         [
             .. request.Topics.Select(id => new TopicDeleted(id)),
@@ -28,6 +31,9 @@ internal static class QueueDecisions
         image.QueueDeletions.TryGetValue(request.Queue, out QueueDeletion? deletion) && deletion.Index == request.Index
             && request.IsRollback == (image.FindTopic(deletion.Topic) is not null),
         new QueueDeletionChanged(request.Queue, null));
+
+    private static bool BelongsTo(string queue, TopicImage topic, ClusterImage image) => topic.Name == queue
+        || (!topic.Settings.IsQueue && DeadLetterReferences.FindUser(image, topic.Name, queue) is null);
 
     private static Decision When(bool condition, params MetadataRecord[] records) =>
         new(condition ? records : [], new ControllerReply(ControllerStatus.Done));

@@ -35,8 +35,10 @@ internal static class AdminTable
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
         QueueRequests groups = new(router.Requests);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
-        QueueContents contents = new(cluster, services.ShareStates!, router.Subscriptions, groups, router);
-        QueueDeleter deleter = new(cluster, changes, contents, router.Subscriptions, groups, topics, authorizer, audit);
+        QueueContents contents = new(cluster, services.ShareStates!, groups, router);
+        DeletionCheck check =
+            new(cluster, contents, router.Subscriptions, groups, services.TopicReaders!, authorizer, services.Time);
+        QueueDeleter deleter = new(cluster, changes, check, router.Subscriptions, groups, topics, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, topics, services.ConfigAlteration, services.LiveOptions, authorizer,
             audit);

@@ -39,23 +39,23 @@ public sealed class RedriveTests
             world.Run(broker, () => world.Open(broker).ProduceAsync(queue, Records("c")))[0].Error?.Code);
 
         if (receives)
-            Assert.Equal(["a"], Work(world, broker, letters, Settlement.Accept));
+            Assert.Equal(["a"], world.Work(broker, letters, Settlement.Accept));
         Assert.Equal(skips, RedriveAll().IsComplete);
-        Assert.Equal(receives ? [] : (string[])["a"], Work(world, broker, queue, Settlement.Accept));
+        Assert.Equal(receives ? [] : (string[])["a"], world.Work(broker, queue, Settlement.Accept));
         Assert.Equal(skips ? ["foreign", "a"] : ["b"], world.ReadAll(broker, letters).Select(ValueOf).ToArray());
         if (skips)
             return;
 
         // The topic blocks nothing now, so it keeps its records.
         Assert.True(RedriveAll().IsComplete);
-        Assert.Equal(["b"], Work(world, broker, queue, Settlement.Accept));
+        Assert.Equal(["b"], world.Work(broker, queue, Settlement.Accept));
         Assert.Single(world.ReadAll(broker, letters));
         world.Produce(broker, queue, "c");
 
         void FailAndFill(string job, Destination topic)
         {
             world.Produce(broker, queue, job);
-            Work(world, broker, queue, Settlement.Reject);
+            world.Work(broker, queue, Settlement.Reject);
             ConfigResource limit = new(
                 ConfigResource.Topic, topic.Name, false, [new(QueueConfigs.MaxBacklogBytes, ConfigOperation.Set, "1")]);
             var configs = world.World.Seat(broker).Node!.Services!.ConfigAlteration;
@@ -80,7 +80,7 @@ public sealed class RedriveTests
         using var world = new QueueWorld();
         (RoutedWorld brokers, BrokerId entry, ICallerSession session) = (world.Brokers, world.Entry, world.Open());
         world.Send("a", "b", "c");
-        Work(brokers, entry, world.Queue, Settlement.Reject);
+        brokers.Work(entry, world.Queue, Settlement.Reject);
         Destination letters = world.Resolve("jobs.dlq");
         Receipt[] held = Receipts(
             brokers.Run(entry, () => session.ReceiveAsync(letters, letters.Name, new(3, Caller.Timeout), default)));
@@ -113,8 +113,8 @@ public sealed class RedriveTests
         using var world = new QueueWorld();
         (RoutedWorld brokers, BrokerId entry) = (world.Brokers, world.Entry);
         world.Send("a");
-        Work(brokers, entry, world.Queue, Settlement.Reject);
-        Assert.Equal(["a"], Work(brokers, entry, world.Resolve("jobs.dlq"), Settlement.Reject));
+        brokers.Work(entry, world.Queue, Settlement.Reject);
+        Assert.Equal(["a"], brokers.Work(entry, world.Resolve("jobs.dlq"), Settlement.Reject));
         foreach (var seat in brokers.World.Seats)
         {
             seat.Kill();
@@ -133,16 +133,6 @@ public sealed class RedriveTests
     public void Records_that_an_operator_skipped_do_not_count_as_copied() =>
         Assert.Equal(7, RedriveCursor.CopiedFrom((7, "")));
 
-    private static string[] Work(RoutedWorld world, BrokerId broker, Destination queue, Settlement outcome) =>
-        world.Run(broker, async () =>
-        {
-            using ICallerSession worker = world.Open(broker);
-            FetchResult jobs = await worker.ReceiveAsync(queue, queue.Name, new(4, Caller.Timeout), default);
-            await worker.AcknowledgeAsync(queue.Name, Receipts(jobs), outcome);
-            await world.DelayAsync(broker, 6000);
-            return Values(jobs);
-        });
-
     /// <summary>Returns whether the broker died during the step, rather than before sending its response.</summary>
     private static bool Redrive(int seed)
     {
@@ -151,7 +141,7 @@ public sealed class RedriveTests
         (Destination queue, Destination target) = (world.Create("jobs"), world.Create("again", 2, isQueue: false));
         (BrokerId first, BrokerId second) = world.FollowersOf(queue);
         world.Produce(first, queue, "a", "b", "c", "d");
-        Work(world, first, queue, Settlement.Reject);
+        world.Work(first, queue, Settlement.Reject);
         Assert.Equal(4, world.ReadAll(first, letters).Count);
 
         // A first redrive creates the transaction log, so that the kill hits the copying.

@@ -121,6 +121,17 @@ internal sealed class RoutedWorld : IDisposable
     public void Produce(BrokerId broker, Destination topic, params IEnumerable<string> values) => Assert.All(
         Run(broker, () => Open(broker).ProduceAsync(topic, Records(values))), result => Assert.Null(result.Error));
 
+    /// <summary>Settles up to four jobs, lets their dead letters be written, and returns the jobs.</summary>
+    public string[] Work(BrokerId broker, Destination queue, Settlement outcome, string? group = null) =>
+        Run(broker, async () =>
+        {
+            using ICallerSession worker = Open(broker);
+            FetchResult jobs = await worker.ReceiveAsync(queue, group ?? queue.Name, new(4, Caller.Timeout), default);
+            await worker.AcknowledgeAsync(group ?? queue.Name, Receipts(jobs), outcome);
+            await DelayAsync(broker, 6000);
+            return Values(jobs);
+        });
+
     public List<IncomingRecord> ReadAll(BrokerId broker, Destination topic) => Run(broker, async () =>
     {
         using ICallerSession session = Open(broker);

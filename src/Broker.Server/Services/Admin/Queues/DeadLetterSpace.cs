@@ -20,7 +20,9 @@ internal sealed class DeadLetterSpace(
     /// <summary>Returns whether it deleted any. The queue's pending dead letters then follow.</summary>
     public async Task<bool> FreeAsync(CallContext call, string group, TopicId source)
     {
-        if (cluster.Image.FindTopic(source) is not { } topic || !await IsBlockedByAsync(call, group, topic)
+        // The records of a queue are its own group's jobs, even after a redrive has copied them.
+        if (cluster.Image.FindTopic(source) is not { Settings.IsQueue: false } topic
+            || !await IsBlockedByAsync(call, group, topic)
             || authorizer.Denies(call, AclOperation.Delete, Resource.Topic(topic.Name)))
         {
             return false;

@@ -5,40 +5,67 @@ using Broker.Server.Controller;
 using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
-using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
-internal sealed class QueueContents(
-    IClusterView cluster, IShareStates states, ShareSubscriptions subscriptions, QueueRequests groups, IRouter router)
+internal sealed class QueueContents(IClusterView cluster, IShareStates states, QueueRequests groups, IRouter router)
 {
-    /// <summary>On return, the topics accept no more records until the deletion is rolled back.</summary>
-    public async Task FenceAsync(CallContext call, IEnumerable<TopicImage> topics, QueueDeletion deletion)
-    {
-        foreach (TopicImage topic in topics)
-            Require(topic, await states.FenceAsync(deletion.Index, IdsOf(topic), call.Timeout, call.Cancellation));
-    }
-
-    /// <summary>Throws if the group has members or, without force, unfinished jobs or dead letters.</summary>
-    public async Task RequireUnusedAsync(CallContext call, TopicImage queue, TopicImage? deadLetters, bool force)
-    {
-        (string[] topics, bool hasMembers, RouteError? error) = await subscriptions.DescribeAsync(call, queue.Name);
-        if (error is { Code: not ErrorCode.GroupIdNotFound })
-            throw new AdminException(error.Code, error.Message);
-        if (!force)
-            await RequireEmptyAsync(call, queue, deadLetters, topics.Where(topic => topic != queue.Name));
-        if (hasMembers)
-            throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
-    }
+    /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
+    public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
+        Require(topic, await states.FenceAsync(deletion.Index, IdsOf(topic), call.Timeout, call.Cancellation));
 
     /// <summary>Those that were neither redriven nor received. An upper bound if both have happened.</summary>
     public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic) =>
         await CountLettersAsync(call, topic, await FindFirstLettersAsync(call, group, topic));
 
+    /// <summary>A page of dead letters without the received ones, and the offset after it.</summary>
+    public async Task<(IReadOnlyList<IncomingRecord> Records, long Next)> ReadLettersAsync(
+        CallContext call, Destination topic, ReadPosition from, FetchOptions limits)
+    {
+        // The caller needs no ACL on the group that receives from the topic.
+        using ICallerSession session = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
+        ReadPosition[] next = [from];
+        FetchResult? page = await HasReceiversAsync(call, topic, from.Partition)
+            ? await session.BrowseAsync(topic, topic.Name, next, limits)
+            : null;
+
+        // The group may have discarded a record, or been reset, just before the read.
+        if (page is null || !await HasReceiversAsync(call, topic, from.Partition))
+            page = await session.ReadAsync(topic, next = [from], limits, CancellationToken.None);
+        return (RecordsOf(page), next[0].Offset);
+    }
+
+    /// <summary>Whether a record that is committed, or may yet be, is at or after its partition's offset.</summary>
+    public async Task<bool> HasRecordsAsync(CallContext call, TopicImage topic, long[] offsets)
+    {
+        using ICallerSession session = router.Open(call, LockLifetime.Timed);
+        FetchOptions one = new(1, TimeSpan.Zero) { SkipsDeleted = true };
+        long[] starts = await FindAsync(call, topic, ReadPosition.Earliest);
+        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
+        for (int index = 0; index < offsets.Length; index++)
+        {
+            ReadPosition[] next = [new(index, Math.Max(offsets[index], starts[index]))];
+            while (next[0].Offset is var from && from < ends[index])
+            {
+                FetchResult page = await session.ReadAsync(DestinationOf(topic), next, one, CancellationToken.None);
+                if (RecordsOf(page).Count > 0 || next[0].Offset == from)
+                    return true;
+            }
+        }
+
+        return false;
+    }
+
+    public static Destination DestinationOf(TopicImage topic) =>
+        new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue);
+
+    public static IReadOnlyList<IncomingRecord> RecordsOf(FetchResult page) =>
+        page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
+
     /// <summary>Whether the dead letters that the group with the topic's name has finished count as handled.</summary>
-    public async Task<bool> HasReceiversAsync(CallContext call, Destination topic, int partition)
+    private async Task<bool> HasReceiversAsync(CallContext call, Destination topic, int partition)
     {
         if (!DeadLetterTopics.IsDefaultName(topic.Name) || cluster.Image.Level < FeatureLevel.QueueSemantics)
             return false;
@@ -59,25 +86,6 @@ internal sealed class QueueContents(
     private static AdminException NoLeader(string topic, int partition) =>
         new(ErrorCode.LeaderNotAvailable, $"{topic}-{partition} has no reachable leader");
 
-    // A record is written to its new topic before it leaves the old one. So that none is missed without fences, the
-    // redrive position is read before the jobs, and the end of the dead letters after them.
-    private async Task RequireEmptyAsync(
-        CallContext call, TopicImage queue, TopicImage? deadLetters, IEnumerable<string> otherTopics)
-    {
-        long[] firstLetters = deadLetters is null ? [] : await FindFirstLettersAsync(call, queue.Name, deadLetters);
-        long jobs = 0;
-        foreach (TopicImage topic in otherTopics.Select(cluster.Image.FindTopic).OfType<TopicImage>().Append(queue))
-            jobs += await CountJobsAsync(call, queue.Name, topic);
-        long letters = deadLetters is null ? 0 : await CountLettersAsync(call, deadLetters, firstLetters);
-        if (jobs + letters > 0)
-        {
-            throw new AdminException(
-                ErrorCode.PolicyViolation,
-                $"it has {jobs} unfinished jobs and {letters} dead letters that were not redriven; "
-                + "finish them, or discard them with the force option");
-        }
-    }
-
     private async Task<long> CountLettersAsync(CallContext call, TopicImage topic, long[] firstLetters)
     {
         long[] left = await CountFromAsync(call, topic, firstLetters);
@@ -88,7 +96,7 @@ internal sealed class QueueContents(
         return left.Zip(received, (all, each) => each.TakesDeadLetters ? Math.Min(all, each.Backlog) : all).Sum();
     }
 
-    private async Task<long> CountJobsAsync(CallContext call, string group, TopicImage topic)
+    public async Task<long> CountJobsAsync(CallContext call, string group, TopicImage topic)
     {
         ShareStateResult[] found =
             Require(topic, await states.DescribeAsync(group, IdsOf(topic), call.Timeout, call.Cancellation));
@@ -112,10 +120,10 @@ internal sealed class QueueContents(
     private async Task<long[]> CountFromAsync(CallContext call, TopicImage topic, long[] starts) =>
         [.. (await FindAsync(call, topic, ReadPosition.Latest)).Zip(starts, (end, start) => Math.Max(0, end - start))];
 
-    private async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
+    public async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
     {
         using ICallerSession session = router.Open(call, LockLifetime.Timed);
-        var destination = new Destination(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue);
+        Destination destination = DestinationOf(topic);
         ReadPosition[] found = (await session.FindOffsetsAsync(destination, timestamp, readCommitted: false)).OrThrow();
         return [.. found.Select(each => each.Offset)];
     }

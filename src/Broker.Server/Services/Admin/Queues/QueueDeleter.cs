@@ -16,8 +16,8 @@ namespace Broker.Server.Services.Admin.Queues;
 // The steps of a deletion:
 //   1. record it in the metadata
 //   2. commit a write fence in every partition of the queue and of its dead-letter topic
-//   3. check that both are empty
-//   4. delete both topics and the group's configs in one metadata change, if the record of step 1 still stands
+//   3. check that both are empty, and whether another group needs the dead-letter topic, which then stays
+//   4. delete the topics and the group's configs in one metadata change, if the record of step 1 still stands
 //   5. delete the share groups of the queue and of its dead letters, and remove the record
 // A failure before step 4 rolls back by removing the record, which lifts the fences. If this broker cannot finish or
 // roll back, AbandonedDeletions does.
@@ -26,7 +26,7 @@ namespace Broker.Server.Services.Admin.Queues;
 internal sealed class QueueDeleter(
     IClusterView cluster,
     QueueChanges changes,
-    QueueContents contents,
+    DeletionCheck check,
     ShareSubscriptions subscriptions,
     QueueRequests groups,
     TopicService topics,
@@ -42,31 +42,35 @@ internal sealed class QueueDeleter(
         if (image.FindTopic(name) is not { Settings.IsQueue: true } queue)
             return await DeleteGroupAsync(call, request);
 
-        TopicImage? deadLetters = image.FindTopic(QueueConfigs.DeadLetterTopicOf(name));
-        TopicImage[] both = deadLetters is null ? [queue] : [deadLetters, queue];
+        DeadLetterScan? letters = check.BeginScan(call, image, queue, request.Force);
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
-        foreach (TopicImage topic in both)
+        foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
-        await contents.RequireUnusedAsync(call, queue, deadLetters, request.Force);
+        await check.RequireUnusedAsync(call, queue, letters, request.Force);
         if (image.Level >= FeatureLevel.AtomicQueues)
         {
-            await DeleteAtomicallyAsync(call, queue, deadLetters, both, request.Force);
+            await DeleteAtomicallyAsync(call, queue, letters, request.Force);
         }
         else
         {
             // Older brokers know no fences. The topics come last, so that a retry completes the deletion.
             if (await subscriptions.DeleteAsync(call, name) is { Code: not ErrorCode.GroupIdNotFound } error)
                 throw QueueRequests.Failure(error.Code, error.Message);
-            await changes.CommitAsync(call, changes.ClearConfigs(name), new DeleteTopics(IdsOf(both)));
-            await DeleteDeadLetterGroupAsync(call, name);
+            var delete = new DeleteTopics(IdsOf(TopicsOf(queue, letters)));
+            await changes.CommitAsync(call, changes.ClearConfigs(name), delete);
+            if (letters?.ReasonToKeep is null)
+                await DeleteDeadLetterGroupAsync(call, name);
         }
 
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", request.Force ? "force" : "");
         await LeaveFailureAsync(FinishAsync(call, name));
-        return new(WasQueue: true);
+        return new(WasQueue: true)
+        {
+            Note = letters?.ReasonToKeep is { } reason ? $"Topic '{letters.Topic.Name}' was kept: {reason}." : null,
+        };
     }
 
     /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>
@@ -99,6 +103,9 @@ internal sealed class QueueDeleter(
     /// <summary>Changes nothing if the topics are already deleted.</summary>
     public Task RollBackAsync(CallContext call, string name, QueueDeletion deletion) =>
         changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: true));
+
+    private static TopicImage[] TopicsOf(TopicImage queue, DeadLetterScan? letters) =>
+        letters is { ReasonToKeep: null } ? [letters.Topic, queue] : [queue];
 
     private static ImmutableArray<TopicId> IdsOf(TopicImage[] topics) => [.. topics.Select(topic => topic.Id)];
 
@@ -140,8 +147,7 @@ internal sealed class QueueDeleter(
         }
     }
 
-    private async Task DeleteAtomicallyAsync(
-        CallContext call, TopicImage queue, TopicImage? deadLetters, TopicImage[] both, bool force)
+    private async Task DeleteAtomicallyAsync(CallContext call, TopicImage queue, DeadLetterScan? letters, bool force)
     {
         var own = new QueueDeletion(queue.Id, cluster.Self, cluster.Image.Brokers[cluster.Self].Process);
         await changes.CommitAsync(call, new BeginQueueDeletion(queue.Name, own));
@@ -149,15 +155,11 @@ internal sealed class QueueDeleter(
         {
             try
             {
-                if (!force)
-                {
-                    await contents.FenceAsync(call, both, deletion);
-                    await contents.RequireUnusedAsync(call, queue, deadLetters, force: false);
-                }
-
-                int count = both.Sum(topic => topic.Partitions.Count);
+                await check.RequireUnusedAsync(call, queue, letters, force, deletion);
+                TopicImage[] deleted = TopicsOf(queue, letters);
+                int count = deleted.Sum(topic => topic.Partitions.Count);
                 await changes.CommitAsync(
-                    call, new CommitQueueDeletion(queue.Name, deletion.Index, IdsOf(both), count));
+                    call, new CommitQueueDeletion(queue.Name, deletion.Index, IdsOf(deleted), count));
             }
             catch (AdminException) when (IsDeleted())
             {

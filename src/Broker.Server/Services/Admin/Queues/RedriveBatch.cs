@@ -75,7 +75,7 @@ internal sealed class RedriveBatch(
         }
     }
 
-    private static List<KeyValuePair<string, byte[]?>> HeadersOf(IncomingRecord record)
+    public static List<KeyValuePair<string, byte[]?>> HeadersOf(IncomingRecord record)
     {
         List<KeyValuePair<string, byte[]?>> headers = [];
         foreach (var header in record.Headers)

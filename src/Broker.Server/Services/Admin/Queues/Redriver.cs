@@ -94,7 +94,7 @@ internal sealed class Redriver(
         {
             // A read at a deleted or aborted offset returns a later record.
             string position = $"{source.Name}-{partition} at offset {offset}";
-            if (await ReadAsync(session, source, [new(partition, offset)], 1) is not [var found]
+            if (await ReadAsync(session, source, new(partition, offset)) is not [var found]
                 || found.Offset != offset)
                 throw new AdminException(ErrorCode.ResourceNotFound, $"There is no record in {position}.");
 
@@ -172,17 +172,12 @@ internal sealed class Redriver(
     private async Task<(RedriveCursor Cursor, bool IsAtLimit)> FillAsync(
         CallContext call, RedriveBatch batch, Destination source, RedriveCursor cursor, int partition, long? limit)
     {
-        // The caller may read the topic, and needs no ACL on the group that receives from it.
-        using ICallerSession session = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call, LockLifetime.Timed);
         (long start, long end) = (cursor.Positions[partition], cursor.Ends[partition]);
-        ReadPosition[] next = [new(partition, start)];
-        bool skipsReceived = await contents.HasReceiversAsync(call, source, partition);
-        IReadOnlyList<IncomingRecord> page = await ReadAsync(session, source, next, BatchRecords, skipsReceived);
-
-        // The group may have discarded a record, or been reset, just before the read.
-        if (skipsReceived && !await contents.HasReceiversAsync(call, source, partition))
-            page = await ReadAsync(session, source, next = [new(partition, start)], BatchRecords);
-        if (next[0].Offset == start)
+        (IReadOnlyList<IncomingRecord> page, long next) =
+            await contents.ReadLettersAsync(call, source, new(partition, start), LimitsOf(BatchRecords));
+        session.Charge(ClientQuota.ConsumerByteRate, page.Sum(record => record.Size));
+        if (next == start)
             throw new AdminException(ErrorCode.LeaderNotAvailable, $"{source.Name}-{partition} is unavailable");
 
         foreach (IncomingRecord record in page.TakeWhile(each => each.Offset < end))
@@ -200,24 +195,19 @@ internal sealed class Redriver(
             cursor = cursor with { Redriven = cursor.Redriven + 1 };
         }
 
-        return (cursor.At(partition, Math.Min(next[0].Offset, end)), false);
+        return (cursor.At(partition, Math.Min(next, end)), false);
     }
 
-    /// <param name="skipsReceived">Omits the records that the share group with the topic's name has finished.</param>
     private async Task<IReadOnlyList<IncomingRecord>> ReadAsync(
-        ICallerSession session, Destination source, ReadPosition[] position, int maxRecords, bool skipsReceived = false)
+        ICallerSession session, Destination source, ReadPosition position)
     {
-        var limits = new FetchOptions(maxRecords, TimeSpan.Zero)
-        {
-            MaxBytes = Options.Resources.Share(256, 8 << 20),
-            SkipsDeleted = true,
-        };
-        FetchResult page = await (skipsReceived
-            ? session.BrowseAsync(source, source.Name, position, limits)
-            : session.ReadAsync(source, position, limits, CancellationToken.None));
+        FetchResult page = await session.ReadAsync(source, [position], LimitsOf(1), CancellationToken.None);
         session.Charge(ClientQuota.ConsumerByteRate, page.Records.Sum(record => record.Size));
-        return page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
+        return QueueContents.RecordsOf(page);
     }
+
+    private FetchOptions LimitsOf(int maxRecords) =>
+        new(maxRecords, TimeSpan.Zero) { MaxBytes = Options.Resources.Share(256, 8 << 20), SkipsDeleted = true };
 
     private async Task<Destination> FindSourceAsync(
         CallContext call, ICallerSession session, string group, string? source, string? target)
