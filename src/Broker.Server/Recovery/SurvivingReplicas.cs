@@ -9,11 +9,19 @@ namespace Broker.Server.Recovery;
 /// <summary>Inspects and rewrites a survivor's partition logs while no replica runs.</summary>
 internal sealed class SurvivingReplicas(DataDirectory directory, LogResources resources)
 {
-    public Dictionary<PartitionId, ReplicaPosition> Positions() => directory.Partitions().ToDictionary(id => id, id =>
-    {
-        using PartitionLog log = Open(id);
-        return new ReplicaPosition(log.LastTerm, log.LastIndex, resources.Journal.Get(id).Term);
-    });
+    /// <summary>
+    /// Survivors that download a partition at different times can lack different objects, which terms and indexes do
+    /// not show. So a log with gaps gets a position in term 0 that no other has, and is the only source or is deleted.
+    /// </summary>
+    public Dictionary<PartitionId, ReplicaPosition> Positions(BrokerId self) =>
+        directory.Partitions().ToDictionary(id => id, id =>
+        {
+            using PartitionLog log = Open(id);
+            Term current = resources.Journal.Get(id).Term;
+            return resources.FileSystem.FileExists(GapMark.PathOf(directory, log))
+                ? new ReplicaPosition(Term.Zero, new LogIndex(self.Value + 1L), current)
+                : new ReplicaPosition(log.LastTerm, log.LastIndex, current);
+        });
 
     /// <summary>
     /// Applies the plan to one replica, and returns its end offset if it is a source. Repeatable after a crash. The
@@ -21,6 +29,10 @@ internal sealed class SurvivingReplicas(DataDirectory directory, LogResources re
     /// </summary>
     public Offset? Apply(PartitionId id, RecoveredPartition plan, SurvivorInventory own)
     {
+        bool hasGaps = own.Replicas.GetValueOrDefault(id) is { LastTerm.Value: 0, LastIndex.Value: > 0 };
+        if (hasGaps && !plan.Sources.Contains(own.Broker))
+            Open(id).Delete();
+
         bool isSource;
         using (PartitionLog found = Open(id))
         {

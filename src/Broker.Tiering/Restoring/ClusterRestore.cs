@@ -37,7 +37,7 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 //   1. wait until the old cluster is silent, and create or join the record in the bucket
 //   2. store the record as a marker in the data directory, which keeps the broker from starting
 //   3. transfer the prefix to the new cluster, which fences the old one, and fix the point in the bucket
-//   4. write the replicas, then the metadata log and the cluster id
+//   4. write the replicas, agree on their losses with the other brokers, and write the metadata log and cluster id
 //   5. mark this broker as finished in the bucket, and delete the marker
 
 /// <summary>Plans and runs the restore of one stopped broker. Not thread-safe.</summary>
@@ -367,7 +367,13 @@ internal sealed class ClusterRestore
             record.Point == Plan.Point.Number ? Plan.Point : await _source.ReadPointAsync(record.Point, cancellation));
 
         RequireProof();
-        await RestoreReplicasAsync(directory, report, cancellation);
+        var accepted = new AcceptedLosses(_store, Plan, _options.Id);
+        await accepted.LoadAsync(cancellation);
+        do
+        {
+            await RestoreReplicasAsync(directory, accepted, report, cancellation);
+        }
+        while (!await accepted.TryCommitAsync(cancellation));
         await FindTieredLossesAsync(cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();
         metadata.Replace(directory.MetadataPath, _options.Id, directory.First, Plan.Metadata);
@@ -377,7 +383,8 @@ internal sealed class ClusterRestore
     }
 
     private async Task RestoreReplicasAsync(
-        DataDirectory directory, Action<RestoreProgress> report, CancellationToken cancellation)
+        DataDirectory directory, AcceptedLosses accepted, Action<RestoreProgress> report,
+        CancellationToken cancellation)
     {
         (TopicImage Topic, PartitionId Id)[] replicas = [.. Plan.ReplicasOn(_options.Id)];
         var progress = new RestoreProgress(0, replicas.Length, 0, Bytes);
@@ -386,10 +393,9 @@ internal sealed class ClusterRestore
         using var storage = new NodeStorage(directory, _environment, options);
         var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes))
         {
-            Accepted = new AcceptedLosses(_store, Plan.Record),
+            Accepted = accepted,
             AcceptsLoss = _request.AcceptsLoss,
         };
-        await restore.Accepted.LoadAsync(cancellation);
         ConcurrentQueue<string> refused = new();
         int width = (int)Math.Clamp(options.Resources.HeapBytes / HeapPerReplica, 1, MaxWidth);
         await Concurrently.ForEachAsync(replicas, width, async replica =>
@@ -401,7 +407,7 @@ internal sealed class ClusterRestore
             Advance(losses.IsEmpty ? 1 : 0, 0);
         });
         storage.Power.Stop();
-        Losses = [.. restore.Accepted.All];
+        Losses = [.. accepted.All];
         if (!refused.IsEmpty)
         {
             throw new BackupException(

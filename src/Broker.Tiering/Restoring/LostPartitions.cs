@@ -155,6 +155,7 @@ internal sealed class LostPartitions
                 var salvage = new LogSalvage(_archive!, backup, Point!.Time);
                 ImmutableArray<RestoreLoss> losses = await salvage.SurveyAsync(cancellation);
                 await salvage.WriteAsync(target, losses, cancellation);
+                GapMark.Write(_environment.Files, directory, target.Log);
                 _notes.AddRange(losses.Select(loss => loss.Describe(image)));
             }
 

@@ -28,13 +28,17 @@ internal sealed class ReplicaRestore(
         TopicImage topic, PartitionId id, CancellationToken cancellation)
     {
         PartitionImage placed = topic.Partitions[id.Index];
-        if (resources.Journal.Get(id) is { IsTakenIn: true } known && known.Term == placed.Term)
+        using var target = new RestoredLog(directory, resources, topic, id);
+        if (Accepted.MayHaveChanged(id))
+        {
+            target.Delete();
+        }
+        else if (resources.Journal.Get(id) is { IsTakenIn: true } known && known.Term == placed.Term)
         {
             downloaded(plan.BytesOf(id));
             return [];
         }
 
-        using var target = new RestoredLog(directory, resources, topic, id);
         LogCheckpoint? checkpoint = null;
         if (plan.Point.Partitions.TryGetValue(id, out PartitionBackup? backup))
         {
@@ -46,6 +50,8 @@ internal sealed class ReplicaRestore(
                 ImmutableArray<RestoreLoss> losses = await salvage.SurveyAsync(cancellation);
                 if (losses.IsEmpty)
                     throw new BackupException($"A download of {topic.Name} was corrupt once. Repeat the command.");
+                if (Accepted.IntactOn(id) is { } holder)
+                    throw LostMeanwhile(losses[0], holder);
                 if (!AcceptsLoss)
                     return losses;
                 await Accepted.AddAsync(losses, cancellation);
@@ -66,6 +72,11 @@ internal sealed class ReplicaRestore(
         target.Finish();
         return [];
     }
+
+    private BackupException LostMeanwhile(RestoreLoss loss, BrokerId holder) => new(
+        $"{loss.Describe(plan.Original)}. Broker {holder} has restored that partition intact, and replicas must not "
+        + "differ. Put the object back and repeat the command. Otherwise keep the restored brokers, and start this one "
+        + "with an empty data directory; if they are no majority, run 'broker recover' on them first.");
 
     private static void AppendMembers(PartitionLog log, PartitionImage placed)
     {

@@ -117,8 +117,9 @@ public sealed class IncompleteRestoreTests
             TopicRestorePlan plan = await reader.Restores.StartAsync(
                 new(topic) { NewName = topic + 2, Point = point.Number, AcceptDataLoss = true }, Token);
             RestoreLoss[] losses = [.. restore.Losses.Where(loss => loss.Partition == BackupOf(point, topic).Id)];
-            Assert.Equal(losses.Length, plan.Notes.Count);
-            Assert.All(losses, (loss, i) => Assert.Contains(loss.Keys[0], plan.Notes[i]));
+            string[] notes = [.. plan.Notes.Where(note => !note.Contains("shares the dead-letter topic"))];
+            Assert.Equal(losses.Length, notes.Length);
+            Assert.All(losses, (loss, i) => Assert.Contains(loss.Keys[0], notes[i]));
             await reader.Restores.WaitAsync(topic + 2, null, Token);
             Assert.Equal(written[topic], await ReadAsync(reader, topic + 2));
         }));
@@ -294,6 +295,52 @@ public sealed class IncompleteRestoreTests
                 if (partition.Topic == stopsAt)
                     cancel.Cancel();
             }
+        }
+    }
+
+    [Fact]
+    public async Task Survivors_that_lack_different_objects_continue_from_an_intact_download_or_from_one_with_gaps()
+    {
+        using var site = new BackupSite();
+        string[] topics = ["lost-for-1", "lost-for-2", "lost-for-1-2"];
+        await using TestCluster cluster = await site.StartAsync("old", 3);
+        await using (BrokerClient client = await cluster.ConnectAsync(Token))
+        await using (var producer = client.CreateProducer<string, string>())
+        {
+            foreach (string topic in topics)
+            {
+                await cluster[1].Node.Services!.TopicService.CreateAsync(
+                    Server.Security.CallContext.OfBroker(new(1), Token) with { Timeout = TimeSpan.FromMinutes(1) },
+                    [new(topic, default, -1, -1, [new(0, [new BrokerId(3)])], [])], validateOnly: false);
+                await producer.SendAsync(topic, "k", "old", Token);
+            }
+        }
+
+        await site.NextPointAsync();
+        await Task.WhenAll(cluster.Brokers.Select(broker => broker.KillAsync()));
+        BackupPoint point = await site.Archive.ReadPointAsync(null, Token);
+        foreach (int id in (int[])[1, 2])
+        {
+            LogChunk[] chunks =
+                [.. topics.Where(topic => topic.Contains($"-{id}")).SelectMany(topic => BackupOf(point, topic).Chunks)];
+            Array.ForEach(chunks, chunk => site.Corrupt(chunk.Object.Key, chunk.Object.Position));
+            using var recovery = ClusterRecovery.Open(cluster[id].Options, site.NewEnvironment(), [new(1), new(2)]);
+            var lost = new LostPartitions(recovery, cluster[id].Options, site.NewEnvironment());
+            await lost.PlanAsync(site.Archive, Token);
+            await lost.AcceptAsync((_, _) => { }, Token);
+            Assert.Equal(2, lost.Notes.Count(note => note.Contains("lacks offsets 0 to 0")));
+            Array.ForEach(chunks, chunk => site.Corrupt(chunk.Object.Key, chunk.Object.Position));
+        }
+
+        cluster[1].Start();
+        cluster[2].Start();
+        await UntilAsync("the recovery", () => Task.FromResult(cluster[1].Node.IsReady && cluster[2].Node.IsReady));
+        await using BrokerClient reader = await cluster.ConnectAsync(Token);
+        await using var writer = reader.CreateProducer<string, string>();
+        foreach (string topic in topics)
+        {
+            Assert.Equal(new Offset(1), (await writer.SendAsync(topic, "k", "new", Token)).Offset);
+            Assert.Equal(topic == topics[^1] ? 1 : 2, (await ReadAsync(reader, topic)).Count);
         }
     }
 

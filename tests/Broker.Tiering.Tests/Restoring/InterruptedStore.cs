@@ -12,13 +12,16 @@ internal sealed class InterruptedStore(IObjectStore inner, int number, Func<Task
     /// <summary>Also before each multiple of the number.</summary>
     public bool Repeats { get; init; }
 
+    /// <summary>If set, only the creations of keys with this part count as requests.</summary>
+    public string? OnlyCreationsIn { get; init; }
+
     public bool WasInterrupted => _requests >= number;
 
     public Task<StoreResult> PutAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
         CallAsync(() => inner.PutAsync(key, data, cancellation));
 
     public Task<StoreResult> CreateAsync(string key, ReadOnlyMemory<byte> data, CancellationToken cancellation) =>
-        CallAsync(() => inner.CreateAsync(key, data, cancellation));
+        CallAsync(() => inner.CreateAsync(key, data, cancellation), key);
 
     public Task<StoreResult<byte[]>> GetAsync(string key, CancellationToken cancellation) =>
         CallAsync(() => inner.GetAsync(key, cancellation));
@@ -40,8 +43,10 @@ internal sealed class InterruptedStore(IObjectStore inner, int number, Func<Task
     {
     }
 
-    private async Task<T> CallAsync<T>(Func<Task<T>> request)
+    private async Task<T> CallAsync<T>(Func<Task<T>> request, string created = "")
     {
+        if (OnlyCreationsIn is not null && !created.Contains(OnlyCreationsIn))
+            return await request();
         if (Interlocked.Increment(ref _requests) is var count && (Repeats ? count % number == 0 : count == number))
             await interruption();
         return await request();
