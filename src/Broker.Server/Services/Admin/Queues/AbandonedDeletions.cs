@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Health;
@@ -22,9 +23,13 @@ internal sealed class AbandonedDeletions(
     // When this broker first saw each deletion in progress, by its index. Replaced as a whole.
     private volatile Dictionary<long, long> _seen = [];
 
+    // Only the code, because a message may name a group that the reader of the health must not see.
+    private volatile ErrorCode _lastError;
+
     public void Register(HealthConditions health) => health.Add("queue_deletion_stuck", Severity.Warning, () =>
         _seen.Values.Count(since => time.GetElapsedTime(since) > 3 * Limit) is > 0 and int count
             ? $"{count} queue deletion(s) wait for the metadata quorum or a group coordinator; restart stopped brokers"
+                + (_lastError is not ErrorCode.None and var code ? $" (last error: {ErrorText.NameOf(code)})" : "")
             : null);
 
     public async Task RunAsync(CancellationToken stop)
@@ -58,10 +63,12 @@ internal sealed class AbandonedDeletions(
         {
             await deleter.RollBackAsync(self, name, deletion);
             await deleter.FinishAsync(self, name);
+            _lastError = ErrorCode.None;
         }
-        catch (AdminException)
+        catch (AdminException failure)
         {
             // The next round tries again, and health reports a deletion that stays.
+            _lastError = failure.Code;
         }
     }
 }
