@@ -48,6 +48,8 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
 
     public ISchemaValidator? Validator { get; private set; }
 
+    public ISubjectRestorer? Subjects { get; private set; }
+
     /// <summary>Until this call, the REST API responds with 503.</summary>
     public void Start(ExtensionHost host)
     {
@@ -56,9 +58,10 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
         _worker = new Worker(host.Context.Scheduler);
-        _service = new RegistryService(
-            view, new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token), _worker, parser,
-            new SubjectAccess(host.Authorizer, host.Audit), _time);
+        var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token);
+        var access = new SubjectAccess(host.Authorizer, host.Audit);
+        _service = new RegistryService(view, writer, _worker, parser, access, _time);
+        Subjects = new SubjectRestorer(view, writer, _worker, access, _time);
         Observe(host.Meter, view, validator, maxBytes);
         host.Health.Add("schema_registry_full", Severity.Warning, () => view.State.Bytes < maxBytes() / 10 * 9
             ? null

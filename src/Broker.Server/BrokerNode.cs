@@ -16,7 +16,6 @@ using Broker.Server.Recovery;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
-using Broker.Server.Services.Admin.Restoring;
 using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -377,7 +376,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
-        AdminTable.Start(services, control, router, parts.Extensions.Find<IBackups>()?.Catalog, Reports, work);
+        AdminTable.Start(services, control, router, parts.Extensions, Reports, work);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, tunnels, Reports);
         parts.Extensions.Start(Host);

@@ -89,7 +89,7 @@ internal sealed class Draft
         return FairShare.Allows(_maxBytes, before.Bytes, held, State.Bytes - before.Bytes, isExisting: false);
     }
 
-    private void Add(Change change)
+    public void Add(Change change)
     {
         State = State.Apply(change);
         Bytes += change.Record.Bytes;

@@ -6,6 +6,7 @@ using Broker.Server.Controller;
 using Broker.Server.Monitoring;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Admin;
@@ -19,11 +20,11 @@ namespace Broker.Server.Node;
 internal static class AdminTable
 {
     public static void Start(
-        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, BrokerReports reports,
+        NodeServices services, NodeControl control, Router router, NodeExtensions extensions, BrokerReports reports,
         NodeWork work)
     {
         QueueDeleter deleter = AddQueues(services, control, router, work);
-        AddRestores(services, control, router, backups, deleter, reports, work);
+        AddRestores(services, control, router, extensions, deleter, reports, work);
         AddChecks(services, control, router);
         AddDrains(services, control);
         services.Admin.Open();
@@ -62,14 +63,15 @@ internal static class AdminTable
     }
 
     private static void AddRestores(
-        NodeServices services, NodeControl control, Router router, IBackupCatalog? backups, QueueDeleter deleter,
+        NodeServices services, NodeControl control, Router router, NodeExtensions extensions, QueueDeleter deleter,
         BrokerReports reports, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
+        IBackupCatalog? backups = extensions.Find<IBackups>()?.Catalog;
         TopicRestorer restorer = new(
             cluster, backups, changes, PrepareQueueAsync, services.TopicService, services.LiveOptions, services.Ids,
-            authorizer, reports, services.Time);
+            authorizer, reports, extensions.Find<ISchemaRegistry>(), services.Time);
         RunningRestores running = new(
             cluster, control.Watch, backups, changes, new(router.Requests, router.Leaders), authorizer, services.Time);
         services.Admin.Add(RestoreOperations.Plan, restorer.PlanAsync);

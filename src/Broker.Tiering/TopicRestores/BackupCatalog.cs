@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Extensions;
 using Broker.Server.Partitions.Remote;
@@ -154,6 +156,24 @@ internal sealed class BackupCatalog : IBackupCatalog
         }
 
         return offsets.ToLookup(each => each.Group, each => each.Position);
+    }
+
+    public async IAsyncEnumerable<KeyValuePair<byte[], byte[]?>> ReadSchemasAsync(
+        long number, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        (BackupPoint point, ClusterImage image) = await _points.ReadAsync(number, cancellation);
+        using var reader = new RecordBatchReader();
+        foreach (PartitionBackup backup in PartitionsOf(point, image.FindTopic(InternalTopics.Schemas)?.Id))
+        {
+            PartitionSnapshot snapshot = await _archive.ReadSnapshotAsync(backup, cancellation);
+            var batches = new CommittedBatches(_archive, backup, snapshot, new(accepts: false, _ => { }));
+            await foreach (LogEntry entry in batches.ReadAsync(Offset.Zero, cancellation))
+            {
+                reader.Open(entry.Payload);
+                while (reader.TryRead(out RecordView record))
+                    yield return new(record.Key.ToArray(), record.HasValue ? record.Value.ToArray() : null);
+            }
+        }
     }
 
     public async Task<IReadOnlyList<PartitionProgress>> ProgressAsync(CancellationToken cancellation)

@@ -181,7 +181,10 @@ public sealed class TopicRestoreTests
         Assert.Empty(plan.Notes);
         await site.NextPointAsync();
         TopicRestorePlan newer = await client.Restores.PlanAsync(new("jobs") { NewName = "other" }, Token);
-        Assert.Contains($"For the earlier one, restore point {plan.Point},", Assert.Single(newer.Notes));
+        Assert.Collection(
+            newer.Notes,
+            note => Assert.Contains("other shares the dead-letter topic jobs.dlq", note),
+            note => Assert.Contains($"For the earlier one, restore point {plan.Point},", note));
     }
 
     [Fact]

@@ -10,4 +10,7 @@ internal interface ISchemaRegistry
 
     /// <summary>Null until the extension has started. It keeps working during a controlled shutdown.</summary>
     ISchemaValidator? Validator { get; }
+
+    /// <summary>Null until the extension has started.</summary>
+    ISubjectRestorer? Subjects { get; }
 }

@@ -27,6 +27,9 @@ internal interface IBackupCatalog
     /// <summary>The offsets of consumer groups, by group; none is beyond the restored records.</summary>
     Task<ILookup<string, ReadPosition>> OffsetsOfAsync(TopicRestore restore, CancellationToken cancellation);
 
+    /// <summary>The keys and values of the schema registry's log in the point with this number.</summary>
+    IAsyncEnumerable<KeyValuePair<byte[], byte[]?>> ReadSchemasAsync(long number, CancellationToken cancellation);
+
     /// <summary>Asks all live brokers. A partition may be reported twice, or not at all.</summary>
     Task<IReadOnlyList<PartitionProgress>> ProgressAsync(CancellationToken cancellation);
 }

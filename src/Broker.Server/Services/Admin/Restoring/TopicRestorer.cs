@@ -8,6 +8,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Monitoring;
+using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services.Admin.Queues;
 
@@ -26,6 +27,7 @@ internal sealed class TopicRestorer(
     RandomIds ids,
     Authorizer authorizer,
     BrokerReports reports,
+    ISchemaRegistry? registry,
     TimeProvider time)
 {
     /// <summary>For the restore, and for the operator to choose a retention.</summary>
@@ -33,14 +35,21 @@ internal sealed class TopicRestorer(
 
     private const int MaxListedLosses = 100;
 
-    public async Task<TopicRestorePlan> PlanAsync(CallContext call, TopicRestoreRequest request) =>
-        (await DraftAsync(call, request, holds: false)).Plan;
+    public async Task<TopicRestorePlan> PlanAsync(CallContext call, TopicRestoreRequest request)
+    {
+        Draft draft = await DraftAsync(call, request, holds: false);
+        await RestoreSubjectsAsync(call, draft, validateOnly: true);
+        return draft.Plan;
+    }
 
     public async Task<TopicRestorePlan> StartAsync(CallContext call, TopicRestoreRequest request)
     {
         Draft draft = await DraftAsync(call, request, holds: true);
         foreach (string queue in draft.Queues)
             await prepareQueue(call, queue);
+
+        // Subjects are not in the metadata. They come first, so that a repeated request completes the restore.
+        await RestoreSubjectsAsync(call, draft, validateOnly: false);
         await changes.CommitAsync(call, draft.Steps);
         return draft.Plan;
     }
@@ -96,6 +105,20 @@ internal sealed class TopicRestorer(
             string cause = failure is IOException ? failure.Message : "it took too long; name a point";
             throw new AdminException(ErrorCode.KafkaStorageError, $"The backup cannot be read: {cause}");
         }
+    }
+
+    private async Task RestoreSubjectsAsync(CallContext call, Draft draft, bool validateOnly)
+    {
+        bool isUsed = cluster.Image.FindTopic(InternalTopics.Schemas) is not null
+            || draft.Copies.Exists(each => each.Settings.ValidatesSchemas);
+        if (registry is null || !isUsed)
+            return;
+
+        ISubjectRestorer subjects = registry.Subjects
+            ?? throw new AdminException(ErrorCode.RequestTimedOut, "The broker is starting; try again.");
+        var backup = catalog!.ReadSchemasAsync(draft.Point.Number, call.Cancellation);
+        draft.Notes.AddRange(
+            await subjects.RestoreAsync(call with { Timeout = call.Timeout / 2 }, draft.Copies, backup, validateOnly));
     }
 
     private async Task CheckSpaceAsync(Draft draft, CancellationToken token)
@@ -196,6 +219,8 @@ internal sealed class TopicRestorer(
         TopicSettings effective = new TopicImage(spec.Id, name, source.Partitions, set).Settings;
         if (!effective.IsTiered || effective.IsCopyDisabled)
             draft.OnDisk.Add((sizes, factor));
+        draft.Copies.Add(new(source.Name, name, effective));
+        draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
         if (source.Settings.IsQueue)
             await AddQueueAsync(call, draft, request, name, token);
     }
@@ -207,22 +232,61 @@ internal sealed class TopicRestorer(
             ?? authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         var configs = draft.Point.Image.ConfigsOfGroup(request.Topic).Remove(ShareConfigTable.DeadLetterOwner)
             .ToDictionary(each => each.Key, string? (each) => each.Value);
-        if (configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) is { Length: > 0 } letters)
+        ImmutableSortedDictionary<string, string> existing = cluster.Image.ConfigsOfGroup(name);
+        string letters = configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
+            ?? existing.GetValueOrDefault(ShareConfigTable.DeadLetterTopic, QueueConfigs.DeadLetterTopicOf(name));
+
+        // A queue that is its own dead-letter topic would discard its failed jobs.
+        if (letters == name)
+            configs[ShareConfigTable.DeadLetterTopic] = letters = QueueConfigs.DeadLetterTopicOf(name);
+        if (letters != "" && configs.ContainsKey(ShareConfigTable.DeadLetterTopic))
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Write, Resource.Topic(letters)));
-            if (cluster.Image.FindTopic(letters) is null && draft.Point.Image.FindTopic(letters) is not null
-                && !draft.Topics.Exists(each => each.Name == letters))
-            {
-                // With its groups, or a redrive would repeat the letters that it has already returned.
-                var dead = request with { Topic = letters, NewName = null, Configs = null, WithGroups = true };
-                Authorize(call, dead);
-                await AddAsync(call, draft, dead, token);
-            }
+            if (!authorizer.Allows(call, AclOperation.Read, Resource.Topic(name)))
+                draft.Notes.Add($"The dead letters of {name} stay pending until {call.Principal} has Read on it.");
+        }
+
+        if (letters != "")
+        {
+            draft.Notes.AddRange(
+                RestoreNotes.OfDeadLetters(draft.Point.Image, cluster.Image, request.Topic, name, letters));
+            await AddDeadLettersAsync(call, draft, request, letters, token);
+        }
+
+        if (existing.FirstOrDefault(each => configs.GetValueOrDefault(each.Key, each.Value) != each.Value).Key
+            is { } replaced)
+        {
+            draft.Notes.Add($"Group {name} has configs that those of the backup replace, such as {replaced}.");
         }
 
         draft.Queues.Add(name);
         if (configs.Count > 0)
             draft.Steps.Add(changes.Configure(call, name, configs));
+    }
+
+    private async Task AddDeadLettersAsync(
+        CallContext call, Draft draft, TopicRestoreRequest request, string name, CancellationToken token)
+    {
+        if (cluster.Image.FindTopic(name) is not null || draft.Topics.Exists(each => each.Name == name))
+            return;
+
+        if (draft.Point.Image.FindTopic(name) is { } saved)
+        {
+            if (draft.Point.Image.TopicRestores.TryGetValue(saved.Id, out TopicRestore? running))
+                draft.Notes.Add($"{name} may be incomplete: it was itself being restored from point {running.Point}.");
+
+            // With its groups, or a redrive would repeat the letters that it has already returned.
+            var dead = request with { Topic = name, NewName = null, Configs = null, WithGroups = true };
+            Authorize(call, dead);
+            await AddAsync(call, draft, dead, token);
+            return;
+        }
+
+        var configs = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var spec = new TopicWish(name, default, 1, draft.Topics[^1].ReplicationFactor, [], [.. configs]);
+        (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
+        AdminException.ThrowIfFailed(code, message);
+        draft.Steps.Add(changes.Create(spec));
     }
 
     private Dictionary<string, string?> ConfigsOf(
@@ -254,6 +318,8 @@ internal sealed class TopicRestorer(
         public List<RestoredTopic> Topics { get; } = [];
 
         public List<(long[] Partitions, int Factor)> OnDisk { get; } = [];
+
+        public List<TopicCopy> Copies { get; } = [];
 
         public List<string> Queues { get; } = [];
 
