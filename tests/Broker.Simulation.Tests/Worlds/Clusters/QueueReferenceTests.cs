@@ -95,6 +95,18 @@ public sealed class QueueReferenceTests : IDisposable
     }
 
     [Fact]
+    public void A_new_queue_is_never_its_own_dead_letter_topic()
+    {
+        Brokers.Create("other", isQueue: false);
+        Assert.Equal(ErrorCode.None, Brokers.Finish(Refer("other", "other")));
+        Run(QueueOperations.Create, new CreateQueueRequest("other") { ConvertTopic = true });
+        _world.Wait(2);
+        Fail("other", "a");
+
+        Assert.Equal(["a"], Work("other.dlq", Settlement.Accept));
+    }
+
+    [Fact]
     public void Finished_jobs_that_other_groups_have_not_read_prevent_the_deletion()
     {
         Assert.Null(Brokers.Run(Entry, () => _world.Open().SubscribeAsync(_world.Queue, "mirror")));

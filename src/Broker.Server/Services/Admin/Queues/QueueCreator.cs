@@ -99,6 +99,10 @@ internal sealed class QueueCreator(
         }
 
         string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
+
+        // The group's config can be older than the queue, which would discard what it dead-letters to itself.
+        if (!exists && current == name)
+            current = null;
         deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
             ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
         if (deadLetters != current)
