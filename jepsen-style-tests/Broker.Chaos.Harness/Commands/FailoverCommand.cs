@@ -50,6 +50,7 @@ internal sealed class FailoverCommand : Command
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken token)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("chaos-failover-");
+        bool keepsLogs = true;
         try
         {
             await using INetwork network = Sandbox.IsThere
@@ -65,11 +66,16 @@ internal sealed class FailoverCommand : Command
                 parsed.GetRequiredValue(_samples),
                 seed: 1,
                 token);
+            cluster.ThrowIfAnyExited();
+            keepsLogs = false;
             return 0;
         }
         finally
         {
-            folder.Delete(recursive: true);
+            if (keepsLogs && !token.IsCancellationRequested)
+                Console.WriteLine($"logs and data are kept in {folder.FullName}");
+            else
+                folder.Delete(recursive: true);
         }
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
+using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Harness.Soak;
 using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
@@ -67,7 +68,7 @@ internal sealed class SoakCommand : Command
             Seed = seed,
             Clients = 1,
             Rate = rate,
-            Nodes = SoakCluster.Brokers,
+            Nodes = ProductionCluster.Brokers,
             Network = Sandbox.IsThere ? Requirements.Namespaces : Requirements.Proxy,
             Broker = [Tree.Broker],
             Command = string.Join(' ', words.Select(FaultCommand.Quote)),

@@ -58,8 +58,7 @@ internal sealed class DrillCluster : IAsyncDisposable
     {
         await fault.BeginAsync(_rig, victims, new Random(1));
         await (meanwhile?.Invoke() ?? Task.CompletedTask);
-        if (Brokers.Nodes.FirstOrDefault(node => node.EndedByItself is not null) is { } crashed)
-            throw new ClusterException($"broker {crashed.Id} exited by itself during '{fault.Name}'");
+        Brokers.ThrowIfAnyExited();
         await fault.EndAsync(_rig);
         await Brokers.StartAsync(_token);
     }
@@ -121,6 +120,7 @@ internal sealed class DrillCluster : IAsyncDisposable
         await Brokers.DisposeAsync();
         await _rig.Disks.ReleaseAsync();
         await _network.DisposeAsync();
+        Brokers.ThrowIfAnyExited();
     }
 
     private static string[] ContentOption(string file) => ["--content", file];

@@ -27,7 +27,7 @@ internal sealed class BrokerCounters(NodeCluster cluster)
 
     public async Task RunAsync(CancellationToken until)
     {
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = RequestTimeout };
+        using HttpClient http = cluster.CreateHttpClient(RequestTimeout);
         while (await Deadline.SleepAsync(Interval, until))
             await Task.WhenAll(cluster.Nodes.Select(node => ScrapeAsync(http, node, until)));
     }
@@ -37,7 +37,7 @@ internal sealed class BrokerCounters(NodeCluster cluster)
         try
         {
             int? process = node.ProcessId;
-            string text = await http.GetStringAsync($"http://{node.Addresses.Http}/metrics", until);
+            string text = await http.GetStringAsync(cluster.UrlOf(node.Addresses.Http, "metrics"), until);
             if (process is null || process != node.ProcessId)
                 return;
 

@@ -5,7 +5,12 @@ namespace Broker.Chaos.Harness.Soak;
 
 /// <summary>Counts how often each feature was used. A run in which a count stays at zero proves nothing.</summary>
 internal sealed class Evidence(
-    NodeCluster cluster, SoakWorkloads workloads, IEnumerable<Guard> guards, Drains drains, BrokerCounters counters)
+    NodeCluster cluster,
+    SoakWorkloads workloads,
+    IEnumerable<Guard> guards,
+    IEnumerable<ISoakActivity> activities,
+    Drains drains,
+    BrokerCounters counters)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
@@ -16,6 +21,7 @@ internal sealed class Evidence(
     [
         .. workloads.All.Select(each => (each.Proof.Meaning, (long)each.CountSuccesses())),
         .. guards.Select(guard => (guard.Meaning, (long)guard.Refused)),
+        .. activities.SelectMany(activity => activity.Evidence),
         ("offsets evicted on the leaders", _evicted),
         .. BrokerCounters.Meanings.Select(metric => (metric.Value, counters[metric.Key])),
         ("replica moves observed", drains.Moves),

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Model;
 
@@ -29,13 +29,10 @@ internal sealed class SchemaFormat : IRecordFormat
     public IRecordFormat Invalid => new Quoted(this);
 
     /// <summary>Registers the schema for a topic's values. It has the same id in all subjects.</summary>
-    public async Task RegisterAsync(NodeCluster cluster, string topic, CancellationToken token)
+    public async Task RegisterAsync(ProductionCluster profile, string topic, CancellationToken token)
     {
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
-        string login = $"{cluster.Connection.Sasl!.Username}:{cluster.Connection.Sasl.Password}";
-        http.DefaultRequestHeaders.Authorization =
-            new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
-        string url = $"http://{cluster.Nodes[0].Addresses.SchemaRegistry}/subjects/{topic}-value/versions";
+        using HttpClient http = profile.Registry(profile.Cluster[1], profile.Connection);
+        string url = $"subjects/{topic}-value/versions";
         string body = new JsonObject { ["schemaType"] = "JSON", ["schema"] = Schema }.ToJsonString();
 
         // This broker may not have the new feature level and ACL yet.

@@ -2,17 +2,17 @@ using System.Collections.Immutable;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Workloads;
 using Broker.Client;
 using Broker.Client.Administration;
-using Broker.Model.Acls;
 using Broker.Protocol;
 using Microsoft.Azure.Amqp;
 
 namespace Broker.Chaos.Harness.Soak;
 
 /// <summary>Turns on the features that release 0.1.0-level8 lacks, and creates the guards.</summary>
-internal sealed class SoakFeatures(NodeCluster cluster, SoakWorkloads workloads)
+internal sealed class SoakFeatures(ProductionCluster profile, SoakWorkloads workloads)
 {
     /// <summary>A user who can log in, and has no ACL.</summary>
     private const string Guest = "guest";
@@ -20,19 +20,18 @@ internal sealed class SoakFeatures(NodeCluster cluster, SoakWorkloads workloads)
     private static readonly IReadOnlyDictionary<string, string?> Validation =
         new Dictionary<string, string?> { ["broker.value.schema.validation"] = "payload" };
 
-    public ImmutableArray<Guard> Guards { get; } = CreateGuards(cluster, workloads);
+    public ImmutableArray<Guard> Guards { get; } = CreateGuards(profile.Cluster, workloads);
 
     /// <summary>Needs the newest feature level.</summary>
     public async Task EnableAsync(CancellationToken token)
     {
         await workloads.PrepareAsync(areNew: true, token);
-        await using BrokerClient client = await BrokerClient.ConnectAsync(cluster.Connection, token);
-        string user = $"User:{cluster.Connection.Sasl!.Username}";
-        await client.Acls.CreateAsync([new(user, AclOperation.All, AclResourceType.Topic, "subject:*")], token);
-        await client.Users.SetPasswordAsync(Guest, cluster.Connection.Sasl.Password!, token: token);
+        await using BrokerClient client = await BrokerClient.ConnectAsync(profile.Connection, token);
+        await profile.GrantSubjectsAsync(token);
+        await profile.AddUserAsync(Guest, [], token);
         foreach (string topic in workloads.Validated.Stage.Names.Topics)
         {
-            await workloads.Format.RegisterAsync(cluster, topic, token);
+            await workloads.Format.RegisterAsync(profile, topic, token);
             await client.Configs.AlterAsync(ConfigResourceType.Topic, topic, Validation, token);
         }
 

@@ -12,6 +12,7 @@ namespace Broker.Chaos.Harness.Soak;
 internal sealed class SoakReport(
     SoakWorkloads workloads,
     IReadOnlyList<Guard> guards,
+    IReadOnlyList<ISoakActivity> activities,
     IReadOnlyList<(string Meaning, long Count)> evidence,
     ResourceUse resources)
 {
@@ -62,6 +63,7 @@ internal sealed class SoakReport(
             new("workload-anomaly", "The report in a workload's folder has an anomaly", anomalies.Count, anomalies),
             new("write-not-refused", "An invalid or unauthorized write was accepted", accepted.Length, accepted),
             new("feature-unused", "The run did not exercise a feature", unused.Length, unused) { IsError = true },
+            .. activities.Select(activity => activity.Check),
             .. resources.Checks(),
         ];
     }

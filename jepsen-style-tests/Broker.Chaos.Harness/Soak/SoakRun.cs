@@ -1,6 +1,7 @@
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
+using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Harness.Soak.Resources;
 using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
@@ -30,13 +31,12 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         SoakReport results;
         await using (INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes))
         {
-            await using NodeCluster cluster =
-                new(_brokers, options.Nodes, network, options.Broker, settings: SoakCluster.Settings, isSecure: true);
-            SoakWorkloads workloads = new(cluster, _monitor, options);
-            Rig rig = new(cluster, network, workloads.Killable) { Store = new(_brokers) };
+            await using ProductionCluster profile = new(_brokers, network);
+            SoakWorkloads workloads = new(profile.Cluster, _monitor, options);
+            Rig rig = new(profile.Cluster, network, workloads.Killable) { Store = profile.Store };
             try
             {
-                results = await RunClusterAsync(rig, workloads, token);
+                results = await RunClusterAsync(profile, rig, workloads, token);
             }
             catch (Exception e) when (e is RequestException or UnreachableException or HttpRequestException)
             {
@@ -51,16 +51,24 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         return report;
     }
 
-    private async Task<SoakReport> RunClusterAsync(Rig rig, SoakWorkloads workloads, CancellationToken token)
+    private ISoakActivity[] Activities(ProductionCluster profile) =>
+    [
+        new StockFileCopy(profile),
+    ];
+
+    private async Task<SoakReport> RunClusterAsync(
+        ProductionCluster profile, Rig rig, SoakWorkloads workloads, CancellationToken token)
     {
         NodeCluster cluster = rig.Cluster;
-        await StartAsync(rig, token);
+        progress.Say($"starting {options.Nodes} brokers of {release ?? options.Broker[0]}; seed {options.Seed}");
+        await profile.StartAsync(release, SoakCluster.Settings, token);
         await workloads.PrepareAsync(areNew: false, token);
 
-        SoakFeatures features = new(cluster, workloads);
+        SoakFeatures features = new(profile, workloads);
+        ISoakActivity[] activities = Activities(profile);
         Drains drains = new(cluster, progress);
         BrokerCounters counters = new(cluster);
-        Evidence evidence = new(cluster, workloads, features.Guards, drains, counters);
+        Evidence evidence = new(cluster, workloads, features.Guards, activities, drains, counters);
         ResourceSampler sampler = new(cluster);
         FinalChecks final = new(cluster, _monitor, progress);
         TaskCompletionSource enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -88,8 +96,8 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         }
 
         await final.CompareReplicasAsync();
-        ResourceUse resources = new(sampler.Samples, steady, SoakCluster.MemoryLimit);
-        return new SoakReport(workloads, features.Guards, evidence.Counts(), resources);
+        ResourceUse resources = new(sampler.Samples, steady, ProductionCluster.MemoryLimit);
+        return new SoakReport(workloads, features.Guards, activities, evidence.Counts(), resources);
 
         IEnumerable<Func<CancellationToken, Task>> Clients()
         {
@@ -100,6 +108,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
                    from client in Load.ClientsOf(each.Workload, each.Stage, each.Clients)
                    select each.IsNew ? OnceEnabled(client) : client,
                 .. features.Guards.Select(guard => OnceEnabled(until => guard.RunAsync(new(_monitor, numbers), until))),
+                .. activities.Select(activity => OnceEnabled(activity.RunAsync)),
                 OnceEnabled(drains.RunAsync),
                 OnceEnabled(counters.RunAsync),
             ];
@@ -116,6 +125,8 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
             if (release is not null)
                 await new RollingUpgrade(cluster, workloads, _brokers).RunAsync(until);
             await features.EnableAsync(until);
+            foreach (ISoakActivity activity in activities)
+                await activity.PrepareAsync(until);
             enabled.SetResult();
             steady.From = sampler.Now;
             await InjectAsync(rig, workloads, until);
@@ -126,24 +137,9 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         Task ReadBackAsync()
         {
             progress.Say("running the final reads");
-            return Task.WhenAll(workloads.All.Select(each => each.Workload.ReadBackAsync(each.Stage, token)));
+            return Task.WhenAll(workloads.All.Select(each => each.Workload.ReadBackAsync(each.Stage, token))
+                .Concat(activities.Select(activity => activity.VerifyAsync(token))));
         }
-    }
-
-    private async Task StartAsync(Rig rig, CancellationToken token)
-    {
-        progress.Say($"starting {options.Nodes} brokers of {release ?? options.Broker[0]}; seed {options.Seed}");
-        foreach (Node node in rig.Cluster.Nodes)
-        {
-            SoakCluster.LimitMemory(node);
-            node.Executable = release is null ? options.Broker : [release];
-        }
-
-        if (release is null)
-            SoakCluster.AddNewSettings(rig.Cluster, rig.Store!);
-        await rig.Cluster.BootstrapAsync(token);
-        if (release is not null)
-            SoakCluster.AddNewSettings(rig.Cluster, rig.Store!);
     }
 
     private async Task InjectAsync(Rig rig, SoakWorkloads workloads, CancellationToken token)

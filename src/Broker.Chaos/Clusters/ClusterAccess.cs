@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Network;
 using Broker.Client;
@@ -57,6 +58,13 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
     public ProxyTls LoadTls() => new(
         [.. cluster.Nodes.Select(node => Certificates.LoadIdentity(FileNamed($"broker-{node.Id}.pem"), null, null))],
         Certificates.LoadTrust(FileNamed("ca.crt"), null));
+
+    public X509ChainPolicy LoadChainPolicy() => new()
+    {
+        TrustMode = X509ChainTrustMode.CustomRootTrust,
+        RevocationMode = X509RevocationMode.NoCheck,
+        CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(FileNamed("ca.crt")) },
+    };
 
     private ClientOptions OptionsOf(string user) => ClientOptions.For(cluster.Bootstrap) with
     {

@@ -10,6 +10,8 @@ namespace Broker.Chaos.Clusters;
 /// </summary>
 internal sealed partial class LaunchedProcess : IDisposable
 {
+    private const int SignalExit = 128;
+    private const int SigInt = 2;
     private const int SigKill = 9;
     private const int SigTerm = 15;
     private const int SigCont = 18;
@@ -27,6 +29,7 @@ internal sealed partial class LaunchedProcess : IDisposable
 
     private readonly Process _process;
     private volatile bool _waitsForGroup;
+    private volatile bool _isSignalled;
 
     /// <param name="command">The program and its arguments. No shell interprets them.</param>
     /// <param name="logFile">Both outputs are appended to it; null to inherit them.</param>
@@ -62,6 +65,15 @@ internal sealed partial class LaunchedProcess : IDisposable
     public Task<int> Exited { get; }
 
     public bool IsRunning => !Exited.IsCompleted;
+
+    /// <summary>Its exit code, if it exited before it was stopped or killed.</summary>
+    public int? OwnExit => IsRunning || _isSignalled ? null : Exited.Result;
+
+    /// <summary>Also the code of a crash during a stop, which ends the process with another signal.</summary>
+    public int? UnexpectedExit =>
+        !IsRunning && Exited.Result - SignalExit is > 0 and not (SigInt or SigKill or SigTerm)
+            ? Exited.Result
+            : OwnExit;
 
     /// <summary>Whether the kernel reports a process of its group as stopped by a signal.</summary>
     public bool IsPaused => Directory.GetDirectories("/proc").Any(folder => StateInGroup(folder) is "T" or "t");
@@ -160,6 +172,9 @@ internal sealed partial class LaunchedProcess : IDisposable
 
     private void Signal(int signal)
     {
+        if (IsRunning && signal is SigKill or SigTerm)
+            _isSignalled = true;
+
         // The group does not exist until setsid has run.
         if (IsRunning && SendSignal(-Id, signal) != 0)
             SendSignal(Id, signal);

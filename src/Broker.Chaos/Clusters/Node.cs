@@ -22,11 +22,13 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
 
     private readonly SemaphoreSlim _gate = new(1);
 
+    // The processes whose exits have not been examined yet.
+    private readonly List<LaunchedProcess> _unexamined = [];
+
     private readonly string _bootFile = Path.Combine(folder, $"broker-{id}.boot");
     private IReadOnlyList<string> _wrapping = [];
     private IReadOnlyList<string> _libraries = [];
     private LaunchedProcess? _process;
-    private bool _isEndedByUs;
 
     public int Id => id;
 
@@ -58,7 +60,19 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
     public int? ProcessId => _process is { IsRunning: true } running ? running.Id : null;
 
     /// <summary>The exit code of a broker that ended without being told to; null where none did.</summary>
-    public int? EndedByItself => _process is { IsRunning: false } ended && !_isEndedByUs ? ended.Exited.Result : null;
+    public int? EndedByItself => _process?.OwnExit;
+
+    /// <summary>Describes each unexpected exit once, even if the broker has been restarted since.</summary>
+    public IReadOnlyList<string> TakeUnexpectedExits()
+    {
+        lock (_unexamined)
+        {
+            List<LaunchedProcess> ended = _unexamined.FindAll(each => !each.IsRunning);
+            _unexamined.RemoveAll(ended.Contains);
+            return [.. ended.Select(each => each.UnexpectedExit).OfType<int>()
+                .Select(code => $"broker {id} exited unexpectedly with code {code}")];
+        }
+    }
 
     /// <summary>Adds the settings that its configuration file lacks, from the next start on.</summary>
     public void AddSettings(IEnumerable<KeyValuePair<string, string>> added)
@@ -78,7 +92,8 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
                 LogFile,
                 BrokerSettings.RemovedVariables());
             network.OnStarted(id, _process.Id);
-            _isEndedByUs = false;
+            lock (_unexamined)
+                _unexamined.Add(_process);
         }
 
         return Task.CompletedTask;
@@ -91,7 +106,6 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
     {
         if (IsRunning)
         {
-            _isEndedByUs = true;
             await _process!.KillAsync();
             OnStopped?.Invoke();
         }
@@ -108,7 +122,6 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
             return;
         }
 
-        _isEndedByUs = true;
         if (!await _process!.StopAsync(StopLimit))
         {
             throw new ClusterException($"broker {id} did not exit within {StopLimit.TotalSeconds} s of SIGTERM");
@@ -147,7 +160,6 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
 
     public void Dispose()
     {
-        _isEndedByUs = true;
         _process?.Dispose();
         _gate.Dispose();
     }

@@ -21,8 +21,10 @@ internal sealed class NodeCluster : IAsyncDisposable
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly ClusterAccess? _access;
-    private readonly HttpClient _requests =
-        new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
+    private readonly bool _usesHttps;
+
+    // Lazy, because the certificates do not exist before the first start.
+    private readonly Lazy<HttpClient> _requests;
 
     /// <param name="folder">For configurations, logs and data; it has to be there.</param>
     /// <param name="count">How many brokers.</param>
@@ -42,6 +44,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         Executable = executable;
         _access = isSecure ? new ClusterAccess(this, Path.Combine(folder, "tls")) : null;
+        _usesHttps = isSecure && settings?.GetValueOrDefault("http.ssl.enable") == "true";
+        _requests = new(() => CreateHttpClient(TimeSpan.FromSeconds(_usesHttps ? 10 : 2)));
         Nodes = [.. Enumerable.Range(1, count).Select(id => new Node(id, folder, network, executable))];
         foreach (Node node in Nodes)
         {
@@ -65,6 +69,29 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     /// <summary>Null unless the cluster is secure. Call it after <see cref="BootstrapAsync"/>.</summary>
     public ProxyTls? LoadTls() => _access?.LoadTls();
+
+    public Uri UrlOf(HostAndPort address, string path) => new($"{(_usesHttps ? "https" : "http")}://{address}/{path}");
+
+    /// <summary>A client that trusts the brokers' certificates.</summary>
+    public HttpClient CreateHttpClient(TimeSpan timeout)
+    {
+        SocketsHttpHandler handler = new() { UseProxy = false };
+        handler.SslOptions.CertificateChainPolicy = _usesHttps ? _access!.LoadChainPolicy() : null;
+        return new(handler) { Timeout = timeout };
+    }
+
+    /// <exception cref="ClusterException">A broker has exited unexpectedly since the last call.</exception>
+    public void ThrowIfAnyExited()
+    {
+        string[] exits =
+        [
+            .. from node in Nodes
+               from exit in node.TakeUnexpectedExits()
+               select $"{exit}; {LaunchedProcess.Tail(node.LogFile)}",
+        ];
+        if (exits.Length > 0)
+            throw new ClusterException(string.Join('\n', exits));
+    }
 
     /// <summary>Adds an AMQP listener to each broker's configuration, and returns their addresses.</summary>
     public IReadOnlyList<HostAndPort> EnableAmqp()
@@ -138,7 +165,8 @@ internal sealed class NodeCluster : IAsyncDisposable
             node.Dispose();
         }
 
-        _requests.Dispose();
+        if (_requests.IsValueCreated)
+            _requests.Value.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -147,7 +175,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         try
         {
-            string text = await _requests.GetStringAsync($"http://{node.Addresses.Http}/metrics");
+            string text = await _requests.Value.GetStringAsync(UrlOf(node.Addresses.Http, "metrics"));
 
             // A line has the name, possibly labels, the value, and possibly a timestamp.
             return text.Split('\n').Where(line => line.Split('{', ' ')[0] == metric)
@@ -164,7 +192,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         try
         {
-            using HttpResponseMessage answer = await _requests.GetAsync($"http://{node.Addresses.Http}/health/ready");
+            using HttpResponseMessage answer =
+                await _requests.Value.GetAsync(UrlOf(node.Addresses.Http, "health/ready"));
             return answer.StatusCode == HttpStatusCode.OK;
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)

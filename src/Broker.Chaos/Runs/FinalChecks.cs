@@ -23,6 +23,8 @@ internal sealed class FinalChecks(NodeCluster cluster, RunMonitor monitor, Progr
     {
         progress.Say("comparing the replicas");
         await cluster.StopAsync();
+        foreach (Node node in cluster.Nodes)
+            Observer.RecordExits(node, monitor);
         (int code, string output) = await Tool.TryAsync(
             cluster.Executable[0],
             [.. cluster.Executable.Skip(1), "log", "verify", .. cluster.Nodes.Select(node => node.Data)]);

@@ -40,18 +40,21 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
             node.OnStopped = null;
     }
 
+    public static void RecordExits(Node node, IRecorder recorder)
+    {
+        Told broker = new($"broker {node.Id}");
+        foreach (string exit in node.TakeUnexpectedExits())
+            recorder.Record(Operation.Nemesis, OperationType.Info, Functions.Ended, broker, $"{exit}; see its log");
+    }
+
     private void Record(string function, int broker) =>
         recorder.Record(Operation.Nemesis, OperationType.Info, function, new Told($"{broker}"));
 
     private async Task ReviveAsync(Node node)
     {
-        if (node.EndedByItself is { } code)
-        {
-            string what = $"broker {node.Id} exited unexpectedly with code {code}; see its log";
-            recorder.Record(
-                Operation.Nemesis, OperationType.Info, Functions.Ended, new Told($"broker {node.Id}"), what);
+        RecordExits(node, recorder);
+        if (node.EndedByItself is not null)
             await node.StartAsync();
-        }
     }
 
     private async Task LookAtLeadersAsync()
