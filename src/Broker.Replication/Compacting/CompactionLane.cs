@@ -23,8 +23,7 @@ internal sealed class CompactionLane : IDisposable
     private readonly TimeSpan _interval;
     private readonly TimeSpan _shortInterval;
     private readonly ByteThrottle _pace;
-    private readonly ILoop _loop;
-    private readonly ITimer _wake;
+    private readonly SteppedLoop _loop;
     private readonly CancellationTokenSource _ended = new();
 
     /// <summary>The logs that were compacted or skipped since the lane was last idle.</summary>
@@ -50,8 +49,8 @@ internal sealed class CompactionLane : IDisposable
         _shortInterval = _interval < options.FullDiskRetry ? _interval : options.FullDiskRetry;
         _pace = new ByteThrottle(options.CompactionBytesPerSecond, services.Time);
         _restedAt = services.Time.GetTimestamp();
-        _loop = scheduler.CreateLoop("compaction", LoopKind.Disk, Round);
-        _wake = services.Time.CreateTimer(_ => _loop.Signal(), null, _interval, Timeout.InfiniteTimeSpan);
+        _loop = new SteppedLoop("compaction", scheduler, services.Time, StepIfDue, services.Fatal);
+        _loop.SignalAfter(_interval);
     }
 
     /// <summary>Sets the throttle. Any thread.</summary>
@@ -64,22 +63,14 @@ internal sealed class CompactionLane : IDisposable
     {
         _ended.Cancel();
         _loop.Dispose();
-        _wake.Dispose();
     }
 
-    private void Round()
+    private TimeSpan StepIfDue()
     {
-        try
-        {
-            TimeSpan wait;
-            while ((wait = Due()) == TimeSpan.Zero)
-                Step();
-            _wake.Change(wait, Timeout.InfiniteTimeSpan);
-        }
-        catch (Exception failure)
-        {
-            _services.Fatal(failure);
-        }
+        TimeSpan wait = Due();
+        if (wait == TimeSpan.Zero)
+            Step();
+        return wait;
     }
 
     /// <summary>The delay until the next step; infinite while the loop waits for a signal.</summary>

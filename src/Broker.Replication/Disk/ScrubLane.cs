@@ -22,7 +22,6 @@ internal sealed class ScrubLane : IDisposable
     private const long LeastCost = 4 << 10;
 
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(1);
 
     private readonly ScrubTargets _targets;
     private readonly VoteJournal _votes;
@@ -31,8 +30,7 @@ internal sealed class ScrubLane : IDisposable
     private readonly ILogger _log;
     private readonly TimeSpan _interval;
     private readonly ByteThrottle _pace;
-    private readonly ILoop _loop;
-    private readonly ITimer _wake;
+    private readonly SteppedLoop _loop;
     private long _begun;
     private TimeSpan _rest;
     private Queue<PartitionId>? _left;
@@ -56,32 +54,21 @@ internal sealed class ScrubLane : IDisposable
         _pace = new ByteThrottle(options.ScrubBytesPerSecond, services.Time);
         _begun = services.Time.GetTimestamp();
         _rest = _interval < FirstDelay ? _interval : FirstDelay;
-        _loop = scheduler.CreateLoop("scrub", LoopKind.Disk, Round);
-        _wake = services.Time.CreateTimer(_ => _loop.Signal(), null, _rest, Timeout.InfiniteTimeSpan);
+        _loop = new SteppedLoop("scrub", scheduler, services.Time, StepIfDue, services.Fatal);
+        _loop.SignalAfter(_rest);
     }
 
     /// <summary>Sets the throttle. Any thread.</summary>
     public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
 
-    public void Dispose()
-    {
-        _loop.Dispose();
-        _wake.Dispose();
-    }
+    public void Dispose() => _loop.Dispose();
 
-    private void Round()
+    private TimeSpan StepIfDue()
     {
-        try
-        {
-            TimeSpan wait;
-            while ((wait = Due()) == TimeSpan.Zero)
-                Step();
-            _wake.Change(wait < LongestSleep ? wait : LongestSleep, Timeout.InfiniteTimeSpan);
-        }
-        catch (Exception failure)
-        {
-            _services.Fatal(failure);
-        }
+        TimeSpan wait = Due();
+        if (wait == TimeSpan.Zero)
+            Step();
+        return wait;
     }
 
     private TimeSpan Due()

@@ -138,12 +138,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     public bool IsMaintenanceDue => _isDue;
 
     /// <summary>DISK. Returns true once after the log start moved, so that segments can be deleted.</summary>
-    public bool TakeMaintenance()
-    {
-        bool was = _isDue;
-        _isDue = false;
-        return was;
-    }
+    public bool TakeMaintenance() => _isDue && Interlocked.Exchange(ref _isDue, false);
 
     /// <summary>
     /// How many more bytes of proposals may be appended now. A group with nothing unwritten may overdraw the budget, so

@@ -132,12 +132,15 @@ internal sealed class GroupOpening(GroupContext context, ReplicaHostEnvironment 
         string parent = Path.GetDirectoryName(path)
             ?? throw new StorageException($"{path} has no parent directory");
         MakeDirectory(parent, lane);
-        files.CreateDirectory(path);
-        lane.AddDirectory(parent);
 
         // If another lane reopens the directory before this lane's round, that lane must flush the parent itself.
         lock (_durable)
+        {
+            files.CreateDirectory(path);
             _durable.Remove(parent);
+        }
+
+        lane.AddDirectory(parent);
     }
 
     // An existing directory entry may be only in the page cache, if the process that created it crashed.

@@ -17,6 +17,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     private readonly Lock _gate = new();
     private readonly List<IPeerConnection> _open = [];
     private readonly List<PeerChannel> _channels = [];
+    private readonly List<PeerChannel> _mainChannels = [];
     private int _handshakes;
     private bool _stopped;
 
@@ -137,15 +138,34 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
 
         directory.Messages?.SessionChanged(greeted.From);
         var channel = new PeerChannel(connection, greeted.From, context, this);
-        context.Inbound[greeted.From.Broker] = channel.Activity;
+        lock (_gate)
+        {
+            _mainChannels.Add(channel);
+            context.Inbound[greeted.From.Broker] = channel.Activity;
+        }
+
         try
         {
             await RunAsync(channel);
         }
         finally
         {
-            context.Inbound.TryRemove(KeyValuePair.Create(greeted.From.Broker, channel.Activity));
+            RemoveInbound(channel);
             directory.Messages?.SessionChanged(greeted.From);
+        }
+    }
+
+    // The handshake of a connection that its dialer has given up can finish after that of its successor.
+    private void RemoveInbound(PeerChannel ended)
+    {
+        BrokerId peer = ended.Remote.Broker;
+        lock (_gate)
+        {
+            _mainChannels.Remove(ended);
+            if (_mainChannels.FindLast(each => each.Remote.Broker == peer) is { } open)
+                context.Inbound[peer] = open.Activity;
+            else
+                context.Inbound.TryRemove(peer, out _);
         }
     }
 

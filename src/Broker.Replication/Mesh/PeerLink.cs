@@ -156,7 +156,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
         _known = remote;
         (_failure, _fellSilent, _hadSession) = (null, false, true);
         var channel = new PeerChannel(connection, remote, _context, this);
-        _channel = channel;
+
+        // With a fence, so that either this thread sees the stop, or the stopping thread sees the channel.
+        Interlocked.Exchange(ref _channel, channel);
         if (_stop.IsCancellationRequested)
             await channel.CloseAsync();
 

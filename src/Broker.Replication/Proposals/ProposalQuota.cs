@@ -10,7 +10,7 @@ internal sealed class ProposalQuota(int mostProposals, long mostBytes)
     {
         int count = Interlocked.Increment(ref _count);
         long sum = Interlocked.Add(ref _bytes, bytes);
-        if (count <= mostProposals && (sum <= mostBytes || count == 1))
+        if (count <= mostProposals && (sum <= mostBytes || sum == bytes))
             return true;
 
         Give(bytes);

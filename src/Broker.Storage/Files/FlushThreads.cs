@@ -26,6 +26,9 @@ internal sealed class FlushThreads : IDisposable
 
         try
         {
+            if (_stopping)
+                return false;
+
             int workers = Math.Min(_count, files.Count - 1);
             EnsureStarted();
             _files = files;
@@ -50,7 +53,9 @@ internal sealed class FlushThreads : IDisposable
 
     public void Dispose()
     {
-        _stopping = true;
+        // A flush in flight would otherwise wait for ever for threads that have ended.
+        lock (_turn)
+            _stopping = true;
         if (_threads.Length > 0)
             _wake.Release(_threads.Length);
         foreach (Thread thread in _threads)

@@ -32,6 +32,10 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
                     return outcome;
                 if (request.MemoryOnly)
                     return ReadOutcome.NotInMemory;
+
+                // Its unwritten entries are gone, and its file names may belong to a successor.
+                if (state.IsClosed)
+                    return into.Entries > 0 ? ReadOutcome.Ok : ReadOutcome.Damaged;
                 plan = PlanPiece(request, into);
             }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Broker.Interleaving.Scheduling;
 
@@ -137,6 +138,9 @@ public static class Substitutes
 
     [Replaces(typeof(TimeProvider))]
     public static TimeProvider GetSystem() => Self.Scheduler.Time;
+
+    [Replaces(typeof(Stopwatch))]
+    public static long GetTimestamp() => (long)(Self.Scheduler.Time.Elapsed.TotalSeconds * Stopwatch.Frequency);
 
     [Replaces(typeof(Random))]
     public static Random GetShared() => Self.Scheduler.Random;

@@ -29,6 +29,11 @@ internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
     /// <summary>Gets the path of a file that is about to be flushed, and may block or throw.</summary>
     public Action<string>? BeforeFlush { get; set; }
 
+    /// <summary>Gets the path of a directory that was just created, and may block.</summary>
+    public Action<string>? DirectoryCreated { get; set; }
+
+    public Action<string>? DirectoryFlushed { get; set; }
+
     /// <summary>When it completes, nothing that the process still does reaches a file.</summary>
     public Task TakeAwayAsync()
     {
@@ -42,7 +47,11 @@ internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
 
     public bool DirectoryExists(string path) => Do(() => inner.DirectoryExists(path));
 
-    public void CreateDirectory(string path) => Do(() => inner.CreateDirectory(path));
+    public void CreateDirectory(string path)
+    {
+        Do(() => inner.CreateDirectory(path));
+        DirectoryCreated?.Invoke(path);
+    }
 
     public IReadOnlyList<string> ListFiles(string directory) => Do(() => inner.ListFiles(directory));
 
@@ -54,7 +63,11 @@ internal sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
 
     public void DeleteDirectory(string path) => Do(() => inner.DeleteDirectory(path));
 
-    public void FlushDirectory(string path) => Do(() => inner.FlushDirectory(path));
+    public void FlushDirectory(string path)
+    {
+        Do(() => inner.FlushDirectory(path));
+        DirectoryFlushed?.Invoke(path);
+    }
 
     public void FlushFiles(IReadOnlyList<IFile> files)
     {
