@@ -5,11 +5,7 @@ namespace Broker.Replication;
 /// <content>The steps that make an idle log compactable.</content>
 internal sealed partial class GroupOwner
 {
-    public void CheckpointForCompaction()
-    {
-        if (!_stopped)
-            _ = TakeCheckpoint();
-    }
+    public void CheckpointForCompaction() => _ = TakeCheckpoint();
 
     /// <summary>Appends a no-op. Each replica that writes it first rolls its active segment, if that is due.</summary>
     public void RollAgedSegments()

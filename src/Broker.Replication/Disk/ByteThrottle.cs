@@ -6,9 +6,14 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class ByteThrottle(long bytesPerSecond, TimeProvider time)
 {
+    /// <summary>Callers retry within this time after a delay has ended.</summary>
+    public static readonly TimeSpan RetryGap = TimeSpan.FromSeconds(2);
+
     private long _rate = bytesPerSecond;
     private long _allowance = Math.Max(bytesPerSecond / 10, 1);
     private long _last = time.GetTimestamp();
+    private long _limitedSince;
+    private (long At, TimeSpan Delay)? _lastDelay;
 
     /// <summary>Any thread. Takes effect at the next call of <see cref="Wait"/>.</summary>
     public long BytesPerSecond
@@ -23,9 +28,21 @@ internal sealed class ByteThrottle(long bytesPerSecond, TimeProvider time)
         get
         {
             Refill();
-            return _allowance > 0 ? TimeSpan.Zero : TimeSpan.FromSeconds((1.0 - _allowance) / BytesPerSecond);
+            if (_allowance > 0)
+                return TimeSpan.Zero;
+
+            long now = time.GetTimestamp();
+            if (!IsLimiting)
+                _limitedSince = now;
+            _lastDelay = (now, TimeSpan.FromSeconds((1.0 - _allowance) / BytesPerSecond));
+            return _lastDelay.Value.Delay;
         }
     }
+
+    /// <summary>For how long <see cref="Wait"/> has kept returning delays.</summary>
+    public TimeSpan LimitedFor => IsLimiting ? time.GetElapsedTime(_limitedSince) : TimeSpan.Zero;
+
+    private bool IsLimiting => _lastDelay is var (at, delay) && time.GetElapsedTime(at) <= delay + RetryGap;
 
     public void Spent(long bytes) => _allowance -= bytes;
 

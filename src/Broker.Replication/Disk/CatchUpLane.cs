@@ -7,21 +7,28 @@ namespace Broker.Replication;
 
 /// <summary>
 /// Serves lagging followers whose entries are no longer in memory: reads them from disk and sends them on the bulk
-/// lane. Reads are serial and throttled, so that they delay neither heartbeats nor producers. A read that does not fit
-/// in the queue is dropped, and its group retries. Snapshot segments are read here too.
+/// lane. Followers and snapshot chunks take turns. A throttle protects the producers: it limits how fast the lag
+/// shrinks or, as a hard limit, all reads. All members: any thread.
 /// </summary>
 internal sealed class CatchUpLane : IDisposable
 {
+    private static readonly TimeSpan CongestionPause = TimeSpan.FromMilliseconds(5);
+
     private readonly PeerMesh _mesh;
     private readonly ILogger _log;
     private readonly LaneServices _services;
-    private readonly ByteThrottle _pace;
-    private readonly int _most;
-    private readonly ILoop _loop;
-    private readonly ITimer _wake;
+    private readonly int _maxChunks;
+    private readonly SteppedLoop[] _readers;
     private readonly Lock _gate = new();
-    private readonly Queue<Action> _wanted = new();
-    private readonly LogSlices _slices = new();
+    private readonly ByteThrottle _throttle;
+    private readonly Queue<Action> _chunks = new();
+    private readonly Queue<CatchUpStream> _ready = new();
+
+    /// <summary>The streams whose connection had no space for another append.</summary>
+    private readonly List<CatchUpStream> _congested = [];
+    private long _congestedAt;
+    private bool _isChunksTurn;
+    private volatile bool _isHardLimit;
 
     public CatchUpLane(
         PeerMesh mesh, ReplicaHostOptions options, IScheduler scheduler, LaneServices services, ILogger log)
@@ -29,111 +36,147 @@ internal sealed class CatchUpLane : IDisposable
         _mesh = mesh;
         _log = log;
         _services = services;
-        _most = options.MaxCatchUpReads;
-        _pace = new ByteThrottle(options.CatchUpBytesPerSecond, services.Time);
+        _maxChunks = options.MaxCatchUpReads;
+        _isHardLimit = options.IsCatchUpLimitHard;
+        _throttle = new ByteThrottle(options.CatchUpBytesPerSecond, services.Time);
         Quota = new ReplicationQuota(services.Time);
-        _loop = scheduler.CreateLoop("catch-up", LoopKind.Disk, Round);
-        _wake = services.Time.CreateTimer(
-            _ => _loop.Signal(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+
+        // As many threads as write the logs, or the writes could outrun them.
+        _readers = [.. Enumerable.Range(0, options.DiskLoops).Select(NewReader)];
+
+        SteppedLoop NewReader(int number)
+        {
+            var slices = new LogSlices();
+            return new($"catch-up-{number}", scheduler, services.Time, () => Step(number, slices), services.Fatal);
+        }
     }
 
     public ReplicationQuota Quota { get; }
 
-    private readonly record struct Wanted(GroupOwner Owner, RaftMessage Message, int Truncations);
-
-    /// <summary>OWNER. Returns false if the queue is full.</summary>
-    public bool TryAdd(GroupOwner owner, in RaftMessage message)
+    public bool IsHardLimit
     {
-        lock (_gate)
+        get => _isHardLimit;
+        set => _isHardLimit = value;
+    }
+
+    /// <summary>For how long a hard limit has been delaying reads.</summary>
+    public TimeSpan LimitedFor
+    {
+        get
         {
-            if (_wanted.Count >= _most)
-                return false;
-
-            var wanted = new Wanted(owner, message, owner.Log.Log.Truncations);
-            _wanted.Enqueue(() => ReadAndSend(wanted));
+            lock (_gate)
+                return _isHardLimit ? _throttle.LimitedFor : TimeSpan.Zero;
         }
+    }
 
-        _loop.Signal();
-        return true;
+    public void Add(CatchUpStream stream, in CatchUpRead read)
+    {
+        if (!stream.Add(read))
+            return;
+
+        lock (_gate)
+            _ready.Enqueue(stream);
+        _readers[0].Signal();
     }
 
     /// <summary>
-    /// Any thread. Runs another read for a peer, through the same queue and throttle. Returns null if nothing could be
-    /// read, or the queue is full.
+    /// Reads a snapshot's chunk under the same throttle. Returns null if nothing could be read, or too many wait.
     /// </summary>
     public Task<ReadOnlyMemory<byte>?> ReadAsync(PartitionId id, Func<ReadOnlyMemory<byte>?> read)
     {
-        var answer = new TaskCompletionSource<ReadOnlyMemory<byte>?>(
+        var result = new TaskCompletionSource<ReadOnlyMemory<byte>?>(
             TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (_wanted.Count >= _most)
+            if (_chunks.Count >= _maxChunks)
                 return Task.FromResult<ReadOnlyMemory<byte>?>(null);
 
-            _wanted.Enqueue(() => answer.SetResult(Read(id, read)));
+            _chunks.Enqueue(() => result.SetResult(Read(id, read)));
         }
 
-        _loop.Signal();
-        return answer.Task;
+        _readers[0].Signal();
+        return result.Task;
     }
 
-    /// <summary>Sets the throttle. Any thread.</summary>
-    public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
+    /// <summary>Sets the throttle.</summary>
+    public void Pace(long bytesPerSecond) => _throttle.BytesPerSecond = bytesPerSecond;
 
-    public void Dispose()
-    {
-        _loop.Dispose();
-        _wake.Dispose();
-    }
+    public void Dispose() => Array.ForEach(_readers, reader => reader.Dispose());
 
-    private void Round()
+    private TimeSpan Step(int reader, LogSlices slices)
     {
-        try
+        Action? chunk = null;
+        CatchUpStream? stream = null;
+        bool hasMore;
+        lock (_gate)
         {
-            ReadAll();
-        }
-        catch (Exception failure)
-        {
-            _services.Fatal(failure);
-        }
-    }
-
-    private void ReadAll()
-    {
-        while (true)
-        {
-            TimeSpan wait = _pace.Wait;
-            if (wait > TimeSpan.Zero)
+            if (_congested.Count > 0 && _services.Time.GetElapsedTime(_congestedAt) >= CongestionPause)
             {
-                _wake.Change(wait, Timeout.InfiniteTimeSpan);
-                return;
+                _congested.ForEach(_ready.Enqueue);
+                _congested.Clear();
             }
 
-            Action read;
+            if (_ready.Count + _chunks.Count == 0)
+                return _congested.Count > 0 ? CongestionPause : Timeout.InfiniteTimeSpan;
+            if (_throttle.Wait is var wait && wait > TimeSpan.Zero)
+                return wait;
+
+            _isChunksTurn = _chunks.Count > 0 && (_ready.Count == 0 || !_isChunksTurn);
+            if (_isChunksTurn)
+                chunk = _chunks.Dequeue();
+            else
+                stream = _ready.Dequeue();
+            hasMore = _ready.Count + _chunks.Count > 0;
+        }
+
+        if (hasMore)
+            _readers[(reader + 1) % _readers.Length].Signal();
+        chunk?.Invoke();
+        if (stream is not null)
+            Serve(stream, slices);
+        return TimeSpan.Zero;
+    }
+
+    private void Serve(CatchUpStream stream, LogSlices slices)
+    {
+        PeerChannel? channel = _mesh.BulkChannel(stream.Peer);
+        if (channel is { IsCongested: true })
+        {
             lock (_gate)
             {
-                if (!_wanted.TryDequeue(out read!))
-                    return;
+                if (_congested.Count == 0)
+                    _congestedAt = _services.Time.GetTimestamp();
+                _congested.Add(stream);
             }
 
-            read();
+            return;
         }
+
+        // The follower would reject the appends after a missing one. The leader sends them again.
+        if (stream.TryTake(out CatchUpRead read) && (channel is null || !ReadAndSend(stream, read, channel, slices)))
+            stream.Clear();
+        if (!stream.EndTurn())
+            return;
+
+        lock (_gate)
+            _ready.Enqueue(stream);
     }
 
-    private void ReadAndSend(in Wanted wanted)
+    private bool ReadAndSend(CatchUpStream stream, in CatchUpRead read, PeerChannel channel, LogSlices slices)
     {
         try
         {
-            Send(wanted);
+            return Send(stream, read, channel, slices);
         }
         catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
         {
             // The log was closed meanwhile, or is corrupt. It reports corruption itself.
-            Failed(wanted, failure.Message);
+            Failed(stream, read.Message, failure.Message);
+            return false;
         }
         finally
         {
-            _slices.Clear();
+            slices.Clear();
         }
     }
 
@@ -142,7 +185,8 @@ internal sealed class CatchUpLane : IDisposable
         try
         {
             ReadOnlyMemory<byte>? found = read();
-            Spent(found?.Length ?? 0);
+            int bytes = found?.Length ?? 0;
+            Spent(bytes, gain: bytes);
             return found;
         }
         catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
@@ -152,32 +196,39 @@ internal sealed class CatchUpLane : IDisposable
         }
     }
 
-    private void Send(in Wanted wanted)
+    private bool Send(CatchUpStream stream, in CatchUpRead read, PeerChannel channel, LogSlices slices)
     {
-        RaftMessage message = wanted.Message;
+        (RaftMessage message, PartitionLog log) = (read.Message, stream.Owner.Log.Log);
         LogIndex from = message.PrevIndex + 1;
-        ReadOutcome outcome = wanted.Owner.Log.Log.ReadFrames(
-            from, message.LastIndex, int.MaxValue, wanted.Truncations, _slices);
-        if (outcome != ReadOutcome.Ok || _slices.LastIndex != message.LastIndex)
+        bool isInMemory = log.IsInMemory(from);
+        ReadOutcome outcome = log.ReadFrames(from, message.LastIndex, int.MaxValue, read.Truncations, slices);
+        if (outcome != ReadOutcome.Ok || slices.LastIndex != message.LastIndex)
         {
             if (outcome == ReadOutcome.Damaged)
-                Failed(wanted, outcome.ToString());
-            return;
+                Failed(stream, message, outcome.ToString());
+            return false;
         }
 
         PeerFrame frame = _mesh.Context.Frames.Begin(PeerFrameKind.Entries);
-        GroupMessageCodec.Write(frame, wanted.Owner.Id, message, senderIsFull: false);
-        _slices.AddTo(frame);
-        Spent(frame.Length);
-        _mesh.Send(message.To, frame.Seal(), PeerLane.Bulk);
+        GroupMessageCodec.Write(frame, stream.Owner.Id, message, senderIsFull: false);
+        slices.AddTo(frame);
+        long gain = stream.Gain(frame.PayloadLength);
+        if (!isInMemory)
+            Spent(frame.Length, gain);
+        if (!channel.TrySend(frame.Seal(), isData: true))
+            return false;
+
+        stream.Sent(channel);
+        return true;
     }
 
-    private void Spent(long bytes)
+    private void Spent(long bytes, long gain)
     {
-        _pace.Spent(bytes);
+        lock (_gate)
+            _throttle.Spent(_isHardLimit ? bytes : gain);
         _services.Metrics.CountCaughtUp(bytes);
     }
 
-    private void Failed(in Wanted wanted, string reason) => _log.CatchUpFailed(
-        wanted.Owner.Id, wanted.Message.PrevIndex + 1, wanted.Message.LastIndex, wanted.Message.To, reason);
+    private void Failed(CatchUpStream stream, in RaftMessage message, string reason) =>
+        _log.CatchUpFailed(stream.Owner.Id, message.PrevIndex + 1, message.LastIndex, message.To, reason);
 }

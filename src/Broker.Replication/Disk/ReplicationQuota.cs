@@ -14,11 +14,26 @@ public sealed class ReplicationQuota(TimeProvider time)
     private readonly Dictionary<BrokerId, ByteThrottle> _leaders = [];
     private readonly Dictionary<BrokerId, ByteThrottle> _followers = [];
 
+    /// <summary>The debt of a low rate lasts long after that rate is removed.</summary>
+    private long? _refusedAt;
+
     /// <summary>The bytes per second for a replica that leads; null if it is not throttled.</summary>
     public Func<PartitionId, BrokerId, long?> LeaderRate { get; set; } = (_, _) => null;
 
     /// <summary>The bytes per second for a replica that follows; null if it is not throttled.</summary>
     public Func<PartitionId, BrokerId, long?> FollowerRate { get; set; } = (_, _) => null;
+
+    /// <summary>For how long some budget has kept refusing transfers.</summary>
+    public TimeSpan LimitedFor
+    {
+        get
+        {
+            lock (_gate)
+                return _refusedAt is { } at && time.GetElapsedTime(at) <= ByteThrottle.RetryGap ? Longest() : default;
+
+            TimeSpan Longest() => _leaders.Values.Concat(_followers.Values).Max(budget => budget.LimitedFor);
+        }
+    }
 
     /// <summary>Charges a transfer to the budgets that apply, unless one of them is used up.</summary>
     public bool TryCharge(PartitionId partition, BrokerId leader, BrokerId follower, long bytes)
@@ -29,7 +44,10 @@ public sealed class ReplicationQuota(TimeProvider time)
             ByteThrottle? sending = BudgetOf(_leaders, leader, leaderRate);
             ByteThrottle? receiving = BudgetOf(_followers, follower, followerRate);
             if (sending?.Wait > TimeSpan.Zero || receiving?.Wait > TimeSpan.Zero)
+            {
+                _refusedAt = time.GetTimestamp();
                 return false;
+            }
 
             sending?.Spent(bytes);
             receiving?.Spent(bytes);

@@ -12,11 +12,29 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
     /// <summary>For the followers that ever got a large append.</summary>
     private AppendRoute[] _routes = [];
 
+    /// <summary>For the followers whose appends go through the catch-up lane.</summary>
+    private CatchUpStream[] _streams = [];
+
     public bool HasRefused => _refused.Count > 0;
 
     /// <inheritdoc cref="AppendRoute.Admit"/>
     public bool Admit(BrokerId peer, long bytes)
     {
+        if (StreamTo(peer) is { } stream && owner.Core.Progress(peer) is { } progress)
+        {
+            if (StaysInLane(stream, progress))
+            {
+                // Further appends may be admitted before this one is sent.
+                stream.HasReachedLogEnd = false;
+                return true;
+            }
+
+            // An append on another connection would overtake those in the lane.
+            if (progress.State == ProgressState.Replicate && progress.Match + 1 < progress.Next && stream.IsInTransit)
+                return false;
+            End(stream);
+        }
+
         bool isLarge = bytes > context.Options.LargeAppendBytes;
         AppendRoute? route = RouteTo(peer);
         if (route is null && isLarge)
@@ -25,7 +43,8 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
     }
 
     /// <inheritdoc cref="AppendRoute.IsInTransit"/>
-    public bool IsInTransit(BrokerId peer) => RouteTo(peer)?.IsInTransit == true;
+    public bool IsInTransit(BrokerId peer) =>
+        RouteTo(peer)?.IsInTransit == true || StreamTo(peer)?.IsInTransit == true;
 
     public void Send(in RaftMessage message, bool isFull)
     {
@@ -34,18 +53,30 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
             return;
 
         LogSlices slices = owner.Loop.Slices;
-        ReadOutcome outcome = owner.Log.Log.TryReadFramesFromMemory(
-            message.PrevIndex + 1, message.LastIndex, int.MaxValue, slices);
-        bool sent = outcome switch
-        {
-            ReadOutcome.Ok => SendFrame(message, slices, isFull),
-            ReadOutcome.NotInMemory => context.CatchUp.TryAdd(owner, message),
-            _ => false,
-        };
-        slices.Clear();
-        if (!sent && !_refused.Contains(message.To))
+        ReadOutcome outcome = StreamTo(message.To) is null
+            ? owner.Log.Log.TryReadFramesFromMemory(message.PrevIndex + 1, message.LastIndex, int.MaxValue, slices)
+            : ReadOutcome.NotInMemory;
+        if (outcome == ReadOutcome.NotInMemory)
+            SendThroughLane(message);
+        else if (!(outcome == ReadOutcome.Ok && SendFrame(message, slices, isFull)) && !_refused.Contains(message.To))
             _refused.Add(message.To);
+        slices.Clear();
     }
+
+    /// <summary>Call when the log has grown by this many bytes.</summary>
+    public void Written(long bytes)
+    {
+        foreach (CatchUpStream stream in _streams)
+        {
+            if (owner.Core.Progress(stream.Peer) is not { } progress)
+                End(stream);
+            else if (progress.State == ProgressState.Replicate)
+                stream.Credit(bytes);
+        }
+    }
+
+    /// <summary>Call when the leadership ends.</summary>
+    public void EndCatchUp() => Array.ForEach(_streams, End);
 
     /// <summary>
     /// Probes the peers whose entries could not be sent. This waits for the next tick, because a queue was full.
@@ -55,6 +86,36 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
         foreach (BrokerId peer in _refused)
             core.PeerSession(peer);
         _refused.Clear();
+    }
+
+    // A follower that left the lane at the start of the tail cache would fall out of it again while the lane drains.
+    private bool StaysInLane(CatchUpStream stream, in ReplicaProgress progress) =>
+        !owner.Log.Log.IsInMemory(progress.Next)
+        || (progress.State == ProgressState.Replicate && !stream.HasReachedLogEnd);
+
+    private void SendThroughLane(in RaftMessage message)
+    {
+        if (StreamTo(message.To) is not { } stream)
+            _streams = [.. _streams, stream = new CatchUpStream(owner, message.To)];
+        stream.HasReachedLogEnd = message.LastIndex == owner.Log.Log.LastIndex;
+        context.CatchUp.Add(stream, new CatchUpRead(message, owner.Log.Log.Truncations));
+    }
+
+    private void End(CatchUpStream stream)
+    {
+        stream.Clear();
+        _streams = Array.FindAll(_streams, other => other != stream);
+    }
+
+    private CatchUpStream? StreamTo(BrokerId peer)
+    {
+        foreach (CatchUpStream stream in _streams)
+        {
+            if (stream.Peer == peer)
+                return stream;
+        }
+
+        return null;
     }
 
     private bool SendFrame(in RaftMessage message, LogSlices slices, bool isFull)

@@ -158,6 +158,10 @@ internal sealed partial class GroupOwner
     /// <summary>Returns whether <see cref="Settle"/> has work to do.</summary>
     public bool Tick()
     {
+        // The loop removes a stopped group only at its next tick, when the files may belong to a successor.
+        if (_stopped)
+            return false;
+
         _core.Tick();
         _leaderless.Tick();
         if (_room.Tick())
@@ -285,7 +289,7 @@ internal sealed partial class GroupOwner
             _transfers.Add(done);
     }
 
-    public Task<bool>? TakeCheckpoint() => _beginningAnew.IsDone ? null : _checkpoints.Take(_core);
+    public Task<bool>? TakeCheckpoint() => _stopped || _beginningAnew.IsDone ? null : _checkpoints.Take(_core);
 
     public void RenewCheckpoint()
     {
@@ -298,6 +302,7 @@ internal sealed partial class GroupOwner
     {
         EndCore();
         _stopped = true;
+        _sender.EndCatchUp();
         _proposals.Stop();
         _reads.FailAll();
         _transfers.Advance(_core);
@@ -352,6 +357,7 @@ internal sealed partial class GroupOwner
         if (_room.Report(report.IsFull))
             RoomChanged(report.Failure);
         _checkpoints.Written(report.Bytes);
+        _sender.Written(report.Bytes);
     }
 
     private void RoomChanged(string? failure = null)
@@ -416,6 +422,7 @@ internal sealed partial class GroupOwner
         }
         else if (led)
         {
+            _sender.EndCatchUp();
             _ledUntil = _core.Now;
             _context.Log.LostLeadership(Id, _core.CurrentTerm, _core.Leader);
         }

@@ -30,6 +30,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly StallMonitor _stalls;
     private readonly ITimer _ticker;
     private readonly Lock _gate = new();
+    private readonly Lock _upkeep = new();
     private ImmutableSortedDictionary<PartitionId, Replica> _replicas =
         ImmutableSortedDictionary<PartitionId, Replica>.Empty;
 
@@ -124,6 +125,16 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     internal CompactionRecord Compaction => _context.Metrics.Compaction;
 
     public ReplicationQuota Quota => _catchUp.Quota;
+
+    /// <inheritdoc cref="ReplicaHostOptions.IsCatchUpLimitHard"/>
+    public bool IsCatchUpLimitHard
+    {
+        get => _catchUp.IsHardLimit;
+        set => _catchUp.IsHardLimit = value;
+    }
+
+    /// <summary>For how long a hard limit has been delaying the reads for lagging followers.</summary>
+    public TimeSpan CatchUpLimitedFor => _catchUp.LimitedFor;
 
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
 
@@ -343,7 +354,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new PeerOutbox(_environment.Mesh),
             new PeerHeartbeats(_options.Raft.ElectionTicks, _stalls.GraceTicks),
             new ElectionHistory(_environment.Time),
-            new Random(_environment.Random.Next()),
+            new LockedRandom(_environment.Random.Next()),
             _options.SpareLinger,
             _environment.Time);
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
@@ -373,6 +384,14 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         // A broker heartbeat stands for all groups, so it is sent only while all loops process ticks. A few missed
         // ticks are tolerated: under load, silence would wake every hibernating group and add more load.
         bool areAlive = missedTicks <= _options.Raft.ElectionTicks / 2;
+
+        // Timer callbacks can overlap. Nothing below blocks.
+        lock (_upkeep)
+            RunUpkeep(areAlive);
+    }
+
+    private void RunUpkeep(bool areAlive)
+    {
         if (areAlive && _openers is [] && _ticks % _options.Raft.HeartbeatTicks == 0)
             _environment.Mesh.SendBeats(_stalls.Backoff);
 

@@ -54,10 +54,13 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public long PeerMemoryBytes { get; init; } = 256L << 20;
 
-    /// <summary>The throttle on disk reads for lagging followers, in bytes per second.</summary>
+    /// <summary>How many bytes per second lagging followers may gain on their leaders through disk reads.</summary>
     public long CatchUpBytesPerSecond { get; init; } = 128L << 20;
 
-    /// <summary>The maximum number of queued catch-up reads. Further ones are dropped and retried.</summary>
+    /// <summary>Whether that rate also counts the reads that only keep up with new writes.</summary>
+    public bool IsCatchUpLimitHard { get; init; }
+
+    /// <summary>The maximum number of queued reads of snapshot chunks. Further ones are dropped and retried.</summary>
     public int MaxCatchUpReads { get; init; } = 1024;
 
     /// <summary>

@@ -33,6 +33,9 @@ internal sealed class PeerChannel(
 
     public bool IsClosed => _queue.IsClosed;
 
+    /// <inheritdoc cref="SendQueue.IsCongested"/>
+    public bool IsCongested => _queue.IsCongested;
+
     /// <summary>Takes ownership of the frame, whatever the outcome.</summary>
     public bool TrySend(PeerFrame frame, bool isData = false)
     {

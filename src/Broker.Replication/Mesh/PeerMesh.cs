@@ -233,6 +233,9 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
             ? channel
             : null;
 
+    /// <summary>The connection for catch-up; null while it is down.</summary>
+    internal PeerChannel? BulkChannel(BrokerId peer) => Find(peer)?.Bulk.Channel;
+
     internal void Deliver(IPeerMessageReceiver receiver) => _directory.Messages = receiver;
 
     /// <summary>

@@ -22,6 +22,9 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
 
     public bool IsClosed => _closed;
 
+    /// <summary>Whether a sender of entries that can wait should do so, before the queue has to drop any.</summary>
+    public bool IsCongested => Volatile.Read(ref _dataBytes) > options.DataQueueBytes / 4;
+
     /// <summary>
     /// Takes ownership of the frame, whatever the outcome. Returns false if the queue is full or closed.
     /// </summary>

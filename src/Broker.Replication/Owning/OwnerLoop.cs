@@ -57,7 +57,7 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
 
-    /// <summary>OWNER. Shared by the cores of its groups.</summary>
+    /// <summary>Shared by the cores of its groups. Thread-safe, because disk threads construct those.</summary>
     public Random Random { get; }
 
     /// <summary>OWNER. A scratch buffer that its groups share, for one read at a time.</summary>

@@ -214,6 +214,8 @@ public static class BrokerOptionsLoader
     {
         ConcurrentPartitions = values.Get(Settings.ConcurrentReassignments),
         CatchUpBytesPerSecond = values.Get(Settings.CatchUpBytes),
+        IsCatchUpRateSet = values.Given.ContainsKey(Settings.CatchUpBytes.Key),
+        CatchUpAddsWrites = values.Get(Settings.CatchUpAddsWrites),
     };
 
     private static RebuildOptions Rebuilds(SettingValues values) => new()

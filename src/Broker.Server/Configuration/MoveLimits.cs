@@ -6,6 +6,12 @@ public sealed record MoveLimits
     /// <summary>The maximum number of led partitions that copy to new replicas at a time.</summary>
     public required int ConcurrentPartitions { get; init; }
 
-    /// <summary>The maximum total rate of disk reads for replicas that lag far behind.</summary>
+    /// <summary>The total rate of disk reads for replicas that lag far behind.</summary>
     public required long CatchUpBytesPerSecond { get; init; }
+
+    /// <summary>Whether the operator has set that rate, which makes it a hard limit.</summary>
+    internal bool IsCatchUpRateSet { get; init; }
+
+    /// <summary>Whether the rate of writes is added to it nevertheless.</summary>
+    internal bool CatchUpAddsWrites { get; init; }
 }

@@ -263,7 +263,12 @@ public static class Settings
 
     public static readonly Setting<long> CatchUpBytes = SettingKind.Long(
         "replica.catch.up.bytes.per.second", 134_217_728, 1_048_576, long.MaxValue,
-        "The maximum bytes per second that this broker reads from disk for new or lagging replicas.");
+        "The bytes per second that this broker reads from disk for new or lagging replicas. If set, it is a hard "
+        + "limit. By default, the rate of writes to their partitions is added.");
+
+    public static readonly Setting<bool> CatchUpAddsWrites = SettingKind.Flag(
+        "replica.catch.up.add.write.rate", false,
+        "Whether the rate of writes is added to `replica.catch.up.bytes.per.second` even if that is set.");
 
     public static readonly Setting<bool> RebalanceLeaders = SettingKind.Flag(
         "auto.leader.rebalance.enable", true,
@@ -382,7 +387,7 @@ public static class Settings
         TailCacheBytes, RemoteCacheBytes, PageCacheTrim,
         DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
         Tick, Heartbeat, SpareLinger, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
-        BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes,
+        BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes, CatchUpAddsWrites,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
         ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,
         .. RemoteLogSettings.All,

@@ -98,6 +98,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _budgets.Register(parts.Metrics.Meter, parts.Health);
         control.Watch.Changed += _budgets.MetadataChanged;
         PaceAs(control);
+        CatchUpLimits.Register(parts.Health, _host);
         EnableFeaturesAtTheirLevels(control);
         ConnectedLeaders = new ConnectedLeaderKeeper(
             parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger);
@@ -288,6 +289,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             lock (gate)
             {
                 BrokerOptions options = control.LiveOptions.At(control.Watch.Image);
+                _host.IsCatchUpLimitHard = options.Moves.IsCatchUpRateSet && !options.Moves.CatchUpAddsWrites;
                 _host.Pace(
                     catchUp: options.Moves.CatchUpBytesPerSecond,
                     scrub: options.Scrub.BytesPerSecond,

@@ -53,6 +53,13 @@ public sealed partial class PartitionLog
             return _state.TermOf(index);
     }
 
+    /// <summary>Any thread. Whether the tail cache has this entry, and so all later ones.</summary>
+    public bool IsInMemory(LogIndex index)
+    {
+        lock (_state.Gate)
+            return _state.Tail.Contains(index);
+    }
+
     /// <summary>Any thread. The term in which an offset was written.</summary>
     public Term TermOf(Offset offset)
     {

@@ -6,6 +6,22 @@ namespace Broker.Replication.Tests.Disk;
 public sealed class ByteThrottleTests
 {
     [Fact]
+    public void It_reports_how_long_it_has_been_delaying_its_caller()
+    {
+        var time = new FakeTimeProvider();
+        var throttle = new ByteThrottle(1000, time);
+        for (int i = 0; i < 4; i++)
+        {
+            throttle.Spent(10_000);
+            time.Advance(throttle.Wait);
+        }
+
+        Assert.Equal(40, Math.Round(throttle.LimitedFor.TotalSeconds));
+        time.Advance(2 * ByteThrottle.RetryGap);
+        Assert.Equal(TimeSpan.Zero, throttle.LimitedFor);
+    }
+
+    [Fact]
     public void What_was_spent_is_earned_again_with_time_and_never_more_than_a_burst()
     {
         var time = new FakeTimeProvider();

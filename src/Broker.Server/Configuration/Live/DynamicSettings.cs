@@ -20,7 +20,7 @@ public static class DynamicSettings
         OfReplication(Settings.ReplicationFactor, (topics, value) => topics with { ReplicationFactor = value }),
         OfReplication(Settings.AllowedUnreplicated, (topics, value) => topics with { AllowedUnreplicated = value }),
         DynamicSetting.Of(Settings.CatchUpBytes, (options, value) =>
-            options with { Moves = options.Moves with { CatchUpBytesPerSecond = value } }),
+            options with { Moves = options.Moves with { CatchUpBytesPerSecond = value, IsCatchUpRateSet = true } }),
         DynamicSetting.Of(Settings.ScrubBytes, (options, value) =>
             options with { Scrub = options.Scrub with { BytesPerSecond = value } }),
         DynamicSetting.Of(Settings.CompactionBytes, (options, value) =>

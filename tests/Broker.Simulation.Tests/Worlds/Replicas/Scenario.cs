@@ -12,7 +12,8 @@ internal sealed class Scenario : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    public Scenario(int seed, int brokers = 3, int groups = 1, TimeSpan? scrub = null)
+    public Scenario(
+        int seed, int brokers = 3, int groups = 1, TimeSpan? scrub = null, Action<ReplicaWorld>? configure = null)
     {
         World = new ReplicaWorld(seed, WorldOptions.Default with
         {
@@ -22,6 +23,7 @@ internal sealed class Scenario : IDisposable
             Groups = groups,
             ScrubInterval = scrub,
         });
+        configure?.Invoke(World);
         World.StartAll();
         Until(() => Leader is not null && Seats.All(seat => seat.IsComplete));
     }

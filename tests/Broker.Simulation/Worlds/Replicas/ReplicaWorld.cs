@@ -59,11 +59,11 @@ public sealed class ReplicaWorld : World
 
     public IReadOnlyList<PeerAddress> Addresses { get; }
 
-    public ReplicaHostOptions HostOptions { get; }
+    public ReplicaHostOptions HostOptions { get; set; }
 
     public LogOptions LogOptions { get; }
 
-    public long TailCacheBytes { get; }
+    public long TailCacheBytes { get; set; }
 
     /// <summary>What records may not take of a disk. The nemesis fills disks to the last byte, without one.</summary>
     public long ReserveBytes => Options.HasNemesis ? 0 : 16 << 10;

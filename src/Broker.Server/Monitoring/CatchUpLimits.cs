@@ -1,0 +1,25 @@
+using Broker.Metadata;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Health;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>Reports the rates that the operator set while they keep replicas from catching up.</summary>
+internal static class CatchUpLimits
+{
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
+
+    public static void Register(HealthConditions health, ReplicaHost host)
+    {
+        health.Add("catch_up_throttled", Severity.Warning, () =>
+            Describe(Settings.CatchUpBytes.Key, host.CatchUpLimitedFor));
+        health.Add("catch_up_throttled", Severity.Warning, () => Describe(
+            $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor));
+    }
+
+    private static string? Describe(string setting, TimeSpan limitedFor) => limitedFor < WarnAfter
+        ? null
+        : $"{setting} has limited the copying to new or lagging replicas for {(long)limitedFor.TotalSeconds} s. They "
+            + "cannot catch up while producers write faster than that. If their lag grows, raise or remove the limit.";
+}
