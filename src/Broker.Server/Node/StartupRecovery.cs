@@ -77,7 +77,7 @@ internal sealed partial class StartupRecovery
         {
             if (!_files.Exists(own))
             {
-                var held = new SurvivorInventory(_self, store.Read(_directory.MetadataPath), _replicas.Positions(_self));
+                SurvivorInventory held = new(_self, store.Read(_directory.MetadataPath), _replicas.Positions(_self));
                 _files.Write(own, RecoveryCodec.Encode(held));
             }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -17,7 +18,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Delete a queue even if it has unfinished jobs or dead letters",
+        Description = "Delete a queue even if it has unfinished jobs or dead letters, or other groups use it",
     };
 
     public DeleteQueueCommand()
@@ -30,16 +31,18 @@ internal sealed class DeleteQueueCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
-        bool isQueue = false;
+        DeleteQueueResponse result = new(WasQueue: false);
         if (topic is null)
-            isQueue = await client.Queues.DeleteAsync(group, parsed.GetValue(_force), token);
+            result = await client.Queues.DeleteWithResultAsync(group, parsed.GetValue(_force), token);
         else
             await client.Queues.DeleteOffsetsAsync(group, topic, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["deleted"] = group, ["topic"] = topic });
-        else if (isQueue)
-            Console.WriteLine($"deleted queue '{group}' and its topics");
+        else if (result.WasQueue)
+            Console.WriteLine($"deleted queue '{group}' and its {(result.Note is null ? "topics" : "topic")}");
         else
             Console.WriteLine($"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
+        if (result.Note is not null)
+            Console.Error.WriteLine(result.Note);
     }
 }

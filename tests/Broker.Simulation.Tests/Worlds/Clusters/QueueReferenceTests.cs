@@ -95,6 +95,35 @@ public sealed class QueueReferenceTests : IDisposable
     }
 
     [Fact]
+    public void A_redrive_frees_no_space_in_a_full_queue()
+    {
+        Run(QueueOperations.Create, new CreateQueueRequest(Letters) { ConvertTopic = true, MaxBytes = 1 });
+        Fail("jobs", "a");
+        Fail("jobs", "b");
+        Assert.True(_world.Warns("dead_letters_blocked"));
+
+        Assert.Equal(["a"], Redrive("jobs"));
+        Assert.Equal(["a"], Work(Letters, Settlement.Accept));
+    }
+
+    [Fact]
+    public void Force_keeps_a_dead_letter_topic_that_it_cannot_read()
+    {
+        Destination letters = Brokers.Create("other.dlq", isQueue: false, replicas: 1);
+        Create("other", letters.Name);
+        BrokerId survivor = Brokers.FollowersOf(letters).Item1;
+        Brokers.World.Seat(Brokers.LeaderOf(letters)).Kill();
+        _world.Wait(15);
+
+        Assert.Throws<AdminException>(() => DeleteOther(force: false));
+        Assert.Contains("could not be checked", DeleteOther(force: true).Note);
+        Assert.NotNull(Image.FindTopic(letters.Id));
+
+        DeleteQueueResponse DeleteOther(bool force) =>
+            Brokers.Finish(Brokers.Start(survivor, QueueOperations.Delete, new DeleteQueueRequest("other", force)));
+    }
+
+    [Fact]
     public void A_new_queue_is_never_its_own_dead_letter_topic()
     {
         Brokers.Create("other", isQueue: false);
