@@ -268,6 +268,10 @@ public sealed class BrokerNode
             work.Add(control.Links.RunAsync);
             Task serving = UntilReadyAsync(parts, control, replicas, work, stop);
             Exception? failure = await work.UntilAsync(serving, _fatal.Task, stop);
+
+            // A cancelled startup may still be starting components on another thread, which the shutdown would miss.
+            if (failure is null && !serving.IsCompleted)
+                await Waiting.FirstAsync(serving, _fatal.Task);
             _isReady = false;
             failure ??= await UntilAsync(LeaveAsync(parts, control, replicas, work));
             if (failure is not null)

@@ -24,6 +24,9 @@ internal sealed class CoordinatorProposal : Proposal
     private readonly SharedBuffer _buffer;
     private int _answered;
 
+    // Reporting the outcome, and the end of the proposal in the Raft group.
+    private int _stepsLeft = 2;
+
     /// <param name="done">
     /// Called once, by the Raft group's owner or by a timer. None: the records are committed and applied.
     /// NOT_COORDINATOR: they will never commit. COORDINATOR_NOT_AVAILABLE: the outcome is unknown, or there are too few
@@ -42,7 +45,7 @@ internal sealed class CoordinatorProposal : Proposal
 
     /// <summary>
     /// Called when the Raft group has finished with the proposal, which after a timeout is later than the reported
-    /// outcome. Never called by the timer.
+    /// outcome. Always called after that report has returned, so possibly by the timer.
     /// </summary>
     public Action? Settled { get; init; }
 
@@ -95,13 +98,22 @@ internal sealed class CoordinatorProposal : Proposal
         _deadlines.Remove(_expiry);
         _buffer.Release();
         Answer(error);
-        Settled?.Invoke();
+        FinishStep();
     }
 
     private void Answer(ErrorCode error)
     {
-        if (Interlocked.Exchange(ref _answered, 1) == 0)
-            _done(error);
+        if (Interlocked.Exchange(ref _answered, 1) != 0)
+            return;
+
+        _done(error);
+        FinishStep();
+    }
+
+    private void FinishStep()
+    {
+        if (Interlocked.Decrement(ref _stepsLeft) == 0)
+            Settled?.Invoke();
     }
 
     private sealed class Expiry(CoordinatorProposal proposal) : Deadline

@@ -3,6 +3,7 @@ namespace Broker.Server.Network;
 /// <summary>Holds back a connection's next request while its client is over a quota (KIP-219). Thread-safe.</summary>
 internal sealed class ConnectionMute
 {
+    private readonly Lock _gate = new();
     private volatile Period? _period;
 
     /// <summary>Rounded up to whole milliseconds; 0 if the connection is not muted.</summary>
@@ -12,8 +13,11 @@ internal sealed class ConnectionMute
 
     public void Extend(TimeSpan length, TimeProvider time)
     {
-        if (length.TotalMilliseconds > RemainingMs)
-            _period = new Period(time, time.GetTimestamp(), length);
+        lock (_gate)
+        {
+            if (length.TotalMilliseconds > RemainingMs)
+                _period = new Period(time, time.GetTimestamp(), length);
+        }
     }
 
     public async Task WaitAsync(CancellationToken closed)

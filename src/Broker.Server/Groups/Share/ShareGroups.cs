@@ -170,26 +170,13 @@ internal sealed class ShareGroups(
             return;
         }
 
-        // A timeout is reported from the timer's thread, so the two callbacks can come in either order.
-        int callbacks = 0;
         active.IsWriting = true;
-        append(
-            records,
-            error =>
-            {
-                done(error);
-                Finish();
-            },
-            Finish);
-
-        void Finish()
+        append(records, done, () =>
         {
-            if (++callbacks < 2)
-                return;
             active.IsWriting = active.IsInDoubt = false;
             TrackSessions(active);
             Advance(active);
-        }
+        });
     }
 
     private sealed record Operation(Func<ShareGroup, ShareResult> Change, TaskCompletionSource<ShareResult> Result);

@@ -5,10 +5,11 @@ namespace Broker.Server.Network.Frames;
 /// <summary>One connection's share of the request memory. That memory's lock guards the waiting state.</summary>
 internal sealed class RequestAccount(RequestMemory memory, Action abort)
 {
-    private readonly Wake _granted = new();
+    private readonly Wake _waitEnded = new();
     private long _received;
     private long _held;
     private volatile bool _isReceiving;
+    private bool _isGranted;
 
     /// <summary>Bytes of requests that are being received or handled.</summary>
     internal long Held => Volatile.Read(ref _held);
@@ -34,14 +35,14 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
 
     internal long Received => Volatile.Read(ref _received);
 
-    /// <summary>Waits until the bytes are granted. Returns false if the connection was closed meanwhile.</summary>
+    /// <summary>Waits until the bytes are granted. Returns false, with nothing reserved, if closed first.</summary>
     public async ValueTask<bool> TakeAsync(int bytes)
     {
         if (memory.TryTake(this, bytes))
             return true;
 
-        await _granted.WaitAsync();
-        return !IsClosed;
+        await _waitEnded.WaitAsync();
+        return _isGranted;
     }
 
     public void Give(int bytes) => memory.Give(this, bytes);
@@ -57,7 +58,11 @@ internal sealed class RequestAccount(RequestMemory memory, Action abort)
 
     internal void Hold(int bytes) => Interlocked.Add(ref _held, bytes);
 
-    internal void Grant() => _granted.Set();
+    internal void EndWait(bool isGranted)
+    {
+        (Wanted, _isGranted) = (0, isGranted);
+        _waitEnded.Set();
+    }
 
     /// <summary>Aborts a connection that reserved memory for a frame and stalls while other connections wait.</summary>
     internal void Evict() => abort();

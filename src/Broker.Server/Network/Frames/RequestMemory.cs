@@ -91,8 +91,7 @@ internal sealed class RequestMemory : Deadline
             Unlist(account);
             if (account.Wanted > 0)
             {
-                account.Wanted = 0;
-                account.Grant();
+                account.EndWait(isGranted: false);
                 Serve();
             }
         }
@@ -175,8 +174,7 @@ internal sealed class RequestMemory : Deadline
                 if (!TryReserve(account, account.Wanted))
                     return;
 
-                account.Wanted = 0;
-                account.Grant();
+                account.EndWait(isGranted: true);
             }
 
             queue.Dequeue();

@@ -14,6 +14,7 @@ internal sealed class DiskReads : IDisposable
     private readonly ILoop[] _loops;
     private readonly Read?[] _running;
     private int _next;
+    private volatile bool _isDisposed;
 
     public DiskReads(IScheduler scheduler, int loops, string name = "disk-read")
     {
@@ -37,6 +38,7 @@ internal sealed class DiskReads : IDisposable
         int loop = (key & int.MaxValue) % _loops.Length;
         _ordered[loop].Enqueue(job);
         _loops[loop].Signal();
+        RefuseIfDisposed();
         return job.Task;
     }
 
@@ -63,6 +65,7 @@ internal sealed class DiskReads : IDisposable
 
         foreach (ILoop loop in _loops)
             loop.Signal();
+        RefuseIfDisposed();
     }
 
     private Task<T> Enqueue<T>(Read<T> job)
@@ -74,6 +77,7 @@ internal sealed class DiskReads : IDisposable
         for (int tried = 0; tried < _loops.Length && Volatile.Read(ref _running[loop]) is not null; tried++)
             loop = (loop + 1) % _loops.Length;
         _loops[loop].Signal();
+        RefuseIfDisposed();
         return job.Task;
     }
 
@@ -81,6 +85,17 @@ internal sealed class DiskReads : IDisposable
     {
         foreach (ILoop loop in _loops)
             loop.Dispose();
+        _isDisposed = true;
+        RefuseIfDisposed();
+    }
+
+    private void RefuseIfDisposed()
+    {
+        // Either the thread that queued a job sees the flag, or the thread that set the flag sees the job.
+        Interlocked.MemoryBarrier();
+        if (!_isDisposed)
+            return;
+
         foreach (ConcurrentQueue<Read> queue in _ordered.Append(_waiting))
         {
             while (queue.TryDequeue(out Read? read))

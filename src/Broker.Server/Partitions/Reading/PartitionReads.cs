@@ -38,9 +38,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
 
     Offset IRemoteLog.LocalStart => partition.Replica.LocalStart;
 
-    private bool Leads => partition.Status is { IsLeader: true };
-
-    private PartitionFault HungDiskFault => Leads ? PartitionFault.Storage : PartitionFault.NotLeader;
+    private PartitionFault HungDiskFault =>
+        partition.Status is { IsLeader: true } ? PartitionFault.Storage : PartitionFault.NotLeader;
 
     public static FetchOutcome Refuse(PartitionFault fault) =>
         new(fault, new Offset(-1), new Offset(-1), new Offset(-1), null);
@@ -51,11 +50,14 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     public ValueTask<FetchOutcome> ReadAsync(
         IPartitionReplica replica, in FetchPosition position, int maxBytes, bool atLeastOne, LogSlices into)
     {
-        bool isKept = position.Stays && partition.KeepsReaders;
-        bool isNear = isKept || (position.IsNear && partition.ServesNearReaders);
+        // Read once: after an election during this call, a follower's offsets must not count as the leader's.
+        ReplicaStatus? status = partition.Status;
+        bool leads = status is { IsLeader: true };
+        bool isKept = !leads && position.Stays && partition.KeepsReaders;
+        bool isNear = isKept || (!leads && position.IsNear && partition.ServesNearReaders);
         PartitionFault fault = isKept ? PartitionFault.None
             : isNear ? FenceNear(position.CurrentEpoch)
-            : Fence(position.CurrentEpoch, leaderOnly: false);
+            : Fence(status, position.CurrentEpoch, leaderOnly: false);
         if (fault != PartitionFault.None)
             return ValueTask.FromResult(Refuse(fault));
 
@@ -67,17 +69,17 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         PartitionFault late = isNear ? PartitionFault.OffsetNotAvailable : PartitionFault.LeaderNotReady;
         if (position.LastFetchedEpoch.Value >= 0 && Diverges(replica, position) is { } parting)
         {
-            return ValueTask.FromResult(Leads
+            return ValueTask.FromResult(leads
                 ? found with { Diverging = parting }
                 : found with { Fault = late });
         }
 
         // A non-leader may just be lagging. Its high watermark is not the log end, and a consumer must not see that
         // move backwards. The log start is committed, so it holds on every replica.
-        Offset end = Leads ? replica.NextOffset : highWatermark;
+        Offset end = leads ? replica.NextOffset : highWatermark;
         if (position.Offset < logStart || position.Offset > end)
         {
-            bool isGone = Leads || (isNear && position.Offset < logStart);
+            bool isGone = leads || (isNear && position.Offset < logStart);
             return ValueTask.FromResult(found with { Fault = isGone ? PartitionFault.OffsetOutOfRange : late });
         }
 
@@ -102,10 +104,11 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     public ValueTask<OffsetOutcome> LookUpAsync(
         IPartitionReplica replica, long timestamp, Term expectedEpoch, bool readCommitted)
     {
-        PartitionFault fault = Fence(expectedEpoch, leaderOnly: false);
+        ReplicaStatus? status = partition.Status;
+        PartitionFault fault = Fence(status, expectedEpoch, leaderOnly: false);
         if (fault != PartitionFault.None)
             return ValueTask.FromResult(RefuseLookUp(fault));
-        if (!Leads)
+        if (status is not { IsLeader: true })
             return UnlessHungAsync(LookUpWithoutLeaderAsync(replica, timestamp, readCommitted));
 
         // A request with a leader epoch was fenced above, and is served from local state. One without needs a read
@@ -118,7 +121,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
 
     public EpochEndOutcome EndOfEpoch(IPartitionReplica replica, Term epoch, Term currentEpoch)
     {
-        PartitionFault fault = Fence(currentEpoch, leaderOnly: true);
+        PartitionFault fault = Fence(partition.Status, currentEpoch, leaderOnly: true);
         return fault == PartitionFault.None
             ? new EpochEndOutcome(fault, replica.EndOfEpoch(epoch) ?? NoEpochEnd)
             : new EpochEndOutcome(fault, NoEpochEnd);
@@ -360,9 +363,9 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         return known < term ? PartitionFault.FencedEpoch : PartitionFault.UnknownEpoch;
     }
 
-    private PartitionFault Fence(Term known, bool leaderOnly)
+    private PartitionFault Fence(ReplicaStatus? status, Term known, bool leaderOnly)
     {
-        if (partition.Status is not { } status)
+        if (status is null)
             return PartitionFault.NotLeader;
         if (!status.IsLeader && (leaderOnly || !partition.ServesWithoutLeader))
             return PartitionFault.NotLeader;
