@@ -120,6 +120,11 @@ internal sealed class Instrumenter(ModuleDefinition module)
         {
             Substitute(call, "New");
         }
+        else if (callee.Name == "get_UsesPortableIo")
+        {
+            // The portable code waits on monitors. The Linux code would block in the kernel.
+            (call.OpCode, call.Operand) = (OpCodes.Ldc_I4_1, null);
+        }
         else if (space.StartsWith("Broker.", StringComparison.Ordinal))
         {
             if (IsBoolean(callee.ReturnType))

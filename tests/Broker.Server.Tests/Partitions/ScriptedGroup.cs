@@ -71,6 +71,8 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
 
     public int CheckpointRequests { get; private set; }
 
+    public bool HasProposals => !_mailbox.IsEmpty;
+
     public LogIndex LastIndex => _log.LastIndex;
 
     public Offset LogStart => _log.LogStartOffset;
