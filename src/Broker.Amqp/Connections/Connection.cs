@@ -90,7 +90,7 @@ internal sealed class Connection
 
     public void Start() => _serial.Post(() => _ = RunAsync());
 
-    public void Shutdown() => _serial.Post(() => BeginClose(
+    public void Shutdown() => Post(() => BeginClose(
         LinkEnd.Interrupted,
         new AmqpFault(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.")));
 
@@ -128,8 +128,8 @@ internal sealed class Connection
         }
         catch (Exception failure)
         {
-            AmqpLog.Failed(Services.Logger, Address, failure);
             BeginClose(LinkEnd.Lost, new AmqpFault(AmqpFault.InternalError, "The broker failed; see its log."));
+            AmqpLog.Failed(Services.Logger, Address, failure);
         }
     }
 
@@ -139,12 +139,25 @@ internal sealed class Connection
             session.Writer.Release();
     }
 
+    /// <summary>Any thread. An exception closes this connection, where it would otherwise end the process.</summary>
+    private void Post(Action action) => _serial.Post(() =>
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception failure)
+        {
+            _ = GuardAsync(Task.FromException(failure));
+        }
+    });
+
     private async Task RunAsync()
     {
         Interlocked.Increment(ref Services.Counts.Connections);
         _since = Services.Time.GetTimestamp();
         _sending = GuardAsync(Stream.SendAllAsync());
-        using (_timer = Services.Time.CreateTimer(_ => _serial.Post(Watch), null, Tick, Tick))
+        using (_timer = Services.Time.CreateTimer(_ => Post(Watch), null, Tick, Tick))
         {
             await GuardAsync(ServeAsync());
             BeginClose(LinkEnd.Lost);
@@ -166,7 +179,7 @@ internal sealed class Connection
         await _handshake.RunAsync();
         _hasHeader = true;
         _memory.Take(Cost);
-        Action expel = () => _serial.Post(() => Expel("the user was deleted"));
+        Action expel = () => Post(() => Expel("the user was deleted"));
         if (_handshake.Login is { } login)
             Services.Security!.Sessions.Track(login, expel, _ended.Token);
 
