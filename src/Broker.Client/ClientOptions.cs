@@ -1,8 +1,8 @@
 using Broker.Client.Connections;
 using Broker.Client.Security;
+using Broker.Client.Telemetry;
 using Broker.Model;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Client;
 
@@ -79,7 +79,7 @@ public sealed record ClientOptions
     /// </summary>
     public Func<HostAndPort, CancellationToken, Task<Stream>>? OpenTunnel { get; init; }
 
-    internal ILogger CreateLogger() => LoggerFactory?.CreateLogger(ClientTelemetry.Name) ?? NullLogger.Instance;
+    internal ILogger CreateLogger() => GuardedLogger.Create(LoggerFactory, ClientTelemetry.Name);
 
     /// <summary>Options for a comma-separated list of <c>host:port</c>.</summary>
     /// <exception cref="FormatException">The list is empty, or an address is malformed.</exception>

@@ -20,6 +20,9 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     private readonly TransactionSession? _transactions;
     private readonly CancellationTokenSource _closing = new();
     private readonly Task _sending;
+
+    // Boxed, because a torn read of a nullable TimeSpan could yield zero, which discards the buffered records.
+    private volatile object? _closeTimeout;
     private bool _hasWarnedOfEmptyMemory;
 
     internal Producer(ClientOptions options, ProducerOptions settings, ConnectionPool pool, MetadataCache metadata)
@@ -35,7 +38,11 @@ public sealed class Producer : ITransactionalProducer, IAsyncDisposable, IDispos
     }
 
     /// <summary>A host lowers it once it has stopped.</summary>
-    internal TimeSpan? CloseTimeout { get; set; }
+    internal TimeSpan? CloseTimeout
+    {
+        get => (TimeSpan?)_closeTimeout;
+        set => _closeTimeout = value;
+    }
 
     /// <summary>Called when disposal begins.</summary>
     internal Action<Producer>? OnClosing { get; set; }

@@ -1,10 +1,10 @@
 using Broker.Client.Consuming;
+using Broker.Client.Telemetry;
 using Broker.Model;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Client.Hosting.Processing;
 
@@ -26,8 +26,7 @@ internal sealed class HandlerService(
     private readonly CancellationTokenSource _abort = new();
     private readonly CancellationTokenSource _shutdownExpired = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
-    private readonly ILogger _log =
-        clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
+    private readonly ILogger _log = GuardedLogger.Create(clientOptions.LoggerFactory, HandlerTelemetry.LogCategory);
     private CancellationToken _hostStopping;
 
     /// <summary>Fails for invalid options, and for a missing dependency, which would fail every record.</summary>

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
+using Broker.Client.Telemetry;
 using Broker.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Broker.Client.Hosting.Processing;
 
@@ -29,8 +29,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private readonly CancellationTokenSource _abort = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
     private readonly TimedCalls _calls = new(options.CallTimeout, clientOptions.Clock);
-    private readonly ILogger _log =
-        clientOptions.LoggerFactory?.CreateLogger(HandlerTelemetry.LogCategory) ?? NullLogger.Instance;
+    private readonly ILogger _log = GuardedLogger.Create(clientOptions.LoggerFactory, HandlerTelemetry.LogCategory);
     private CancellationToken _hostStopping;
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
@@ -62,14 +61,14 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     {
         await base.StopAsync(token).ConfigureAwait(false);
         _isStopOverdue = token.IsCancellationRequested;
-        await _abort.CancelAsync().ConfigureAwait(false);
+        await _abort.CancelAsync().ConfigureAwait(Quietly);
     }
 
     /// <summary>Sends the acknowledgements and leaves the group before the container disposes the client.</summary>
     public async ValueTask DisposeAsync()
     {
         base.Dispose();
-        await _abort.CancelAsync().ConfigureAwait(false);
+        await _abort.CancelAsync().ConfigureAwait(Quietly);
         TimeSpan limit = _isStopOverdue ? OverdueCloseTimeout : Timeout.InfiniteTimeSpan;
         await consumer.DisposeAsync().AsTask().WaitAsync(limit, _clock).ConfigureAwait(Quietly);
     }
@@ -229,8 +228,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             record.Lock.SetError($"{error.GetType().FullName}: {error.Message}");
         }
 
-        if (!record.Lock.IsAcknowledged)
-            record.Lock.Acknowledge(outcome);
+        try
+        {
+            if (!record.Lock.IsAcknowledged)
+                record.Lock.Acknowledge(outcome);
+        }
+        catch (InvalidOperationException) when (record.Lock.IsAcknowledged)
+        {
+            // A call that outlived its CallTimeout has just acknowledged the record itself.
+        }
+
         return null;
     }
 

@@ -25,6 +25,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private readonly ProtocolWriter _writer = new();
     private readonly SemaphoreSlim _sending = new(1, 1);
     private readonly PendingResponses _pending = new();
+
+    // Never disposed: the thread that closes the connection may cancel it after another one has finished disposal.
     private readonly CancellationTokenSource _closing = new();
     private readonly VersionTable _versions = new();
     private Task _receiving = Task.CompletedTask;
@@ -157,8 +159,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, token)
-            .ConfigureAwait(false);
+        Task<ResponseFrame> answer = await WriteAsync(request, version, timeout, token).ConfigureAwait(false);
         ResponseFrame frame;
         try
         {
@@ -187,7 +188,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     /// <summary>Sends a request that gets no answer: produce with acks=0.</summary>
     public async Task SendOnlyAsync(IRequest request, CancellationToken token) =>
-        await WriteAsync(request, _versions.Choose(request.ApiKey), expectsAnswer: false, token).ConfigureAwait(false);
+        await WriteAsync(request, _versions.Choose(request.ApiKey), sendTimeout: null, token).ConfigureAwait(false);
 
     /// <summary>For a login, which runs before the connection is shared or while the send lock is held.</summary>
     public async Task<TResponse> SendExclusiveAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
@@ -203,7 +204,6 @@ internal sealed class BrokerConnection : IAsyncDisposable
     {
         Close(new UnreachableException($"the connection to {Address} was closed"));
         await _receiving.ConfigureAwait(false);
-        _closing.Dispose();
     }
 
     private async Task NegotiateAsync(HandshakeTimeout timeout)
@@ -215,7 +215,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         do
         {
             // An older broker rejects the version and lists no other API until it gets a version that it knows.
-            Task<ResponseFrame> answer = await WriteAsync(request, version, expectsAnswer: true, timeout.Token)
+            Task<ResponseFrame> answer = await WriteAsync(request, version, _options.ConnectTimeout, timeout.Token)
                 .ConfigureAwait(false);
             ResponseFrame frame = await answer.WaitAsync(timeout.Token).ConfigureAwait(false);
             timeout.Restart();
@@ -228,10 +228,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
             .FirstOrDefault(feature => feature.Name == "transaction.version")?.MaxVersionLevel ?? 0;
     }
 
+    /// <param name="sendTimeout">Null for a request without a response, which only the socket slows down.</param>
     private async Task<Task<ResponseFrame>> WriteAsync(
         IRequest request,
         short version,
-        bool expectsAnswer,
+        TimeSpan? sendTimeout,
         CancellationToken token
     )
     {
@@ -245,12 +246,15 @@ internal sealed class BrokerConnection : IAsyncDisposable
             }
 
             int correlationId = Encode(request, version);
-            Task<ResponseFrame> answer = expectsAnswer
+            Task<ResponseFrame> answer = sendTimeout is not null
                 ? _pending.Add(correlationId)
                 : Task.FromResult(default(ResponseFrame));
 
             // Not with the caller's token: half a frame would leave the connection without meaning.
-            await _socket.SendAsync(_writer).ConfigureAwait(false);
+            Task sending = _socket.SendAsync(_writer);
+            if (!sending.IsCompleted && sendTimeout is { } limit)
+                await CloseIfStalledAsync(sending, request.ApiKey, limit).ConfigureAwait(false);
+            await sending.ConfigureAwait(false);
             return answer;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException
@@ -267,6 +271,21 @@ internal sealed class BrokerConnection : IAsyncDisposable
         {
             _sending.Release();
         }
+    }
+
+    /// <summary>A write that the broker does not read would block this request and all later ones.</summary>
+    private async Task CloseIfStalledAsync(Task sending, ApiKey api, TimeSpan limit)
+    {
+        await sending.WaitAsync(limit, _options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (sending.IsCompleted)
+            return;
+
+        UnreachableException stalled = new($"{Address} did not read a {api} request within {limit.TotalSeconds:0.#} s");
+        Close(stalled);
+
+        // The write uses the caller's buffers until it has ended.
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        throw stalled;
     }
 
     private async Task AuthenticateAsync(HandshakeTimeout timeout) =>

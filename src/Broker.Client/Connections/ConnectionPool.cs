@@ -33,14 +33,13 @@ internal sealed class ConnectionPool(ClientOptions options) : IAsyncDisposable
     /// <summary>Ends the connection to a broker that does not answer. Who waits for it gets the cause.</summary>
     public void GiveUp(HostAndPort address, UnreachableException cause)
     {
+        Task<BrokerConnection>? connection;
         lock (_connections)
-        {
-            if (_connections.TryGetValue(address, out Task<BrokerConnection>? connection)
-                && connection.IsCompletedSuccessfully)
-            {
-                connection.Result.Close(cause);
-            }
-        }
+            connection = _connections.GetValueOrDefault(address);
+
+        // Outside the lock, because closing can resume callers, which take the metadata's lock before this one.
+        if (connection is { IsCompletedSuccessfully: true })
+            connection.Result.Close(cause);
     }
 
     public async ValueTask DisposeAsync()

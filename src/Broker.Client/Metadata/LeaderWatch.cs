@@ -52,7 +52,10 @@ internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, Me
         TimeSpan patience = mayTake + options.SilenceLimit;
         while (!await EndsAsync(answer, patience).ConfigureAwait(false))
         {
-            if (await IsReplacedAsync(leader, partitions, token).ConfigureAwait(false))
+            // The response may arrive while the metadata request waits for another broker.
+            Task<bool> isReplaced = IsReplacedAsync(leader, partitions, token).Observed();
+            await Task.WhenAny(answer, isReplaced).ConfigureAwait(false);
+            if (!answer.IsCompleted && await isReplaced.ConfigureAwait(false))
             {
                 return await GiveUpAsync(leader, answer, givingUp, token).ConfigureAwait(false);
             }

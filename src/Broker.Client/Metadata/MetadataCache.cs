@@ -17,6 +17,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     private readonly SortedSet<string> _topics = new(StringComparer.Ordinal);
     private ClusterSnapshot _current = ClusterSnapshot.Empty;
     private Task<ClusterSnapshot>? _refreshing;
+    private long _lastStarted;
+    private long _lastAdopted;
     private int _nextAsked;
 
     public ClusterSnapshot Current => Volatile.Read(ref _current);
@@ -59,7 +61,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
         {
             if (_refreshing is null || _refreshing.IsCompleted)
             {
-                _refreshing = AskAsync([.. _topics]).Observed();
+                _refreshing = AskAsync([.. _topics], ++_lastStarted).Observed();
             }
 
             refreshing = _refreshing;
@@ -117,6 +119,9 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
                     _current.Controller,
                     _current.TakenAt
                 )
+                {
+                    Errors = _current.Errors,
+                }
             );
             return brokers.ContainsKey(leader);
         }
@@ -164,8 +169,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
         ThroughOutageAsync(RefreshAsync, deadline, token);
 
     // Shared by all that ask meanwhile, so it is not bound to the token of the one that came first.
-    private async Task<ClusterSnapshot> AskAsync(string[] topics) => Adopt(
-        await AskAnyAsync(Request(topics, mayCreate: false), CancellationToken.None).ConfigureAwait(false));
+    private async Task<ClusterSnapshot> AskAsync(string[] topics, long sequence) => Adopt(
+        await AskAnyAsync(Request(topics, mayCreate: false), CancellationToken.None).ConfigureAwait(false), sequence);
 
     private static MetadataRequest Request(IEnumerable<string> topics, bool mayCreate)
     {
@@ -178,16 +183,21 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
         return request;
     }
 
-    private ClusterSnapshot Adopt(MetadataResponse response)
+    private ClusterSnapshot Adopt(MetadataResponse response, long sequence)
     {
         lock (_lock)
         {
+            // A later request, which has all of this one's topics, overtook it. An outdated topic id would make
+            // consumers start over.
+            if (sequence < _lastAdopted)
+                return _current;
+
+            _lastAdopted = sequence;
             FrozenDictionary<BrokerId, HostAndPort> brokers = response.Brokers.ToFrozenDictionary(
                 broker => broker.NodeId,
                 broker => new HostAndPort(broker.Host, broker.Port)
             );
 
-            // Responses can overtake each other, so a topic that this one does not mention is kept.
             Dictionary<string, TopicSnapshot> topics = new(_current.Topics, StringComparer.Ordinal);
             Dictionary<string, ErrorCode> errors = [];
             foreach (MetadataResponse.MetadataResponseTopic topic in response.Topics)

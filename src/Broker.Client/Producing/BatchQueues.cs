@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Client.Metadata;
 using Broker.Client.Telemetry;
 using Broker.Model;
@@ -13,6 +14,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, PartitionQueue> _queues = [];
     private readonly ILogger _log = options.CreateLogger();
+    private readonly ConcurrentQueue<(int Records, Exception Error)> _unlogged = [];
     private readonly SemaphoreSlim _changed = new(0);
     private readonly long _linger = Deadlines.Ticks(options, settings.Linger);
     private readonly long _minPipelineLinger = Deadlines.Ticks(options, TimeSpan.FromMilliseconds(5));
@@ -144,6 +146,13 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                     FailWaiting(queue, cause);
             }
         }
+    }
+
+    /// <summary>Call it without the lock, because a log sink may send records through this producer.</summary>
+    public void LogFailures()
+    {
+        for (int left = _unlogged.Count; left > 0 && _unlogged.TryDequeue(out var failure); left--)
+            _log.SendFailed(failure.Records, failure.Error.Message);
     }
 
     public void Wake() => _changed.Release();
@@ -293,6 +302,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         lock (_lock)
         {
             queue.Split();
+            FailIfRejected(queue);
         }
 
         Wake();
@@ -317,6 +327,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 
             // A flush reports the error of a posted record, and not that of a send which shared its batch.
             Finish(queue, rejected, errors[rejected.FirstPosted ?? 0], errors);
+            FailIfRejected(queue);
         }
 
         Wake();
@@ -343,14 +354,16 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
             if (atOnce)
             {
                 queue.Requeue(notBefore: 0);
-                Wake();
-                return;
+            }
+            else
+            {
+                Backoff backoff = queue.Backoff ?? new Backoff(options);
+                TimeSpan pause = backoff.Next();
+                queue.Backoff = backoff;
+                queue.Requeue(Deadlines.After(options, pause));
             }
 
-            Backoff backoff = queue.Backoff ?? new Backoff(options);
-            TimeSpan pause = backoff.Next();
-            queue.Backoff = backoff;
-            queue.Requeue(Deadlines.After(options, pause));
+            FailIfRejected(queue);
         }
 
         Wake();
@@ -375,6 +388,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         FailIfRejected(queue);
     }
 
+    // Follows every return of a batch to its queue, because after an abort the sender may have stopped.
     private void FailIfRejected(PartitionQueue queue)
     {
         if (Rejection is { } rejection)
@@ -402,7 +416,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     private void Finish(PartitionQueue queue, ProducerBatch batch, Exception error, RequestException[]? invalid)
     {
         RecordFailure(error, batch.HasPostedRecords);
-        _log.SendFailed(batch.RecordCount, error.Message);
+        _unlogged.Enqueue((batch.RecordCount, error));
         ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), error);
         budget.Release(batch.ReservedBytes);
         batch.Fail(error, invalid);

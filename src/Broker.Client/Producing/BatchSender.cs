@@ -52,6 +52,7 @@ internal sealed class BatchSender(
                 }
 
                 ready.Clear();
+                queues.LogFailures();
                 bool isStale = options.Clock.GetUtcNow() - snapshot.TakenAt > options.MetadataMaxAge;
                 if (!plan.NeedsIdentity && !plan.NeedsMetadata && !isStale)
                 {
@@ -72,6 +73,7 @@ internal sealed class BatchSender(
         catch (OperationCanceledException) when (token.IsCancellationRequested)
         {
             // The producer was closed; it has flushed before.
+            queues.LogFailures();
         }
     }
 

@@ -44,7 +44,12 @@ internal sealed class BufferBudget(long limit)
         }
 
         using CancellationTokenRegistration registration = token.UnsafeRegister(
-            _ => granted.TrySetCanceled(token),
+            _ =>
+            {
+                // The next waiter may fit where this one did not.
+                if (granted.TrySetCanceled(token))
+                    Release(0);
+            },
             null
         );
         await granted.Task.ConfigureAwait(false);
@@ -55,7 +60,7 @@ internal sealed class BufferBudget(long limit)
         lock (_line)
         {
             _held -= bytes;
-            while (_line.TryPeek(out var next) && Fits(next.Bytes))
+            while (_line.TryPeek(out var next) && (next.Granted.Task.IsCanceled || Fits(next.Bytes)))
             {
                 _line.Dequeue();
                 if (next.Granted.TrySetResult())

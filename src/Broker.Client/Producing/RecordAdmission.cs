@@ -21,6 +21,7 @@ internal sealed class RecordAdmission(
     private readonly ILogger _log = options.CreateLogger();
     private readonly Dictionary<string, Queue<Waiting>> _waiting = [];
     private bool _needsTransaction = settings.TransactionalId is not null;
+    private int _transactionChanges;
     private bool _isClosed;
 
     public long TimestampOf(DateTimeOffset? time) => (time ?? options.Clock.GetUtcNow()).ToUnixTimeMilliseconds();
@@ -53,6 +54,7 @@ internal sealed class RecordAdmission(
         {
             ObjectDisposedException.ThrowIf(_isClosed && isOpen, typeof(Producer));
             _needsTransaction = !isOpen;
+            _transactionChanges++;
         }
     }
 
@@ -106,12 +108,14 @@ internal sealed class RecordAdmission(
         Task<SerializedFields>? fields = null)
     {
         later = null;
+        int transaction = Volatile.Read(ref _transactionChanges);
         try
         {
             if (ClientTelemetry.Source.HasListeners())
                 record = ClientTelemetry.TraceSend(record, options.ClientId);
             lock (_lock)
             {
+                transaction = _transactionChanges;
                 ObjectDisposedException.ThrowIf(_isClosed, typeof(Producer));
                 if (_needsTransaction)
                     throw new InvalidOperationException("no transaction is open; call BeginTransactionAsync first");
@@ -130,8 +134,13 @@ internal sealed class RecordAdmission(
         catch (Exception e)
         {
             TaskCompletionSource<ProducerBatch> failed = new();
-            if (!Volatile.Read(ref _needsTransaction))
-                queues.RecordFailure(e, isPosted: false);
+            lock (_lock)
+            {
+                // The record is no part of a transaction that began after it was refused.
+                if (!_needsTransaction && transaction == _transactionChanges)
+                    queues.RecordFailure(e, isPosted: false);
+            }
+
             OutgoingRecord.Fail(record.Ack, e);
             OutgoingRecord.Fail(failed, e);
             later = failed.Task;
