@@ -8,6 +8,9 @@ internal sealed class LogLines : ILoggerFactory, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = [];
 
+    /// <summary>Called after each line, as an application's log sink is.</summary>
+    public Action? Sink { get; set; }
+
     public string[] Containing(string text) => [.. _lines.Where(line => line.Contains(text, StringComparison.Ordinal))];
 
     public ILogger CreateLogger(string categoryName) => this;
@@ -20,8 +23,11 @@ internal sealed class LogLines : ILoggerFactory, ILogger
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId id, TState state, Exception? error, Func<TState, Exception?, string> format) =>
+        LogLevel logLevel, EventId id, TState state, Exception? error, Func<TState, Exception?, string> format)
+    {
         _lines.Enqueue(format(state, error));
+        Sink?.Invoke();
+    }
 
     public void Dispose()
     {

@@ -15,16 +15,18 @@ internal sealed class ScriptedBroker : IAsyncDisposable
 {
     public static readonly BrokerId Id = new(1);
 
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener? _listener;
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<ApiKey, Func<IRequest, IResponse?>> _answers = [];
     private readonly List<Task> _serving = [];
     private readonly Task _accepting;
 
-    public ScriptedBroker()
+    /// <param name="listens">False for a broker that is reached only through <see cref="Answer"/>.</param>
+    public ScriptedBroker(bool listens = true)
     {
-        _listener.Start();
-        Address = new HostAndPort("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
+        _listener = listens ? new(IPAddress.Loopback, 0) : null;
+        _listener?.Start();
+        Address = new HostAndPort("127.0.0.1", (_listener?.LocalEndpoint as IPEndPoint)?.Port ?? 1);
         On<ApiVersionsRequest>(ApiKey.ApiVersions, _ => Versions());
         On<MetadataRequest>(ApiKey.Metadata, Metadata);
         On<DescribeClusterRequest>(ApiKey.DescribeCluster, _ => Cluster());
@@ -76,7 +78,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     {
         await _end.CancelAsync();
         await _accepting;
-        _listener.Stop();
+        _listener?.Stop();
         await Task.WhenAll(_serving);
         _end.Dispose();
     }
@@ -85,7 +87,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     {
         try
         {
-            while (true)
+            while (_listener is not null)
                 _serving.Add(ServeAsync(await _listener.AcceptTcpClientAsync(_end.Token)));
         }
         catch (OperationCanceledException)
@@ -124,7 +126,7 @@ internal sealed class ScriptedBroker : IAsyncDisposable
         }
     }
 
-    private byte[]? Answer(byte[] frame, out bool waits)
+    public byte[]? Answer(byte[] frame, out bool waits)
     {
         var reader = new ProtocolReader(frame);
         RequestHeader header = RequestHeader.Read(ref reader);

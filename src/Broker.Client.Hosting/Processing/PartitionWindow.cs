@@ -175,7 +175,7 @@ internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, Partitio
     public PartitionWindow Window => window;
 
     /// <summary>The order of reading, across partitions.</summary>
-    public long Sequence => sequence;
+    public long Sequence { get; } = sequence;
 
     public long Size { get; } = (raw.Key?.Length ?? 0L) + (raw.Value?.Length ?? 0L)
         + raw.Headers.Sum(header => header.Key.Length + (header.Value?.Length ?? 0L));

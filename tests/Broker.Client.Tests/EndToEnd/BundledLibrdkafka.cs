@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Loader;
 
 namespace Broker.Client.Tests.EndToEnd;
 
@@ -12,6 +13,10 @@ internal static class BundledLibrdkafka
     [ModuleInitializer]
     internal static void Use()
     {
+        // Interleaving tests load a second copy of this assembly.
+        if (AssemblyLoadContext.GetLoadContext(typeof(BundledLibrdkafka).Assembly) != AssemblyLoadContext.Default)
+            return;
+
         string path = Path.Combine(AppContext.BaseDirectory, "runtimes/linux-x64/native/centos8-librdkafka.so");
         NativeLibrary.SetDllImportResolver(
             typeof(Confluent.Kafka.Library).Assembly,

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Broker.Client.Metadata;
 using Broker.Client.Producing;
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Records;
 using Xunit;
 
@@ -66,6 +67,31 @@ public sealed class BatchQueuesTests
         queues.Collect(Cluster, () => identity, ready);
 
         Assert.Equal(5, RecordBatchHeader.Read(Assert.Single(ready[Leader]).Batch.Bytes.Span).ProducerEpoch);
+    }
+
+    [Theory]
+    [InlineData("retry")]
+    [InlineData("new leader")]
+    [InlineData("split")]
+    [InlineData("invalid record")]
+    public void A_batch_that_returns_to_its_queue_after_an_abort_fails_without_the_sender(string response)
+    {
+        BatchQueues queues = new(ClientOptions.For("localhost:9092"), new() { Linger = TimeSpan.Zero }, new(1000));
+        TaskCompletionSource<RecordPosition>[] acks = [OutgoingRecord.NewAck(), OutgoingRecord.NewAck()];
+        Array.ForEach(acks, ack => queues.Append(new("t", 0), new OutgoingRecord { Topic = "t", Ack = ack }, 0));
+        Dictionary<BrokerId, List<SentBatch>> ready = [];
+        queues.Collect(Cluster, () => new(new(1), 0), ready);
+        PartitionQueue queue = Assert.Single(ready[Leader]).Queue;
+        queues.Abort(new(ErrorCode.RequestTimedOut, "closed"));
+
+        if (response == "split")
+            queues.Split(queue);
+        else if (response == "invalid record")
+            queues.FailRecords(queue, ErrorCode.InvalidRecord, [new(0, "invalid")]);
+        else
+            queues.Requeue(queue, atOnce: response == "new leader");
+
+        Assert.All(acks, ack => Assert.True(ack.Task.IsFaulted));
     }
 
     /// <summary>Stands still, and runs another thread's work when it is next read.</summary>

@@ -88,6 +88,19 @@ public static class Substitutes
         Self.Scheduler.Threads.Find(thread => thread.AwaitedMonitor == gate)?.AwaitedMonitor = null;
 
     [Replaces(typeof(SemaphoreSlim))]
+    public static async Task<bool> WaitAsync(SemaphoreSlim semaphore, TimeSpan timeout, CancellationToken token)
+    {
+        using var expiry = new CancellationTokenSource(timeout, GetSystem());
+
+        // The link is not disposed, which could wait for a callback outside the scheduler.
+        Task entered = semaphore.WaitAsync(CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token).Token);
+        await Task.WhenAny(entered);
+        if (entered.IsCanceled)
+            token.ThrowIfCancellationRequested();
+        return entered.IsCompletedSuccessfully;
+    }
+
+    [Replaces(typeof(SemaphoreSlim))]
     public static void Wait(SemaphoreSlim semaphore)
     {
         Self.Scheduler.Block("a semaphore", () => semaphore.CurrentCount > 0);

@@ -14,10 +14,12 @@ internal sealed class RegistryBench : IDisposable
     public static readonly CallContext Caller = new(Principal.Anonymous, "", "", "", default);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly Worker _worker = new(new ThreadScheduler());
+    private readonly Worker _worker;
 
-    public RegistryBench(MemoryLog? log = null, long maxBytes = long.MaxValue, ISchemaLog? view = null)
+    public RegistryBench(
+        MemoryLog? log = null, long maxBytes = long.MaxValue, ISchemaLog? view = null, IScheduler? scheduler = null)
     {
+        _worker = new(scheduler ?? new ThreadScheduler());
         TimeProvider time = TimeProvider.System;
         var audit = new AuditLog(NullLogger.Instance);
         Log = log ?? new MemoryLog();
