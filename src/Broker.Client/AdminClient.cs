@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
@@ -457,7 +458,9 @@ public sealed class AdminClient : IAdminClient
             }
         }
 
-        throw last ?? new UnreachableException("no broker address is known; check the bootstrap servers");
+        if (last is not null)
+            ExceptionDispatchInfo.Throw(last);
+        throw new UnreachableException("no broker address is known; check the bootstrap servers");
     }
 
     private static TopicDescription Describe(MetadataResponse.MetadataResponseTopic topic) =>

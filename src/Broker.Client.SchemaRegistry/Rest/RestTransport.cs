@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
@@ -60,7 +61,7 @@ internal sealed class RestTransport : IDisposable
             }
 
             if (!failure!.IsTransient || _options.Time.GetElapsedTime(started) + pause > _options.RetryTimeout)
-                throw failure;
+                ExceptionDispatchInfo.Throw(failure);
             await Task.Delay(pause * (0.8 + (0.4 * Random.Shared.NextDouble())), _options.Time, token)
                 .ConfigureAwait(false);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Client.Connections;
 using Broker.Protocol.Messages;
 
@@ -14,9 +15,9 @@ internal static class SchemaRegistryDiscovery
         (Uri? Url, UnreachableException? Failure)[] results =
             await Task.WhenAll(brokers.Select(broker => QueryAsync(pool, broker, token))).ConfigureAwait(false);
         Uri[] urls = [.. results.Select(result => result.Url).OfType<Uri>().Distinct()];
-        return urls.Length == 0 && Array.Find(results, result => result.Failure is not null).Failure is { } failure
-            ? throw failure
-            : urls;
+        if (urls.Length == 0 && Array.Find(results, result => result.Failure is not null).Failure is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
+        return urls;
     }
 
     private static async Task<(Uri?, UnreachableException?)> QueryAsync(

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using Broker.Client.Security;
 using Broker.Client.Telemetry;
 using Broker.Model;
@@ -75,7 +76,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
             if (e is not (SocketException or OperationCanceledException or IOException or ProtocolException))
                 throw;
             if (e.InnerException is RequestException mismatch)
-                throw mismatch;
+                ExceptionDispatchInfo.Throw(mismatch);
 
             // A client certificate is rejected after the handshake. A broker that crashed does not get this far twice.
             if (e is UnreachableException && connection._socket.IsEncrypted && !isNegotiated)
@@ -265,6 +266,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 e as UnreachableException ?? new($"the connection to {Address} was lost: {e.Message}", e);
             Close(broken);
             token.ThrowIfCancellationRequested();
+            if (broken == e)
+                throw;
             throw broken;
         }
         finally

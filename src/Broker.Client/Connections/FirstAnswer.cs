@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Model;
 using Broker.Protocol;
 
@@ -42,7 +43,9 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
             }
         }
 
-        throw last ?? new UnreachableException("no broker address is known; check the bootstrap servers");
+        if (last is not null)
+            ExceptionDispatchInfo.Throw(last);
+        throw new UnreachableException("no broker address is known; check the bootstrap servers");
     }
 
     private async Task<TResponse> AskAsync<TResponse>(

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Protocol;
 
 namespace Broker.Client.Connections;
@@ -18,7 +19,7 @@ internal sealed class PendingResponses
         {
             if (_closedBy is not null)
             {
-                throw _closedBy;
+                ExceptionDispatchInfo.Throw(_closedBy);
             }
 
             _waiting.Enqueue((correlationId, answer));

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using System.Text.RegularExpressions;
 using Broker.Client.Connections;
 using Broker.Client.Membership;
@@ -194,7 +195,7 @@ internal abstract class ConsumerControl : IConsumerControl
         {
             PartitionCursor cursor = State.CursorOf(partition);
             if (!cursor.HasPosition && cursor.Error is { } error)
-                throw error;
+                ExceptionDispatchInfo.Throw(error);
             position = cursor.Position;
             return cursor.HasPosition;
         }

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Client.Producing;
 using Broker.Client.Queues.Consuming;
 
@@ -62,7 +63,7 @@ internal sealed class TransactionAcknowledgements(
         Task held = Task.WhenAll(_records.Select(record => record.SendAsync()));
         await Task.WhenAny(held, _failure.Task).WaitAsync(token).ConfigureAwait(false);
         if (_failure.Task.IsCompleted)
-            throw await _failure.Task.ConfigureAwait(false);
+            ExceptionDispatchInfo.Throw(await _failure.Task.ConfigureAwait(false));
     }
 
     /// <summary>After <see cref="Close"/>: releases the records that the transaction does not hold yet.</summary>

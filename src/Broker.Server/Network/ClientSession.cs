@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Broker.Replication;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security.Sasl;
@@ -241,7 +242,7 @@ public sealed class ClientSession : IDisposable
 
             Done();
             if (next.Failure is not null)
-                throw next.Failure;
+                ExceptionDispatchInfo.Throw(next.Failure);
         }
     }
 

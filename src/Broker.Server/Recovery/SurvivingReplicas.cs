@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Raft;
@@ -69,7 +70,10 @@ internal sealed class SurvivingReplicas(DataDirectory directory, LogResources re
         }));
         buffer.Release();
         if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
-            throw failed.Error ?? new StorageException($"Cannot append to the log of {log.Group}: {failed.Status}");
+        {
+            ExceptionDispatchInfo.Throw(
+                failed.Error ?? new StorageException($"Cannot append to the log of {log.Group}: {failed.Status}"));
+        }
         log.Close();
     }
 

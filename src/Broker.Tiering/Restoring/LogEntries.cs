@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
@@ -77,7 +78,10 @@ internal static class LogEntries
         while (log.HasPending)
         {
             if (log.WritePending() is { Status: not WriteStatus.Ok } failed)
-                throw failed.Error ?? new StorageException($"Cannot write the log of {log.Group}: {failed.Status}");
+            {
+                ExceptionDispatchInfo.Throw(
+                    failed.Error ?? new StorageException($"Cannot write the log of {log.Group}: {failed.Status}"));
+            }
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Chaos.Histories.Storage;
 
 namespace Broker.Chaos.Histories.Formats;
@@ -39,7 +40,8 @@ internal static class HistoryFile
         }
         catch (AggregateException failures) when (failures.InnerException is InvalidDataException first)
         {
-            throw first;
+            ExceptionDispatchInfo.Throw(first);
+            throw;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.ExceptionServices;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -58,7 +59,7 @@ internal sealed class DecommissionCommand : ClientCommand
             DrainPreview plan = await client.Draining.PreviewAsync(leaving, token);
             Print(plan.Moves, format);
             if (plan.Denial is not null)
-                throw plan.Denial;
+                ExceptionDispatchInfo.Throw(plan.Denial);
             if (plan.HiddenMoves > 0)
                 Console.Error.WriteLine($"{plan.HiddenMoves} replicas of topics that you may not describe would move");
             return plan is { Moves: [], HiddenMoves: 0 };
