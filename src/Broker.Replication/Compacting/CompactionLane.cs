@@ -138,7 +138,8 @@ internal sealed class CompactionLane : IDisposable
         if (!asked.IsCompletedSuccessfully)
             return;
         _begun = _services.Time.GetTimestamp();
-        _pass = _targets.Begin(_chosen!, asked.Result, _loop.Signal);
+        _chosen!.Owner.Guard(
+            (owner, point) => _pass = _targets.Begin(owner.Replica, point, _loop.Signal), asked.Result);
     }
 
     private void Advance(CompactionPass pass)
@@ -162,6 +163,13 @@ internal sealed class CompactionLane : IDisposable
             _record.Ended(failed: true);
             _hasFailed = true;
             Leave(pass);
+        }
+        catch (Exception failure) when (pass.Replica.CanIsolate(failure))
+        {
+            pass.Replica.Fail(failure);
+            _record.Ended(failed: true);
+            if (_pass is not null)
+                Leave(pass);
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
     public bool TryStep(out CompactionStep step)
     {
         if (_refused is { } refused)
-            throw new StorageException(refused.Message);
+            throw new StorageException(refused.Message, refused);
         if (!work.TryStep(out step))
             return false;
 
@@ -58,13 +58,15 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
         {
             if (replica.Pin is { } pin && !await pin.WaitAsync())
                 _refused = new StorageException("a slow backup is still reading the log");
-            else if (!await replica.Owner.Lane.RunAsync(() => replica.Log.Adopt(ready)))
+            else if (!await replica.Owner.Lane.RunAsync(() => !replica.Owner.HasFailed && replica.Log.Adopt(ready)))
                 _refused = new StorageException("the log changed during compaction");
         }
         catch (Exception failure)
         {
             // The write lane itself reports a failed flush to the broker.
             _refused = failure;
+            if (GroupOwner.IsUnexpected(failure))
+                replica.Fail(failure);
         }
 
         _isWaiting = false;

@@ -17,18 +17,25 @@ internal sealed class CompactionTargets(
         bool trimsSoon = false;
         foreach (Replica replica in replicas())
         {
-            CompactionTerms? terms = TermsOf(replica);
-            bool trims = NeedsTrim(replica);
-            if ((trims || terms is not null) && replica.Log.HasUncoveredSegment(replica.CommitIndex))
+            try
             {
-                replica.Tell(owner => owner.CheckpointForCompaction());
-                trimsSoon |= trims;
-            }
+                CompactionTerms? terms = TermsOf(replica);
+                bool trims = NeedsTrim(replica);
+                if ((trims || terms is not null) && replica.Log.HasUncoveredSegment(replica.CommitIndex))
+                {
+                    replica.Tell(owner => owner.CheckpointForCompaction());
+                    trimsSoon |= trims;
+                }
 
-            if (terms is not null && replica.Status.IsLeaderReady
-                && replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: true))
+                if (terms is not null && replica.Status.IsLeaderReady
+                    && replica.Log.HasDirtyRecordsSince(terms.OverdueBefore, active: true))
+                {
+                    replica.Tell(owner => owner.RollAgedSegments());
+                }
+            }
+            catch (Exception failure) when (replica.CanIsolate(failure))
             {
-                replica.Tell(owner => owner.RollAgedSegments());
+                replica.Fail(failure);
             }
         }
 
@@ -46,13 +53,20 @@ internal sealed class CompactionTargets(
         {
             if (but.Contains(replica.Id) || replica.Pin is { IsOverdue: true })
                 continue;
-            if (NeedsTrim(replica))
-                return replica;
-            if (TermsOf(replica) is not { } terms)
-                continue;
-            double ratio = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before).Ratio;
-            if (ratio > most && IsDue(replica, terms, ratio))
-                (dirtiest, most) = (replica, ratio);
+            try
+            {
+                if (NeedsTrim(replica))
+                    return replica;
+                if (TermsOf(replica) is not { } terms)
+                    continue;
+                double ratio = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before).Ratio;
+                if (ratio > most && IsDue(replica, terms, ratio))
+                    (dirtiest, most) = (replica, ratio);
+            }
+            catch (Exception failure) when (replica.CanIsolate(failure))
+            {
+                replica.Fail(failure);
+            }
         }
 
         return dirtiest;

@@ -82,7 +82,7 @@ internal sealed class CatchUpLane : IDisposable
     /// <summary>
     /// Reads a snapshot's chunk under the same throttle. Returns null if nothing could be read, or too many wait.
     /// </summary>
-    public Task<ReadOnlyMemory<byte>?> ReadAsync(PartitionId id, Func<ReadOnlyMemory<byte>?> read)
+    public Task<ReadOnlyMemory<byte>?> ReadAsync(Replica replica, Func<ReadOnlyMemory<byte>?> read)
     {
         var result = new TaskCompletionSource<ReadOnlyMemory<byte>?>(
             TaskCreationOptions.RunContinuationsAsynchronously);
@@ -91,7 +91,7 @@ internal sealed class CatchUpLane : IDisposable
             if (_chunks.Count >= _maxChunks)
                 return Task.FromResult<ReadOnlyMemory<byte>?>(null);
 
-            _chunks.Enqueue(() => result.SetResult(Read(id, read)));
+            _chunks.Enqueue(() => result.SetResult(Read(replica, read)));
         }
 
         _readers[0].Signal();
@@ -166,12 +166,17 @@ internal sealed class CatchUpLane : IDisposable
     {
         try
         {
-            return Send(stream, read, channel, slices);
+            return !stream.Owner.HasFailed && Send(stream, read, channel, slices);
         }
         catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
         {
             // The log was closed meanwhile, or is corrupt. It reports corruption itself.
             Failed(stream, read.Message, failure.Message);
+            return false;
+        }
+        catch (Exception failure) when (stream.Owner.CanIsolate(failure))
+        {
+            stream.Owner.Fail(failure);
             return false;
         }
         finally
@@ -180,7 +185,7 @@ internal sealed class CatchUpLane : IDisposable
         }
     }
 
-    private ReadOnlyMemory<byte>? Read(PartitionId id, Func<ReadOnlyMemory<byte>?> read)
+    private ReadOnlyMemory<byte>? Read(Replica replica, Func<ReadOnlyMemory<byte>?> read)
     {
         try
         {
@@ -191,7 +196,12 @@ internal sealed class CatchUpLane : IDisposable
         }
         catch (Exception failure) when (failure is StorageException or ObjectDisposedException)
         {
-            _log.PieceNotRead(id, failure.Message);
+            _log.PieceNotRead(replica.Id, failure.Message);
+            return null;
+        }
+        catch (Exception failure) when (replica.CanIsolate(failure))
+        {
+            replica.Fail(failure);
             return null;
         }
     }

@@ -130,6 +130,11 @@ internal sealed class ScrubLane : IDisposable
             _log.ScrubFailed(replica.Id, failure.Message);
             _current = null;
         }
+        catch (Exception failure) when (replica.CanIsolate(failure))
+        {
+            replica.Fail(failure);
+            _current = null;
+        }
     }
 
     private void End()

@@ -197,13 +197,23 @@ internal sealed class WriteLane : IDisposable
         long begun = _services.Time.GetTimestamp();
         foreach (GroupOwner owner in _bulk)
         {
-            PartitionLog log = owner.Log.Log;
-            log.AllowsDirectWrites = !owner.Unflushed.IsRelaxed;
-            int truncations = log.Truncations;
-            if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
-                _bulkRound.Add(owner, truncations, outcome, forcesFlush: false);
-            else
-                Enqueue(owner);
+            if (owner.HasFailed)
+                continue;
+
+            try
+            {
+                PartitionLog log = owner.Log.Log;
+                log.AllowsDirectWrites = !owner.Unflushed.IsRelaxed;
+                int truncations = log.Truncations;
+                if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
+                    _bulkRound.Add(owner, truncations, outcome, forcesFlush: false);
+                else
+                    Enqueue(owner);
+            }
+            catch (Exception failure) when (owner.CanIsolateWrite(failure))
+            {
+                owner.Fail(failure);
+            }
         }
 
         _bulkRound.Flush(_bulkLoop);
@@ -269,15 +279,23 @@ internal sealed class WriteLane : IDisposable
     private bool IsBulk(GroupOwner owner)
     {
         PartitionLog log = owner.Log.Log;
-        return !owner.IsClosed && !_round.HasDirectories && log.UnwrittenBytes is { } bytes
-            && (bytes > _bulkBytes || owner.Unflushed.IsBacklogDue(bytes)
-                || (owner.Log.IsMaintenanceDue && log.HasSegmentBelowStart))
-            && !log.IsShortOfDescriptors;
+        try
+        {
+            return !owner.IsClosed && !owner.HasFailed && !_round.HasDirectories && log.UnwrittenBytes is { } bytes
+                && (bytes > _bulkBytes || owner.Unflushed.IsBacklogDue(bytes)
+                    || (owner.Log.IsMaintenanceDue && log.HasSegmentBelowStart))
+                && !log.IsShortOfDescriptors;
+        }
+        catch (Exception failure) when (owner.CanIsolateWrite(failure))
+        {
+            owner.Fail(failure);
+            return false;
+        }
     }
 
     private void Write(GroupOwner owner)
     {
-        if (owner.IsClosed)
+        if (owner.IsClosed || owner.HasFailed)
         {
             _unflushed.Remove(owner);
             return;
@@ -286,9 +304,18 @@ internal sealed class WriteLane : IDisposable
         PartitionLog log = owner.Log.Log;
         log.UseJournal(owner.Unflushed.IsRelaxed ? null : Journal);
         int truncations = log.Truncations;
-        WriteOutcome outcome = log.WritePending();
-        bool isShortOfDescriptors = log.IsShortOfDescriptors;
-        _round.Add(owner, truncations, outcome, forcesFlush: isShortOfDescriptors);
+        bool isShortOfDescriptors = false;
+        try
+        {
+            WriteOutcome outcome = log.WritePending();
+            isShortOfDescriptors = log.IsShortOfDescriptors;
+            _round.Add(owner, truncations, outcome, forcesFlush: isShortOfDescriptors);
+        }
+        catch (Exception failure) when (owner.CanIsolateWrite(failure))
+        {
+            owner.Fail(failure);
+        }
+
         if (isShortOfDescriptors)
         {
             _round.Flush(_loop);

@@ -52,7 +52,18 @@ internal sealed class WriteRound(
         HasDirectories = false;
         services.Metrics.CountFlush(services.Time.GetElapsedTime(begun));
         foreach (Written written in _written)
-            Report(written);
+        {
+            try
+            {
+                if (!written.Owner.HasFailed)
+                    Report(written);
+            }
+            catch (Exception failure) when (written.Owner.CanIsolateWrite(failure))
+            {
+                written.Owner.Fail(failure);
+            }
+        }
+
         _written.Clear();
         _reports.Deliver(loop);
     }

@@ -119,6 +119,11 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
             isWritten = await owner.Lane.RunBesideAppendsAsync(() => WriteFile(checkpoint));
             return await owner.Lane.RunAsync(DeleteCoveredSegments);
         }
+        catch (Exception failure) when (GroupOwner.IsUnexpected(failure))
+        {
+            owner.Fail(failure);
+            return false;
+        }
         finally
         {
             owner.Replica.Tell(_ =>
@@ -149,7 +154,7 @@ internal sealed class Checkpoints(GroupOwner owner, ReplicaHostOptions options)
 
     private bool DeleteCoveredSegments()
     {
-        if (!owner.IsClosed && owner.Log.Log.AwaitsCheckpoint)
+        if (!owner.IsClosed && !owner.HasFailed && owner.Log.Log.AwaitsCheckpoint)
             owner.Log.Log.Maintain();
         return true;
     }

@@ -42,5 +42,7 @@ internal sealed class GroupContext
 
     public required Action<Replica> StatusChanged { get; init; }
 
+    public required FailurePolicy Failures { get; init; }
+
     public VoteJournal Journal => Votes.Journal;
 }

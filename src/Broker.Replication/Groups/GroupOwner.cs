@@ -118,7 +118,7 @@ internal sealed partial class GroupOwner
             _core.Campaign();
     }
 
-    public void Handle(in ReplicaEvent item)
+    private void Handle(in ReplicaEvent item)
     {
         if (_stopped)
         {
@@ -148,6 +148,9 @@ internal sealed partial class GroupOwner
                 _inSync.Gone(item.Peer);
                 _core.PeerGone(item.Peer);
                 RefreshInSync();
+                break;
+            case ReplicaEventKind.Command when item.Item is GroupRequest request:
+                request.Run(this);
                 break;
             case ReplicaEventKind.Command:
                 ((Action<GroupOwner>)item.Item!)(this);
@@ -336,12 +339,22 @@ internal sealed partial class GroupOwner
 
     private void Receive(in ReplicaEvent item)
     {
-        _room.Heard(item.Message.From, item.SenderIsFull);
-        _inSync.Heard(item.Message.From);
-        LogChange change = _core.Receive(item.Message);
-        if (change.TruncateFrom is { } from)
-            _proposals.Pending.Truncated(from);
-        Log.Apply(change, item.Message, (EntryBatch?)item.Item);
+        try
+        {
+            _room.Heard(item.Message.From, item.SenderIsFull);
+            _inSync.Heard(item.Message.From);
+            LogChange change = _core.Receive(item.Message);
+            if (change.TruncateFrom is { } from)
+                _proposals.Pending.Truncated(from);
+            Log.Apply(change, item.Message, (EntryBatch?)item.Item);
+        }
+        catch when (item.Item is EntryBatch)
+        {
+            // The batch counts against a budget that all groups share.
+            Undelivered.GiveBack(item, this, _context.Memory);
+            throw;
+        }
+
         Log.Configurations.Tell(_core);
     }
 

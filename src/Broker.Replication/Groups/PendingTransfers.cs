@@ -18,8 +18,13 @@ internal sealed class PendingTransfers
         if (_waiting.Count == 0 || (core.Role == RaftRole.Leader && core.TransferTarget != BrokerId.None))
             return;
 
+        CompleteAll(core.Role != RaftRole.Leader);
+    }
+
+    public void CompleteAll(bool hasSteppedDown)
+    {
         foreach (TaskCompletionSource<bool> transfer in _waiting)
-            transfer.TrySetResult(core.Role != RaftRole.Leader);
+            transfer.TrySetResult(hasSteppedDown);
         _waiting.Clear();
     }
 }

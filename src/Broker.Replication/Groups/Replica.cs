@@ -75,7 +75,7 @@ public sealed class Replica
     public Task<bool> ReadIndexAsync(CancellationToken token)
     {
         TaskCompletionSource<bool> read = NewCompletion();
-        Tell(owner => owner.JoinRead(read));
+        Tell(owner => owner.JoinRead(read), () => read.TrySetResult(false));
         return read.Task.OrCancelledAsync(token);
     }
 
@@ -87,7 +87,7 @@ public sealed class Replica
     public Task<bool> TransferLeadershipAsync(BrokerId? to, CancellationToken token)
     {
         TaskCompletionSource<bool> done = NewCompletion();
-        Tell(owner => owner.Transfer(to, done));
+        Tell(owner => owner.Transfer(to, done), () => done.TrySetResult(true));
         return done.Task.OrCancelledAsync(token);
     }
 
@@ -99,7 +99,9 @@ public sealed class Replica
     public Task<ChangeAnswer> ChangeConfigurationAsync(Configuration target, Term term, CancellationToken token)
     {
         var answer = new TaskCompletionSource<ChangeAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => answer.TrySetResult(owner.Change(target, term)));
+        Tell(
+            owner => answer.TrySetResult(owner.Change(target, term)),
+            () => answer.TrySetResult(ChangeAnswer.NotLeader));
         return answer.Task.OrCancelledAsync(token);
     }
 
@@ -190,13 +192,22 @@ public sealed class Replica
     /// <summary>Rewrites the checkpoint, after the file was found corrupt.</summary>
     internal void RenewCheckpoint() => Tell(owner => owner.RenewCheckpoint());
 
+    /// <summary>Whether <see cref="Fail"/> would end only this replica. Any thread.</summary>
+    public bool CanIsolate(Exception failure) => Owner.CanIsolate(failure);
+
+    /// <summary>
+    /// Reports an unexpected exception in this replica's state. The replica stops leading, voting and writing, and its
+    /// waiting requests fail. If the exception cannot be isolated, the broker ends instead. Any thread.
+    /// </summary>
+    public void Fail(Exception failure) => Owner.Fail(failure);
+
     public override string ToString() => $"{Id} ({_status.Role}, term {_status.Term})";
 
     /// <summary>This replica's view of the group, for diagnostics; null once the replica has stopped.</summary>
     public Task<GroupView?> ViewAsync(CancellationToken token)
     {
         var view = new TaskCompletionSource<GroupView?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => view.TrySetResult(owner.View()));
+        Tell(owner => view.TrySetResult(owner.View()), () => view.TrySetResult(null));
         return view.Task.OrCancelledAsync(token);
     }
 
@@ -204,12 +215,12 @@ public sealed class Replica
     public Task<CatchUpProgress?> CatchUpAsync(CancellationToken token)
     {
         var progress = new TaskCompletionSource<CatchUpProgress?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => progress.TrySetResult(owner.CatchUp));
+        Tell(owner => progress.TrySetResult(owner.CatchUp), () => progress.TrySetResult(null));
         return progress.Task.OrCancelledAsync(token);
     }
 
     /// <summary>Runs an action on the replica's loop, between two entries. It must not block or throw.</summary>
-    public void RunOnLoop(Action action) => Tell(_ => action());
+    public void RunOnLoop(Action action) => Tell(_ => action(), action);
 
     /// <summary>
     /// Takes a snapshot for a backup. Null if it is not needed, this replica is not a ready leader, or the log is not
@@ -227,7 +238,7 @@ public sealed class Replica
     internal async Task<LogBase?> BaseAsync(Func<GroupOwner, LogBase?> take, CancellationToken token)
     {
         var begin = new TaskCompletionSource<LogBase?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => begin.TrySetResult(take(owner)));
+        Tell(owner => begin.TrySetResult(take(owner)), () => begin.TrySetResult(null));
         LogBase? found = await begin.Task.OrCancelledAsync(token);
         bool isHeld = found is null || !Owner.Unflushed.IsRelaxed
             || await Owner.Lane.RunAsync(() => Checkpoints.HoldsFlushed(Owner, found.Checkpoint.Index));
@@ -238,7 +249,7 @@ public sealed class Replica
     internal Task<LogIndex> CleanPointAsync(CancellationToken token)
     {
         var point = new TaskCompletionSource<LogIndex>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Tell(owner => point.TrySetResult(owner.CleanPoint()));
+        Tell(owner => point.TrySetResult(owner.CleanPoint()), () => point.TrySetResult(LogIndex.Zero));
         return point.Task.OrCancelledAsync(token);
     }
 
@@ -260,6 +271,10 @@ public sealed class Replica
     /// <summary>OWNER.</summary>
     internal void PublishLogStartHolder(BrokerId holder) => Volatile.Write(ref _logStartHolder, holder.Value);
 
+    internal void Tell(Action<GroupOwner> command, Action reject) =>
+        Owner.Loop.Post(ReplicaEvent.Request(Owner, new GroupRequest(command, reject)));
+
+    /// <summary>A failed replica drops the command.</summary>
     internal void Tell(Action<GroupOwner> command) => Owner.Loop.Post(ReplicaEvent.Command(Owner, command));
 
     private static TaskCompletionSource<bool> NewCompletion() =>

@@ -54,6 +54,9 @@ internal readonly struct ReplicaEvent
     public static ReplicaEvent Command(GroupOwner target, Action<GroupOwner> command) =>
         new() { Kind = ReplicaEventKind.Command, Target = target, Item = command };
 
+    public static ReplicaEvent Request(GroupOwner target, GroupRequest request) =>
+        new() { Kind = ReplicaEventKind.Command, Target = target, Item = request };
+
     public static ReplicaEvent PeerUp(BrokerId peer) => new() { Kind = ReplicaEventKind.PeerUp, Peer = peer };
 
     public static ReplicaEvent PeerGone(BrokerId peer) => new() { Kind = ReplicaEventKind.PeerGone, Peer = peer };

@@ -37,8 +37,8 @@ internal sealed class SpareFollowers(GroupOwner owner, RaftCore core, PendingPro
         if (!_isHolding)
             return;
 
-        Release();
-        owner.Settle();
+        owner.Guard(static (_, spares) => spares.Release(), this);
+        owner.Guard(static (group, _) => group.Settle(), this);
     }
 
     /// <summary>Lets the group's next step send the held appends.</summary>

@@ -21,5 +21,9 @@ internal static class Undelivered
         {
             command(ended);
         }
+        else if (item.Item is GroupRequest request)
+        {
+            request.Run(ended);
+        }
     }
 }

@@ -96,6 +96,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             Metrics = metrics,
             GraceTicks = _stalls.GraceTicks,
             Log = _log,
+            Failures = new FailurePolicy(environment.ReplicaFailed, Fail),
             StatusChanged = replica => StatusChanged?.Invoke(replica),
         };
         metrics.ObserveUnwritten(_context.Unwritten);
@@ -137,6 +138,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public TimeSpan CatchUpLimitedFor => _catchUp.LimitedFor;
 
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
+
+    /// <summary>Whether this exception, if one replica threw it, leaves the other replicas safe to continue.</summary>
+    public bool CanIsolate(Exception failure) => _context.Failures.CanIsolate(failure);
 
     /// <summary>Starts compaction, unless the options disable it. Call it at most once.</summary>
     public void BeginCompacting(ICompactedLogs logs)
@@ -198,7 +202,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         loop.Post(ReplicaEvent.Command(owner, _ =>
         {
             loop.Attach(owner);
-            owner.Begin(spec.CampaignAtOnce);
+            owner.Guard(static (group, campaigns) => group.Begin(campaigns), spec.CampaignAtOnce);
 
             // Before this round sends the first pre-votes, whose responses would otherwise be dropped.
             lock (_gate)
@@ -452,23 +456,39 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private async Task EndAsync(GroupOwner owner, bool checkpoint)
     {
         var written = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        owner.Replica.Tell(_ =>
-        {
-            Task last = checkpoint ? owner.TakeCheckpoint() ?? Task.CompletedTask : Task.CompletedTask;
-            owner.Stop();
-            owner.Loop.Detach(owner);
-            written.SetResult(last);
-        });
+        Task last = Task.CompletedTask;
+        owner.Replica.Tell(Stop, Detach);
         await LastCheckpointAsync(owner, await written.Task);
         await owner.Lane.RunAsync(() =>
         {
             owner.IsClosed = true;
             owner.Log.Log.UseJournal(null);
-            if (checkpoint)
+            if (checkpoint && !owner.HasFailed)
                 owner.Log.Log.Close();
             owner.Log.Log.Dispose();
+
+            // A clean shutdown vouches for the writes that a relaxed replica has acknowledged.
+            if (owner.HasFailed && owner.Unflushed.IsRelaxed)
+                _environment.Storage.FileSystem.FlushFileSystem(owner.Directory);
             return true;
         });
+
+        // The reopened replica takes its recorded vote for durable.
+        if (owner.HasFailed)
+            await _votes.FlushAsync();
+
+        void Stop(GroupOwner stopping)
+        {
+            last = (checkpoint ? stopping.TakeCheckpoint() : null) ?? last;
+            stopping.Stop();
+            Detach();
+        }
+
+        void Detach()
+        {
+            owner.Loop.Detach(owner);
+            written.SetResult(last);
+        }
     }
 
     // A failed checkpoint only lengthens the next replay. It must not prevent the stop, least of all on a full disk.

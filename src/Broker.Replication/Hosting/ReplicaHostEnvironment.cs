@@ -39,4 +39,10 @@ public sealed record ReplicaHostEnvironment
     /// more.
     /// </summary>
     public required Action<Exception> Fatal { get; init; }
+
+    /// <summary>
+    /// Called once, on its loop, when an unexpected exception has ended one replica. The caller must stop the replica,
+    /// and may start it again. If null, such an exception is <see cref="Fatal"/>. Must not block.
+    /// </summary>
+    public Action<PartitionId, Exception>? ReplicaFailed { get; init; }
 }

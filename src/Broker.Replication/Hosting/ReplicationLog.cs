@@ -141,4 +141,7 @@ internal static partial class ReplicationLog
         "{Partition}: compaction is blocked and the log keeps growing: a batch after entry {Index} has too many "
         + "keys. Raise log.cleaner.dedupe.buffer.size")]
     public static partial void CompactionIsStuck(this ILogger log, PartitionId partition, LogIndex index);
+
+    [LoggerMessage(3195, LogLevel.Warning, "{Partition}: another error occurred while stopping the failed replica")]
+    public static partial void CleanupFailed(this ILogger log, PartitionId partition, Exception failure);
 }

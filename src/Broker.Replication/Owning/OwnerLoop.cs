@@ -126,7 +126,7 @@ internal sealed class OwnerLoop : IDisposable
         }
         catch (Exception failure)
         {
-            // An invariant is broken, so continuing is unsafe.
+            // The failure is not confined to one group, so continuing is unsafe.
             _failed = true;
             _fatal(failure);
         }
@@ -142,7 +142,7 @@ internal sealed class OwnerLoop : IDisposable
     {
         if (item.Target is { } target)
         {
-            target.Handle(item);
+            target.Deliver(item);
             Touch(target);
             return;
         }
@@ -165,7 +165,7 @@ internal sealed class OwnerLoop : IDisposable
             default:
                 foreach (GroupOwner group in _groups.Values)
                 {
-                    group.Handle(item);
+                    group.Deliver(item);
                     Touch(group);
                 }
 
@@ -192,7 +192,7 @@ internal sealed class OwnerLoop : IDisposable
         foreach (GroupOwner group in _groups.Values)
         {
             bool slept = group.IsAsleep;
-            wake(group, peer);
+            group.Guard(wake, peer);
             if ((slept && !group.IsAsleep) || group.Core.HasReady)
                 Touch(group);
         }
@@ -214,8 +214,16 @@ internal sealed class OwnerLoop : IDisposable
         int kept = 0;
         foreach (GroupOwner group in CollectionsMarshal.AsSpan(_ticked))
         {
-            if (group.Tick())
-                Touch(group);
+            try
+            {
+                if (!group.HasFailed && group.Tick())
+                    Touch(group);
+            }
+            catch (Exception failure) when (group.CanIsolate(failure))
+            {
+                group.Fail(failure);
+            }
+
             group.IsTicked = group.NeedsTicks;
             if (group.IsTicked)
                 _ticked[kept++] = group;
@@ -250,7 +258,7 @@ internal sealed class OwnerLoop : IDisposable
         foreach (GroupOwner group in _touched)
         {
             group.IsTouched = false;
-            group.Settle();
+            group.Guard(static (touched, _) => touched.Settle(), this);
             TickIfNeeded(group);
         }
 

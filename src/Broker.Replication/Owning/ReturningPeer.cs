@@ -25,7 +25,7 @@ internal sealed class ReturningPeer(BrokerId broker, IEnumerable<GroupOwner> gro
             || each.Group.Core.Progress(broker) is not { } progress || progress.HeardAt >= each.WokenAt);
         while (_woken.Count < BatchSize && _waiting.TryDequeue(out GroupOwner? group))
         {
-            group.Core.PeerReturned(broker);
+            group.Guard(static (woken, peer) => woken.Core.PeerReturned(peer), broker);
             _woken.Add((group, group.Core.Now));
             settle(group);
         }

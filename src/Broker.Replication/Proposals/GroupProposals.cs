@@ -13,6 +13,9 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
 
     private readonly Queue<Proposal> _waiting = new();
 
+    /// <summary>The proposal that is in neither queue. An exception in its step leaves it here.</summary>
+    private Proposal? _stepping;
+
     public PendingProposals Pending { get; } = new(quota);
 
     public bool HasWaiting => _waiting.Count > 0;
@@ -53,7 +56,8 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
             if (proposal.IsProgress && room.IsExhausted)
                 _waiting.Enqueue(proposal);
             else
-                appended += Step(proposal, index, inSync);
+                appended += Step(_stepping = proposal, index, inSync);
+            _stepping = null;
         }
 
         LogIndex last = log.Log.LastIndex;
@@ -65,6 +69,13 @@ internal sealed class GroupProposals(RaftCore core, GroupLog log, ProposalQuota 
 
     public void Stop()
     {
+        if (_stepping is { } interrupted)
+        {
+            _stepping = null;
+            quota.Give(interrupted.Bytes);
+            interrupted.Failed(ProposalFailure.Unknown);
+        }
+
         FailWaiting(ProposalFailure.Stopping, static _ => true);
         Pending.FailAll(ProposalFailure.Unknown);
     }

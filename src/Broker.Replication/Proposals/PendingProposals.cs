@@ -36,13 +36,13 @@ internal sealed class PendingProposals(ProposalQuota quota)
         while (_leaderOnly.TryPeek(out Waiting first) && first.Index <= core.PersistedIndex)
             Complete(_leaderOnly.Dequeue());
 
-        while (_replicated.TryPeek(out Waiting first) && Answer(first, core, inSync))
-            _replicated.Dequeue();
+        while (_replicated.TryPeek(out Waiting first) && IsDecided(first, core, inSync, out var failure))
+            End(_replicated.Dequeue(), failure);
 
         for (int i = 0; i < _duplicates.Count; i++)
         {
-            if (Answer(_duplicates[i], core, inSync))
-                _duplicates.RemoveAt(i--);
+            if (IsDecided(_duplicates[i], core, inSync, out var failure))
+                End(TakeDuplicate(i--), failure);
         }
     }
 
@@ -52,31 +52,48 @@ internal sealed class PendingProposals(ProposalQuota quota)
 
     public void FailAll(ProposalFailure failure) => FailWhere(failure, _ => true);
 
-    private bool Answer(in Waiting waiting, RaftCore core, int inSync)
+    private static bool IsDecided(in Waiting waiting, RaftCore core, int inSync, out ProposalFailure? failure)
     {
+        failure = null;
         if (waiting.Index > core.CommitIndex)
             return false;
 
         int required = waiting.Proposal.RequiredReplicas;
         if (required <= core.Configuration.Majority || core.ReplicatedTo(required) >= waiting.Index)
-            Complete(waiting);
-        else if (core.Role != RaftRole.Leader)
-            Fail(waiting, ProposalFailure.Unknown);
-        else if (inSync < required)
-            Fail(waiting, ProposalFailure.NotEnoughReplicas);
-        else
-            return false;
+            return true;
 
-        return true;
+        if (core.Role != RaftRole.Leader)
+            failure = ProposalFailure.Unknown;
+        else if (inSync < required)
+            failure = ProposalFailure.NotEnoughReplicas;
+        return failure is not null;
+    }
+
+    private Waiting TakeDuplicate(int at)
+    {
+        Waiting taken = _duplicates[at];
+        _duplicates.RemoveAt(at);
+        return taken;
+    }
+
+    // The proposal has left its queue, so it gets no second outcome if its callback throws.
+    private void End(in Waiting waiting, ProposalFailure? failure)
+    {
+        if (failure is { } reason)
+            Fail(waiting, reason);
+        else
+            Complete(waiting);
     }
 
     private void FailWhere(ProposalFailure failure, Predicate<Waiting> match)
     {
         FailWhere(_replicated, failure, match);
         FailWhere(_leaderOnly, failure, match);
-        foreach (Waiting waiting in _duplicates.FindAll(match))
-            Fail(waiting, failure);
-        _duplicates.RemoveAll(match);
+        for (int i = 0; i < _duplicates.Count; i++)
+        {
+            if (match(_duplicates[i]))
+                Fail(TakeDuplicate(i--), failure);
+        }
     }
 
     private void FailWhere(Queue<Waiting> queue, ProposalFailure failure, Predicate<Waiting> match)

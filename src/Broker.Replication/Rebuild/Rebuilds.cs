@@ -164,7 +164,7 @@ internal sealed class Rebuilds
             return default;
 
         Task<ReadOnlyMemory<byte>?> read = _reads.ReadAsync(
-            request.Id, () => replica.Log.ReadPiece(request.Segment, request.Position));
+            replica, () => replica.Log.ReadPiece(request.Segment, request.Position));
         return await read.OrCancelledAsync(token) ?? default;
     }
 }

@@ -89,6 +89,11 @@ internal sealed class SnapshotInstaller(GroupOwner owner, RaftCore core, GroupCo
         {
             context.Log.BaseRefused(owner.Id, failure.Message);
         }
+        catch (Exception failure) when (GroupOwner.IsUnexpected(failure))
+        {
+            owner.Fail(failure);
+            return;
+        }
 
         // Not reached after a failed flush: the broker stops, and reopens nothing.
         owner.Replica.Tell(told =>

@@ -12,6 +12,7 @@ namespace Broker.Storage;
 // ROOT/metadata/                     the metadata log, on voters
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
+// ROOT/crashes/                      the latest crash reports (Broker.Server)
 // ROOT/rehearsal/                    may be left by an earlier release; ignored
 // ROOT/damaged/votes-<n>/            the remains of a lost vote journal; never deleted
 // ROOT/damaged/metadata-<n>/         a corrupt metadata log; never deleted

@@ -258,12 +258,12 @@ public sealed class JournalWriter
     }
 
     private FlushFailedException Fail(StorageException error) => _failure =
-        error as FlushFailedException ?? new FlushFailedException($"the shared journal failed: {error.Message}");
+        error as FlushFailedException ?? new FlushFailedException($"the shared journal failed: {error.Message}", error);
 
     private void ThrowIfFailed()
     {
         if (_failure is { } failure)
-            throw new FlushFailedException(failure.Message);
+            throw new FlushFailedException(failure.Message, failure);
     }
 
     /// <summary>One generation of a file, and the segments that its records belong to.</summary>
