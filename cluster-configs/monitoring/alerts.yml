@@ -145,6 +145,22 @@ groups:
           summary: "Broker {{ $labels.broker }} lost a checkpoint and has not found another copy"
           description: Start the other replicas. See state_lost in docs/runbooks.md.
 
+      - alert: ReplicaFailed
+        expr: broker_replicas_failed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} has quarantined {{ $labels.topic }}-{{ $labels.partition }}"
+          description: Keep its files, and run broker debug bundle. See replica_failed in docs/runbooks.md.
+
+      - alert: RecentCrash
+        expr: broker_health_condition{condition=~"recent_crash|recent_replica_failure"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
+          description: Run broker debug bundle. See recent_crash in docs/runbooks.md.
+
       - alert: RemoteStorageUnavailable
         expr: broker_health_condition{condition="remote_storage_unavailable"} == 1
         for: 5m

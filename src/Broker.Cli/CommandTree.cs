@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Commands.Backups;
+using Broker.Cli.Commands.Bundles;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
@@ -107,6 +108,7 @@ internal static class CommandTree
             new ChangeQuotasCommand(sets: true),
             new ChangeQuotasCommand(sets: false),
         },
+        new Command("debug", "Collect diagnostics") { new DebugBundleCommand() },
         new Command("log", "Inspect the data directories of stopped brokers")
         {
             new DumpLogCommand(),

@@ -53,6 +53,15 @@ public sealed partial record BrokerEnvironment
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
 
+    /// <summary>
+    /// Whether an unexpected exception in one replica quarantines it. By default it ends the broker, so that no test
+    /// overlooks it.
+    /// </summary>
+    public bool QuarantinesFailedReplicas { get; init; }
+
+    /// <summary>Whether the broker keeps crash reports in its data directory, and reports them in health.</summary>
+    public bool KeepsCrashReports { get; init; }
+
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
 

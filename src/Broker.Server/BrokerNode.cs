@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -43,6 +44,8 @@ public sealed class BrokerNode
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ControlledShutdown _shutdown;
+    private readonly NodeFailures _failures;
+    private readonly MetricSnapshots _snapshots;
     private volatile NodeControl? _control;
     private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
@@ -71,6 +74,11 @@ public sealed class BrokerNode
         _environment = _environment with { Files = new MonitoredFileSystem(environment.Files, Disk.Activity) };
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);
         _logger = environment.Loggers.CreateLogger("Broker.Node");
+        _snapshots = new MetricSnapshots(environment.NewMeter, environment.Scheduler, environment.Time);
+        _environment = _environment with { NewMeter = _snapshots.NewMeter };
+        _failures = new NodeFailures(
+            options.Id, new CrashReports(_environment.Files, _options, environment.Time, _logger), _loggers.Names,
+            _loggers.CreateLogger("Broker.Node"));
         ResourceLog.Report(_logger, options, _options);
         Context = new ExtensionContext(
             _options, _clock, environment.Scheduler, environment.Random, _loggers, environment.Listen,
@@ -96,6 +104,9 @@ public sealed class BrokerNode
 
     /// <summary>For tests. Extensions use <see cref="Host"/>.</summary>
     internal NodeServices? Services { get; private set; }
+
+    /// <summary>For tests.</summary>
+    internal NodeReplicas? Replicas => _replicas;
 
     /// <summary>Set when the broker binds its addresses.</summary>
     internal NodeExtensions? Extensions { get; private set; }
@@ -186,6 +197,12 @@ public sealed class BrokerNode
     /// </summary>
     public void Abort(Exception reason) => Fail(reason);
 
+    /// <summary>
+    /// Writes the crash report for an exception that is about to end the process, if the broker is running and
+    /// <see cref="BrokerEnvironment.KeepsCrashReports"/> is set. Any thread; blocks on the disk.
+    /// </summary>
+    public void ReportCrash(Exception unhandled) => _failures.Reports.End(unhandled);
+
     private async Task OpenAndServeAsync(CancellationToken stop)
     {
         NodeLog.Starting(_logger, _options.Id, ProductVersion.Build);
@@ -199,9 +216,31 @@ public sealed class BrokerNode
             _environment.Files, _options.DataDirectory, _options.Id, _environment.Random);
         var fence = new ClusterFence(_environment.Files, directory, Fail);
         fence.Check();
+        if (_environment.KeepsCrashReports)
+            _failures.Reports.Begin(_environment.BootId);
+        try
+        {
+            await RunOnAsync(directory, fence, listeners, extensions, stop);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException || !stop.IsCancellationRequested)
+        {
+            Fail(failure);
+            throw;
+        }
+        finally
+        {
+            _failures.End();
+        }
+    }
+
+    private async Task RunOnAsync(
+        DataDirectory directory, ClusterFence fence, NodeListeners listeners, NodeExtensions extensions,
+        CancellationToken stop)
+    {
         using var storage = new NodeStorage(directory, _environment, _options);
         var health = new HealthConditions();
         Disk.Register(health);
+        _failures.Reports.Register(health);
         using var metrics = new NodeMetrics(_options, _environment);
         metrics.ObserveNode(this);
         metrics.ObserveHealth(health);
@@ -234,6 +273,7 @@ public sealed class BrokerNode
                 new NodeParts(identity, directory, storage, peers, listeners, log, metrics, health, clock)
                 {
                     Extensions = extensions,
+                    Failures = _failures,
                 },
                 stop);
         }
@@ -276,8 +316,9 @@ public sealed class BrokerNode
             failure ??= await UntilAsync(LeaveAsync(parts, control, replicas, work));
             if (failure is not null)
             {
+                Fail(failure);
                 replicas.Abandon();
-                throw failure;
+                ExceptionDispatchInfo.Throw(failure);
             }
         }
     }
@@ -298,7 +339,7 @@ public sealed class BrokerNode
     {
         Task known = control.Watch.UntilAsync(image => !image.ClusterId.IsEmpty, Timeout.InfiniteTimeSpan, stop);
         if (await UntilAsync(known) is { } failure)
-            throw failure;
+            ExceptionDispatchInfo.Throw(failure);
         ClusterId cluster = control.Watch.Image.ClusterId;
         parts.Directory.JoinCluster(cluster);
         parts.Peers.Mesh.SetClusterId(cluster);
@@ -380,6 +421,7 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.Start(services, control, router, parts.Extensions, Reports, work);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, tunnels, Reports);
@@ -403,7 +445,12 @@ public sealed class BrokerNode
     }
 
     // A failing disk makes many components fail. Only the first error is kept.
-    private void Fail(Exception failure) => _fatal.TrySetResult(failure);
+    private void Fail(Exception failure)
+    {
+        if (!_fatal.Task.IsCompleted)
+            _failures.Fatal(failure);
+        _fatal.TrySetResult(failure);
+    }
 
     // If all other voters are down, or stop during this wait, as when a whole cluster is stopped, no voter can record
     // the shutdown or take over the leadership. The broker then does not wait.

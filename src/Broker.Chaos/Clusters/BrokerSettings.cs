@@ -36,6 +36,9 @@ internal static class BrokerSettings
             .Where(name => KeyOf(name) is { } key && IsDeploymentKey(key))
             .ToDictionary(name => name, string? (_) => null);
 
+    /// <summary>The variable that turns a quarantine after an internal error into an exit, which fails a run.</summary>
+    public static KeyValuePair<string, string?> ExitOnReplicaFailure => new("BROKER_EXIT_ON_REPLICA_FAILURE", "1");
+
     /// <summary>A number that the user has set, in the environment that brokers inherit or in the overrides.</summary>
     public static long? NumberOf(string key, IReadOnlyDictionary<string, string>? overrides)
     {

@@ -90,7 +90,7 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
             _process = new LaunchedProcess(
                 [.. network.Enter(id), .. _wrapping, .. Preloading, .. Executable, .. Arguments],
                 LogFile,
-                BrokerSettings.RemovedVariables());
+                [.. BrokerSettings.RemovedVariables(), BrokerSettings.ExitOnReplicaFailure]);
             network.OnStarted(id, _process.Id);
             lock (_unexamined)
                 _unexamined.Add(_process);

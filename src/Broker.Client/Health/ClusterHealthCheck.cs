@@ -66,4 +66,22 @@ public static class ClusterHealthCheck
         return response?.Blockers
             ?? await StopCheckFallback.RunAsync(client, probe, [.. brokers], token).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Returns one broker's version, configs without secrets, metrics and crash reports. It takes about a second, works
+    /// without a quorum, and also needs DescribeConfigs on the cluster.
+    /// </summary>
+    /// <exception cref="RequestException">
+    /// The broker is older than 1.2.0 (<see cref="ErrorCode.UnsupportedVersion"/>), or the caller is not authorized.
+    /// </exception>
+    /// <exception cref="UnreachableException">The broker does not respond.</exception>
+    public static async Task<DiagnosticsResponse> DescribeDiagnosticsAsync(
+        BrokerClient client, BrokerDescription broker, CancellationToken token = default)
+    {
+        string failed = $"cannot read the diagnostics of broker {broker.Id}";
+        return await client.Admin.Operations.TryRunOnAnyAsync(
+            [broker.Address], HealthOperations.DescribeDiagnostics, new(broker.Id), failed,
+            client.Options.RequestTimeout, token).ConfigureAwait(false)
+            ?? throw new RequestException(ErrorCode.UnsupportedVersion, failed, "it runs a release before 1.2.0");
+    }
 }

@@ -131,4 +131,7 @@ public sealed record BrokerOptions
     public AuthorizationOptions Authorization { get; init; } = new();
 
     internal SecurityOptions Security { get; init; } = new();
+
+    /// <summary>Removes this configuration's secrets from diagnostics.</summary>
+    internal SecretFilter Secrets { get; init; } = SecretFilter.Default;
 }

@@ -45,6 +45,43 @@ public static class BrokerOptionsLoader
     {
         var errors = new List<string>();
         var notices = new List<string>();
+        warnings = notices;
+        return Read(fileName, content, environment, arguments, readFile, errors, notices).Options
+            ?? throw new ConfigurationException([.. errors.Distinct()]);
+    }
+
+    /// <summary>Describes a configuration for a bug report. An invalid one does not throw.</summary>
+    public static ConfigSummary Summarize(
+        string fileName,
+        string content,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IReadOnlyList<string> arguments,
+        Func<string, byte[]> readFile)
+    {
+        var errors = new List<string>();
+        var (_, values, secrets) = Read(fileName, content, environment, arguments, readFile, errors, []);
+
+        // An unknown key or a syntax error may quote a misplaced secret.
+        IEnumerable<string> comments =
+            from error in errors.Distinct()
+            let isSafe = Settings.All.Any(setting => error.StartsWith($"{setting.Key}:", StringComparison.Ordinal))
+            select $"# error: {(isSafe ? secrets.Redact(error) : "run `broker config check` to see it")}\n";
+        return new ConfigSummary(
+            string.Concat(comments) + secrets.Format(values.Given),
+            values.Given.GetValueOrDefault(Settings.DataDirectory.Key),
+            secrets);
+    }
+
+    /// <returns>No options if there are errors.</returns>
+    private static (BrokerOptions? Options, SettingValues Values, SecretFilter Secrets) Read(
+        string fileName,
+        string content,
+        IEnumerable<KeyValuePair<string, string>> environment,
+        IReadOnlyList<string> arguments,
+        Func<string, byte[]> readFile,
+        List<string> errors,
+        List<string> notices)
+    {
         KeyValuePair<string, string>[] variables = [.. environment];
         IReadOnlyList<SettingText> file = SettingSource.FromFile(fileName, content, errors, notices);
         bool isReadable = errors.Count == 0 || file.Count > 0;
@@ -59,7 +96,13 @@ public static class BrokerOptionsLoader
         string origin = kafka.Settings.Count > 0 ? "" : $" in {fileName}";
         if (values.Ignored.Count > 0)
             notices.Add($"These settings{origin} have no effect: {string.Join(", ", values.Ignored)}.");
-        warnings = notices;
+        var secrets = new SecretFilter(
+            [
+                .. sources.SelectMany(source => source).Select(each => KeyValuePair.Create(each.Key, each.Value)),
+                .. values.JaasUsers.Values.Select(password => KeyValuePair.Create("password", password)),
+                .. variables,
+            ],
+            readFile);
 
         // Binding goes on after errors, so that one run lists everything that has to change.
         BrokerOptions? options = isReadable ? Bind(values, errors) : null;
@@ -70,10 +113,10 @@ public static class BrokerOptionsLoader
             where advice is not null
             select $"{setting.Key}: {advice}");
         if (options is null || errors.Count > 0)
-            throw new ConfigurationException([.. errors.Distinct()]);
+            return (null, values, secrets);
 
         notices.AddRange(UnusedSecuritySettings.Warnings(options));
-        return options;
+        return (options with { Secrets = secrets }, values, secrets);
     }
 
     /// <summary>Whether the environment has <c>BROKER__*</c> variables, or a broker's <c>KAFKA_*</c> ones.</summary>

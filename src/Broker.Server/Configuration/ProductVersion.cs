@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Runtime;
+using System.Runtime.InteropServices;
 
 namespace Broker.Server.Configuration;
 
@@ -11,4 +13,12 @@ internal static class ProductVersion
             .InformationalVersion;
 
     public static string Number { get; } = Build.Split('+')[0];
+
+    /// <summary>Lines for a bug report: the build, and what it runs on.</summary>
+    public static string Description =>
+        $"version: {Build}\nruntime: {RuntimeInformation.FrameworkDescription}, "
+        + $"{(IsJit ? "JIT" : "Native AOT")}\nhost: {RuntimeInformation.OSDescription}, "
+        + $"{RuntimeInformation.ProcessArchitecture}, {Environment.ProcessorCount} CPUs\n";
+
+    private static bool IsJit => JitInfo.GetCompiledMethodCount() > 0;
 }

@@ -40,11 +40,15 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         _budget = new GroupBudget(_table, resources.Budgets, topics);
         _budget.Open();
         _groups = new LiveGroups(
-            _table, resources, _budget, (records, done) => Append(records, done, () => { }), Expire);
-        _consumers = new ConsumerGroups(_table, resources, topics, Append, Expire, _groups.Adopt);
-        _shares = new ShareGroups(_gate, _table, resources, topics, Append);
+            _table, resources, _budget, (records, done) => Append(records, done, () => { }),
+            partition.Guarded<LiveGroup>(Expire));
+        _consumers = new ConsumerGroups(
+            _table, resources, topics, Append, partition.Guarded<LiveConsumerGroup>(Expire), _groups.Adopt);
+        _shares = new ShareGroups(_gate, partition, _table, resources, topics, Append);
         _topics = topics;
     }
+
+    public Partition Partition => _partition;
 
     public PartitionId Id => _partition.Id;
 
@@ -213,7 +217,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 return;
 
             // If a write fails, the next expiry check finds the records again.
-            _ = RemoveAsync(choose(_table, IsLive));
+            _partition.Guard(table => _ = RemoveAsync(choose(table, IsLive)), _table);
         }
     }
 

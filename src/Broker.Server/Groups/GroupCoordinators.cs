@@ -53,7 +53,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
         foreach (GroupCoordinator coordinator in All())
         {
             coordinator.Forget((table, isLive) => [.. OffsetExpiry.Of(table, isLive, before, now), .. Lost(table)]);
-            coordinator.ExpireShareGroups();
+            coordinator.Partition.Guard(static each => each.ExpireShareGroups(), coordinator);
         }
     }
 

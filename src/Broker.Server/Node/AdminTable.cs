@@ -30,6 +30,14 @@ internal static class AdminTable
         services.Admin.Open();
     }
 
+    /// <summary>Call before <see cref="Start"/>.</summary>
+    public static void AddDiagnostics(NodeServices services, CrashReports crashes, MetricSnapshots metrics)
+    {
+        BrokerDiagnostics diagnostics = new(
+            services.Cluster, services.LiveOptions.Own, services.Health, crashes, metrics, services.Authorizer);
+        services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
+    }
+
     private static QueueDeleter AddQueues(NodeServices services, NodeControl control, Router router, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);

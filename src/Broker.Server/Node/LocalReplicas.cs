@@ -8,7 +8,9 @@ using Broker.Server.Reconciliation;
 namespace Broker.Server.Node;
 
 /// <summary>Starts, stops and deletes this broker's replicas, in the replica host and in the data directory.</summary>
-internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IReplicaMachines machines) : ILocalReplicas
+internal sealed class LocalReplicas(
+    ReplicaHost host, NodeStorage storage, IReplicaMachines machines, Action<PartitionId, Exception> quarantine)
+    : ILocalReplicas
 {
     public IReadOnlyList<PartitionId> OnDisk() => storage.Partitions();
 
@@ -34,6 +36,15 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
 
     public void CompleteStartup() => host.CompleteStartup();
 
+    public bool TryQuarantine(PartitionId id, Exception failure)
+    {
+        if (!host.CanIsolate(failure))
+            return false;
+
+        quarantine(id, failure);
+        return true;
+    }
+
     public Task StopAsync(PartitionId id) => StopAsync(id, delete: false);
 
     public async Task DeleteAsync(PartitionId id)
@@ -58,6 +69,13 @@ internal sealed class LocalReplicas(ReplicaHost host, NodeStorage storage, IRepl
     private async Task StopAsync(PartitionId id, bool delete)
     {
         await host.StopAsync(id, delete);
-        machines.Ended(id);
+        try
+        {
+            machines.Ended(id);
+        }
+        catch (Exception failure) when (host.CanIsolate(failure))
+        {
+            quarantine(id, failure);
+        }
     }
 }

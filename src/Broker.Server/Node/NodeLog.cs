@@ -36,4 +36,11 @@ internal static partial class NodeLog
         "Lost the vote journal: {Reason}. Continuing as incarnation {Incarnation}; replicas abstain until they have "
         + "caught up. Files kept: {Kept}")]
     public static partial void VotesLost(ILogger logger, string reason, Incarnation incarnation, string kept);
+
+    [LoggerMessage(2320, LogLevel.Critical, "Broker {Broker} is stopping after a fatal error.")]
+    public static partial void Fatal(ILogger logger, BrokerId broker, Exception failure);
+
+    [LoggerMessage(2321, LogLevel.Error,
+        "{Partition}: quarantined after an internal error; its files are kept. See replica_failed in docs/runbooks.md")]
+    public static partial void ReplicaFailed(ILogger logger, PartitionId partition, Exception failure);
 }

@@ -17,4 +17,6 @@ internal sealed record NodeParts(
     ClockSync Clock)
 {
     public required NodeExtensions Extensions { get; init; }
+
+    public required NodeFailures Failures { get; init; }
 }

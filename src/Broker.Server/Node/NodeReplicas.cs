@@ -32,6 +32,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private readonly DiskReads _decompression;
     private readonly TimeProvider _time;
     private readonly BudgetMonitor _budgets;
+    private readonly NodeFailures _failures;
     private volatile bool _abandoned;
 
     public NodeReplicas(
@@ -42,6 +43,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Action<Exception> fatal)
     {
         _time = environment.Time;
+        _failures = parts.Failures;
         _diskReads = new DiskReads(environment.Scheduler, options.Threads.Read);
         _decompression = new DiskReads(environment.Scheduler, options.Threads.Decompression, "decompress");
         _host = NewHost(parts, options, environment, fatal);
@@ -64,7 +66,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
             control.Watch,
-            new LocalReplicas(_host, parts.Storage, new CoordinatorMachines(Groups, Transactions, Queues)),
+            new LocalReplicas(_host, parts.Storage, new CoordinatorMachines(Groups, Transactions, Queues), Quarantine),
             Partitions,
             image => control.LiveOptions.At(image).Topics.Configs,
             environment.Time,
@@ -74,6 +76,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
             if (replica.Status.MustReopen)
                 Reconciler.Reopen(replica.Id);
         };
+        new QuarantineMonitor(Reconciler.Quarantine, () => control.Watch.Image)
+            .Register(parts.Health, parts.Metrics.Meter, options.Metrics.MaxSeries);
         Moves = new ReassignmentKeeper(
             parts.Identity.Broker,
             _host,
@@ -191,7 +195,14 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _decompression.Dispose();
     }
 
-    private static ReplicaHost NewHost(
+    private void Quarantine(PartitionId id, Exception failure)
+    {
+        _failures.ReplicaFailed(id, failure, _diskReads);
+        Reconciler.Quarantine.Add(id);
+        Reconciler.Reopen(id);
+    }
+
+    private ReplicaHost NewHost(
         NodeParts parts, BrokerOptions options, BrokerEnvironment environment, Action<Exception> fatal) => new(
         OptionsOf(environment.Replicas, options) with { HasStartupPhase = true },
         new ReplicaHostEnvironment
@@ -207,6 +218,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             DataRoot = parts.Storage.Root,
             Power = parts.Storage.Power,
             Fatal = fatal,
+            ReplicaFailed = environment.QuarantinesFailedReplicas ? Quarantine : null,
         });
 
     private PartitionResources NewPartitionResources(

@@ -73,4 +73,7 @@ internal interface IPartitionReplica
 
     /// <summary>Writes a checkpoint soon.</summary>
     void RequestCheckpoint();
+
+    /// <summary>Quarantines the replica after an unexpected exception. False if the broker must end instead.</summary>
+    bool TryQuarantine(Exception failure) => false;
 }

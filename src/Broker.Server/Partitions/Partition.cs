@@ -166,6 +166,23 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _waiters.WakeAll();
     }
 
+    /// <summary>Runs a timer's or background task's step. An exception quarantines this replica. Any thread.</summary>
+    public void Guard<T>(Action<T> step, T argument)
+    {
+        try
+        {
+            step(argument);
+        }
+        catch (Exception failure)
+        {
+            if (_replica?.TryQuarantine(failure) != true)
+                throw;
+        }
+    }
+
+    /// <summary>Wraps a timer's callback in <see cref="Guard"/>.</summary>
+    public Action<T> Guarded<T>(Action<T> callback) => argument => Guard(callback, argument);
+
     /// <summary>Applies new topic settings to all later operations.</summary>
     public void Configure(TopicSettings settings)
     {

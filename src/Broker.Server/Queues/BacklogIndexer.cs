@@ -79,7 +79,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         return true;
     }
 
-    protected internal override void Expired()
+    protected internal override void Expired() => share.Partition.Guard(static indexer => indexer.OnTimer(), this);
+
+    private void OnTimer()
     {
         bool wasRunning;
         lock (_gate)

@@ -505,7 +505,9 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    protected internal override void Expired()
+    protected internal override void Expired() => Partition.Guard(static share => share.OnTimer(), this);
+
+    private void OnTimer()
     {
         using (Enter(out _))
         {

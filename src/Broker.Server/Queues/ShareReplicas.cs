@@ -37,7 +37,7 @@ internal sealed class ShareReplicas
     public void Expire()
     {
         foreach (SharePartition share in Led().Where(share => share.IsAbandoned))
-            Find(share.Partition.Id)?.Forget(share);
+            share.Partition.Guard(abandoned => Find(abandoned.Partition.Id)?.Forget(abandoned), share);
     }
 
     public void Clear()

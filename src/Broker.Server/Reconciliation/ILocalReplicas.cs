@@ -16,6 +16,9 @@ internal interface ILocalReplicas
     /// <summary>Reports that each assigned replica has started or failed to. Only the first call counts.</summary>
     void CompleteStartup();
 
+    /// <summary>Quarantines a replica that is not running. False if the exception must end the broker.</summary>
+    bool TryQuarantine(PartitionId id, Exception failure);
+
     Task StopAsync(PartitionId id);
 
     /// <summary>Deletes a stopped replica's data. Allowed only after the deletion of its topic is committed.</summary>

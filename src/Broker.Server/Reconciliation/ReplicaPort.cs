@@ -38,6 +38,15 @@ internal sealed class ReplicaPort(Replica replica, Partition partition) : IParti
 
     public void RequestCheckpoint() => replica.RequestCheckpoint();
 
+    public bool TryQuarantine(Exception failure)
+    {
+        if (!replica.CanIsolate(failure))
+            return false;
+
+        replica.Fail(failure);
+        return true;
+    }
+
     public long BytesFrom(Offset offset) =>
         replica.Log.BytesFrom(offset) + (partition.Remote.Manifest?.BytesBetween(offset, replica.Log.FirstOffset) ?? 0);
 

@@ -40,6 +40,8 @@ internal sealed class ReplicaReconciler(
     /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
 
+    public ReplicaQuarantine Quarantine { get; } = new(time);
+
     private bool HasDamaged
     {
         get
@@ -72,7 +74,7 @@ internal sealed class ReplicaReconciler(
             if (done)
             {
                 await watch.UntilAsync(
-                    _ => watch.Topology != seen || HasDamaged, Timeout.InfiniteTimeSpan, cancellation);
+                    _ => watch.Topology != seen || HasDamaged, Quarantine.NextAttempt, cancellation);
             }
             else
                 await Task.Delay(RetryPause, time, cancellation);
@@ -95,7 +97,9 @@ internal sealed class ReplicaReconciler(
             _forgotten = image.DeletedTopics;
         }
 
-        return await StartAsync(plan.Start, cancellation) && done;
+        Quarantine.Retain(plan.Keep.Concat(plan.Start).Select(each => each.Id));
+        ReplicaAssignment[] due = [.. plan.Start.Where(each => Quarantine.TryBeginOpening(each.Id))];
+        return await StartAsync(due, cancellation) && done;
     }
 
     // A closed replica is assigned but not running, so the same pass starts it again.
@@ -108,7 +112,7 @@ internal sealed class ReplicaReconciler(
             _damaged.Clear();
         }
 
-        foreach (PartitionId id in damaged)
+        foreach (PartitionId id in damaged.Where(id => !Quarantine.IsClosed(id)))
             ReconciliationLog.Reopening(logger, id);
 
         IEnumerable<PartitionId> restored = partitions.All()
@@ -196,7 +200,10 @@ internal sealed class ReplicaReconciler(
         foreach (Task<bool> one in starting)
             started += await one ? 1 : 0;
         ReconciliationLog.Started(logger, started, time.GetElapsedTime(began));
-        return started == starting.Count;
+
+        // A quarantined replica has its own retries, and must not delay the broker's startup.
+        return started == starting.Count || assignments.Select(each => each.Id).Except(partitions.Ids())
+            .All(Quarantine.IsClosed);
     }
 
     private async Task<bool> StartOneAsync(
@@ -209,12 +216,20 @@ internal sealed class ReplicaReconciler(
             IPartitionReplica replica = await replicas.StartAsync(assignment, partition, cancellation);
             partition.Attach(replica);
             partitions.Add(partition);
+            Quarantine.Opened(assignment.Id);
             return true;
         }
         catch (Exception failure) when (failure is IOException or Storage.StorageException)
         {
             partition.Budget.Close();
             ReconciliationLog.StartFailed(logger, assignment.Topic, assignment.Id, failure);
+            return false;
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            partition.Budget.Close();
+            if (!replicas.TryQuarantine(assignment.Id, failure))
+                throw;
             return false;
         }
         finally

@@ -66,19 +66,27 @@ internal sealed class RetentionKeeper(
         long now = Now();
         foreach (Replica replica in leaders)
         {
-            if (partitions.Find(replica.Id) is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings } partition
-                || !replica.Log.HasUnverifiedTimestamps(now - settings.RetentionMs))
+            try
             {
-                continue;
-            }
+                Partition? partition = partitions.Find(replica.Id);
+                if (partition is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings }
+                    || !replica.Log.HasUnverifiedTimestamps(now - settings.RetentionMs))
+                {
+                    continue;
+                }
 
-            bool stillLeads = await diskReads.RunAsync(() =>
+                bool stillLeads = await diskReads.RunAsync(() =>
+                {
+                    replica.Log.VerifyTimestamps(now - settings.RetentionMs, cancellation);
+                    return replica.Status.IsLeaderReady;
+                });
+                if (stillLeads)
+                    Trim(replica, partition.Settings, now);
+            }
+            catch (Exception failure) when (!cancellation.IsCancellationRequested && replica.CanIsolate(failure))
             {
-                replica.Log.VerifyTimestamps(now - settings.RetentionMs, cancellation);
-                return replica.Status.IsLeaderReady;
-            });
-            if (stillLeads)
-                Trim(replica, partition.Settings, now);
+                replica.Fail(failure);
+            }
         }
     }
 
@@ -91,14 +99,21 @@ internal sealed class RetentionKeeper(
         {
             if (partitions.Find(replica.Id) is not { } partition)
                 continue;
-            expiry.Visit(replica, partition);
-            if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
+            try
             {
-                Trim(replica, partition.Settings, now);
-                due.Add(replica);
-            }
+                expiry.Visit(replica, partition);
+                if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
+                {
+                    Trim(replica, partition.Settings, now);
+                    due.Add(replica);
+                }
 
-            replica.ReclaimDeleted();
+                replica.ReclaimDeleted();
+            }
+            catch (Exception failure) when (replica.CanIsolate(failure))
+            {
+                replica.Fail(failure);
+            }
         }
 
         return due;

@@ -26,7 +26,7 @@ internal sealed partial class TransactionCoordinator
         if (_deferred.TryGetValue(state.Id, out DeferredState? deferred))
             deferred.State = state;
         else
-            _deferred.Add(state.Id, new DeferredState(state, WriteDeferred));
+            _deferred.Add(state.Id, new DeferredState(state, _partition.Guarded<DeferredState>(WriteDeferred)));
         return state;
     }
 
@@ -103,7 +103,7 @@ internal sealed partial class TransactionCoordinator
             if (_term != term)
                 return;
             _markers[ending.Id] = (ending.Number, ending.IsCommit, true);
-            Follow(ending.Id);
+            _partition.Guard(id => Follow(id), ending.Id);
         }
     }
 }

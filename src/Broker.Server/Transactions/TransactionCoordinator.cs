@@ -129,7 +129,11 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     }
 
     /// <summary>Deletes the ids that are unused since that time. Does nothing on an inactive coordinator.</summary>
-    public void Expire(long before)
+    public void Expire(long before) => _partition.Guard(ExpireUnused, before);
+
+    private void OnTimeout(OpenTransaction open) => _partition.Guard(TimeOut, open);
+
+    private void ExpireUnused(long before)
     {
         lock (_gate)
         {
@@ -363,7 +367,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         }
 
         if (state is { Status: TransactionStatus.Ongoing } && !_open.ContainsKey(id))
-            Arm(new OpenTransaction(id, state.Number, TimeOut), TimeSpan.FromMilliseconds(state.Timeout));
+            Arm(new OpenTransaction(id, state.Number, OnTimeout), TimeSpan.FromMilliseconds(state.Timeout));
         if (_underway.Contains(id))
             return;
 

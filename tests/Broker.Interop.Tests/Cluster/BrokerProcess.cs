@@ -31,7 +31,10 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
     public void Start(string? executable = null)
     {
         string[] config = configuration is null ? [] : ["--config", configuration];
-        _process = new LaunchedProcess([.. Launcher, executable ?? Tree.Executable, "serve", .. config], _log);
+        _process = new LaunchedProcess(
+            [.. Launcher, executable ?? Tree.Executable, "serve", .. config],
+            _log,
+            [BrokerSettings.ExitOnReplicaFailure]);
     }
 
     public async Task<bool> IsReadyAsync(HttpClient requests)

@@ -37,6 +37,10 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
     /// <summary>Blocks such operations on paths that contain the text, until the result is disposed.</summary>
     public IDisposable Hang(DiskOperationKind kind, string of) => _hang = new Hanging(kind, of);
 
+    /// <summary>Makes the matching operations throw, until the result is disposed.</summary>
+    public IDisposable Throw(DiskOperationKind kind, string of, Func<Exception> failure) =>
+        _hang = new Hanging(kind, of, failure);
+
     public IFile Open(string path, FileMode mode)
     {
         _hang?.Pass(DiskOperationKind.Access, path);
@@ -100,7 +104,7 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
         throw new FlushFailedException($"the flush of {path} was made to fail");
     }
 
-    private sealed class Hanging(DiskOperationKind kind, string of) : IDisposable
+    private sealed class Hanging(DiskOperationKind kind, string of, Func<Exception>? failure = null) : IDisposable
     {
         private volatile bool _isOver;
 
@@ -108,7 +112,11 @@ internal sealed class FaultyFiles(IFileSystem inner) : IFileSystem
         public void Pass(DiskOperationKind operation, string path)
         {
             while (!_isOver && operation == kind && path.Contains(of, StringComparison.Ordinal))
+            {
+                if (failure is not null)
+                    throw failure();
                 Thread.Sleep(10);
+            }
         }
 
         public void Dispose() => _isOver = true;

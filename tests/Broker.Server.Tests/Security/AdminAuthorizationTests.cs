@@ -47,6 +47,7 @@ public sealed class AdminAuthorizationTests
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),
         new("DescribeReplicas", "{'Partitions':[]}", [OnCluster(Describe)]),
+        new("DescribeDiagnostics", "{'Broker':1}", [OnCluster(Describe), OnCluster(DescribeConfigs)]),
         new("DescribeDrain", "{'Broker':1}", [OnCluster(Describe)]),
         new("StartDrain", "{'Broker':1}", [OnCluster(AlterConfigs), OnCluster(Alter)], ErrorCode.InvalidConfig),
         new("CancelDrain", "{'Broker':1}", [OnCluster(AlterConfigs)], Audits: "CancelDrain"),

@@ -28,8 +28,7 @@ internal sealed class ConfigOptions
     {
         FileInfo? file = parsed.GetValue(_config);
         string[] overrides = parsed.GetValue(_set) ?? [];
-        Dictionary<string, string> environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .ToDictionary(variable => (string)variable.Key, variable => variable.Value as string ?? "");
+        Dictionary<string, string> environment = Variables();
         if (file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(environment))
         {
             throw new UsageException("No configuration. Pass --config FILE or set BROKER__KEY environment variables "
@@ -46,6 +45,21 @@ internal sealed class ConfigOptions
         CheckDataDirectory(options.DataDirectory);
         return options;
     }
+
+    /// <summary>Null if neither the options nor the environment configure a broker.</summary>
+    public ConfigSummary? Summarize(ParseResult parsed)
+    {
+        FileInfo? file = parsed.GetValue(_config);
+        string[] overrides = [.. (parsed.GetValue(_set) ?? []).Select(setting => "--" + setting)];
+        return file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(Variables())
+            ? null
+            : BrokerOptionsLoader.Summarize(
+                file?.Name ?? "", file is null ? "{}" : Read(file.FullName), Variables(), overrides, File.ReadAllBytes);
+    }
+
+    private static Dictionary<string, string> Variables() =>
+        Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .ToDictionary(variable => (string)variable.Key, variable => variable.Value as string ?? "");
 
     private static string Read(string path) => Directory.Exists(path)
         ? throw new IOException($"{path} is a directory; --config needs a file.")

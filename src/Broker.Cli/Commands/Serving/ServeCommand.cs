@@ -16,6 +16,8 @@ namespace Broker.Cli.Commands.Serving;
 /// <summary><c>broker serve</c>: one broker of a cluster.</summary>
 internal sealed partial class ServeCommand : Command
 {
+    private static readonly TimeSpan CrashReportTimeout = TimeSpan.FromSeconds(2);
+
     private readonly ConfigOptions _config = new();
 
     public ServeCommand()
@@ -45,19 +47,33 @@ internal sealed partial class ServeCommand : Command
         ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton(services => new BrokerNode(
-            options,
-            BrokerEnvironment.Real(
-                TimeProvider.System,
-                new Random(),
-                new LoggerLevels(services.GetRequiredService<ILoggerFactory>(), LogLevel.Information))
-                .WithTiering()
-                .WithAmqp()
-                .WithSchemaRegistry()));
+        builder.Services.AddSingleton(services => NewNode(options, services.GetRequiredService<ILoggerFactory>()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();
         return builder.Build();
+    }
+
+    private static BrokerNode NewNode(BrokerOptions options, ILoggerFactory loggers)
+    {
+        BrokerEnvironment environment = BrokerEnvironment
+            .Real(TimeProvider.System, new Random(), new LoggerLevels(loggers, LogLevel.Information))
+            .WithTiering()
+            .WithAmqp()
+            .WithSchemaRegistry();
+        var node = new BrokerNode(options, environment with
+        {
+            KeepsCrashReports = true,
+            QuarantinesFailedReplicas = Environment.GetEnvironmentVariable("BROKER_EXIT_ON_REPLICA_FAILURE") != "1",
+        });
+        AppDomain.CurrentDomain.UnhandledException += (_, crash) =>
+        {
+            // On another thread, so that a hung disk cannot keep the process alive.
+            var writer = new Thread(() => node.ReportCrash((Exception)crash.ExceptionObject)) { IsBackground = true };
+            writer.Start();
+            writer.Join(CrashReportTimeout);
+        };
+        return node;
     }
 
     [LoggerMessage(LogLevel.Warning, "{Warning}")]

@@ -17,6 +17,10 @@ public static class HealthOperations
     public static AdminOperation<ReplicasRequest, ReplicasResponse> DescribeReplicas { get; } =
         new("DescribeReplicas", Json.ReplicasRequest, Json.ReplicasResponse) { IsIdempotent = true };
 
+    /// <summary>Describes the broker that receives it. Also needs DescribeConfigs on the cluster.</summary>
+    public static AdminOperation<DiagnosticsRequest, DiagnosticsResponse> DescribeDiagnostics { get; } =
+        new("DescribeDiagnostics", Json.DiagnosticsRequest, Json.DiagnosticsResponse) { IsIdempotent = true };
+
     private static HealthJson Json => HealthJson.Default;
 }
 
@@ -31,4 +35,6 @@ public static class HealthOperations
 [JsonSerializable(typeof(CanStopResponse))]
 [JsonSerializable(typeof(ReplicasRequest))]
 [JsonSerializable(typeof(ReplicasResponse))]
+[JsonSerializable(typeof(DiagnosticsRequest))]
+[JsonSerializable(typeof(DiagnosticsResponse))]
 internal sealed partial class HealthJson : JsonSerializerContext;

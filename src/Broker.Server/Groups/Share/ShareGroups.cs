@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.State;
+using Broker.Server.Partitions;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Groups.Share;
@@ -15,6 +16,7 @@ namespace Broker.Server.Groups.Share;
 /// <param name="append">Appends atomically. Reports the outcome, and later that the write can no longer commit.</param>
 internal sealed class ShareGroups(
     Lock gate,
+    Partition partition,
     GroupTable table,
     GroupResources resources,
     TopicWatch topics,
@@ -74,7 +76,7 @@ internal sealed class ShareGroups(
     {
         if (!_active.TryGetValue(id, out Active? active))
         {
-            _active.Add(id, active = new Active(id, OnTimer));
+            _active.Add(id, active = new Active(id, partition.Guarded<Active>(OnTimer)));
             TrackSessions(active);
         }
 

@@ -33,7 +33,7 @@ internal sealed class HealthCheck(
             : await probe.AskDisksAsync(alive.Where(survey.IsResponding), call.Cancellation);
         var (partitions, hidden) = await CheckPartitionsAsync(call, state, [.. alive.Except(draining)], disks);
 
-        Finding[] failures = [.. survey.Conditions(Severity.Failure), .. hidden];
+        Finding[] failures = [.. survey.Conditions(Severity.Failure).Select(NameFailedReplicas), .. hidden];
         KeyValuePair<BrokerId, string>[] silent = [.. survey.Silent.Where(each => alive.Contains(each.Key))];
         var quorum = new QuorumHealth(
             voters.Silent, voters.Lost, [.. voters.Voters.Except(alive)],
@@ -68,8 +68,14 @@ internal sealed class HealthCheck(
             SupportedLevels = levels,
         };
 
+        bool CanSee(string topic) => authorizer.CanSeeTopic(call, topic);
+
+        Finding NameFailedReplicas(Finding finding) => finding.Condition == QuarantineMonitor.Condition
+            ? finding with { Cause = QuarantineMonitor.WithNames(finding.Cause, image, CanSee) }
+            : finding;
+
         string? WithNames(string kind) => kind == UnreplicatedTopics.Condition
-            ? unreplicated.Describe(topic => authorizer.CanSeeTopic(call, topic))
+            ? unreplicated.Describe(CanSee)
             : null;
     }
 
