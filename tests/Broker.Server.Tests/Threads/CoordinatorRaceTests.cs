@@ -25,6 +25,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class CoordinatorRaceTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Xunit;
 namespace Broker.Server.Tests.Threads;
 
 /// <summary>The interleaving harness reports each kind of failure, replays it, and accepts correct code.</summary>
+[Collection(nameof(Interleavings))]
 public sealed class HarnessTests
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);

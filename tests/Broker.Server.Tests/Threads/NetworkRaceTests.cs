@@ -9,6 +9,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class NetworkRaceTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class PartitionRaceTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Xunit;
 namespace Broker.Server.Tests.Threads;
 
 /// <summary>Scenarios that pass in their own tests fail, and replay, with a race in the production code.</summary>
+[Collection(nameof(Interleavings))]
 public sealed class PlantedRaceTests
 {
     // Without this check, the code is that of release 1.1.0.

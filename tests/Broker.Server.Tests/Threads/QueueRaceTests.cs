@@ -14,6 +14,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class QueueRaceTests
 {
     private const int Records = 3;

@@ -12,6 +12,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class ServiceRaceTests
 {
     [Fact]

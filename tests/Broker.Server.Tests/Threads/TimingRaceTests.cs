@@ -6,6 +6,7 @@ using Xunit;
 
 namespace Broker.Server.Tests.Threads;
 
+[Collection(nameof(Interleavings))]
 public sealed class TimingRaceTests
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
