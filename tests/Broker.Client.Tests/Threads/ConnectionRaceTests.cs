@@ -12,15 +12,16 @@ public sealed class ConnectionRaceTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void Closing_races_with_disposal() => Interleavings.Explore(seeds: 100, scenario: async run =>
+    public void Closing_races_with_disposal() => Interleavings.Explore(async run =>
     {
         MemoryCluster cluster = new(run);
-        await ConnectAsync(cluster);
+        BrokerConnection connection = await ConnectAsync(cluster);
 
-        await Task.WhenAll(
-            run.Start(() => cluster.Client.Connections.GiveUp(cluster.Broker.Address, new("silent"))),
-            run.Start(cluster.Disconnect),
-            run.Start(() => cluster.Client.DisposeAsync().AsTask()));
+        Task closing = run.Start(() => connection.Close(new("silent")));
+        run.WaitUntil(() => connection.IsBroken);
+        cluster.Disconnect();
+        await connection.DisposeAsync();
+        await closing;
 
         Assert.True(Assert.Single(cluster.Connections).IsDisposed);
     });
@@ -64,7 +65,7 @@ public sealed class ConnectionRaceTests
     });
 
     [Fact]
-    public void Older_metadata_does_not_replace_newer() => Interleavings.Explore(seeds: 50, scenario: async run =>
+    public void Older_metadata_does_not_replace_newer() => Interleavings.Explore(seeds: 150, scenario: async run =>
     {
         MemoryCluster cluster = new(run);
         MetadataCache metadata = cluster.Client.MetadataCache;

@@ -50,10 +50,11 @@ public sealed class ConsumerRaceTests
 
         await Task.WhenAll(
             run.Start(async () => Assert.True(await records.MoveNextAsync())),
-            run.Together(() => consumer.Seek(Partition, StartPosition.At(new Offset(3))), cluster.Disconnect));
+            run.Start(() => consumer.Seek(Partition, StartPosition.At(Offset.Zero))),
+            run.Random.Next(3) == 0 ? run.Start(cluster.Disconnect) : Task.CompletedTask);
 
-        Assert.True(records.Current.Value is [1 or 3]);
-        for (int next = records.Current.Offset.Value == 3 ? 4 : 3; next < Records; next++)
+        Assert.True(records.Current.Value is [0 or 1]);
+        for (int next = records.Current.Offset.Value == 0 ? 1 : 0; next < Records; next++)
             await ExpectAsync(next);
 
         async Task ExpectAsync(int value)

@@ -11,7 +11,7 @@ public sealed class AdmissionRaceTests
     private const int AllPlaces = 100_000;
 
     [Fact]
-    public void Requests_return_their_turns_and_places() => Interleavings.Explore(seeds: 100, scenario: async run =>
+    public void Requests_return_their_turns_and_places() => Interleavings.Explore(seeds: 400, scenario: async run =>
     {
         // The type of the limits is internal to the server.
         object? limits = Activator.CreateInstance(

@@ -8,7 +8,7 @@ namespace Broker.SchemaRegistry.Tests.Threads;
 public sealed class RegistryRaceTests
 {
     [Fact]
-    public void Registrations_get_distinct_ids() => Interleavings.Explore(seeds: 20, scenario: async run =>
+    public void Registrations_get_distinct_ids() => Interleavings.Explore(seeds: 50, scenario: async run =>
     {
         using RegistryBench a = new(scheduler: new Loops(run)), b = new(a.Log, scheduler: new Loops(run));
         int[] ids = new int[3];
