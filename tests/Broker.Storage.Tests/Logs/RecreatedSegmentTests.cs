@@ -10,16 +10,16 @@ public sealed class RecreatedSegmentTests
     public void A_read_during_deletion_does_not_send_later_writes_to_the_deleted_file()
     {
         using var bench = new JournalBench();
-        using var slices = new LogSlices();
+        TimestampHit? hit = null;
 
         // The log has dropped its handles, and the files are about to be deleted.
         bench.Disk.BeforeOperation = (_, _) =>
         {
             bench.Disk.BeforeOperation = null;
-            bench.Logs[0].ReadBatches(Offset.Zero, new Offset(1), 1000, atLeastOne: true, slices);
+            hit = bench.Logs[0].FindByTimestamp(-1, Offset.Zero, new Offset(1));
         };
         bench.Recreate(0);
-        Assert.Equal(1, slices.Entries);
+        Assert.NotNull(hit);
         bench.Round(100);
 
         bench.AssertSurvivesPowerLoss();
