@@ -15,15 +15,15 @@ internal sealed class SubjectRestorer(
         bool validateOnly)
     {
         List<string> notes = [];
-        TimeSpan timeout = call.Timeout / 3;
-        RegistryState saved = await Task.Run(() => LoadAsync(backup, timeout, notes), call.Cancellation);
+        long began = time.GetTimestamp();
+        RegistryState saved = await Task.Run(() => LoadAsync(backup, call.Timeout / 3, notes), call.Cancellation);
         try
         {
-            RegistryState state = await view.SyncAsync(timeout);
+            RegistryState state = await view.SyncAsync(Remaining());
             SubjectCopies plan = await worker.RunAsync(() => Plan(state), call.Cancellation);
             if (!validateOnly && plan.Changes.Count > 0)
             {
-                plan = await writer.SubmitAsync((draft, _) => Plan(draft.State).ApplyTo(draft), timeout);
+                plan = await writer.SubmitAsync((draft, _) => Plan(draft.State).ApplyTo(draft), Remaining());
                 foreach (SubjectVersion added in plan.Changes.Select(each => each.Record).OfType<SubjectVersion>())
                     access.Audit(call, "RegisterSchema", added.Subject, $"version={added.Version} id={added.Id}");
             }
@@ -37,6 +37,9 @@ internal sealed class SubjectRestorer(
         }
 
         return notes;
+
+        // The view and the writer retry through a failover for this long.
+        TimeSpan Remaining() => TimeSpan.FromTicks(Math.Max(0, (call.Timeout - time.GetElapsedTime(began)).Ticks));
 
         SubjectCopies Plan(RegistryState current)
         {

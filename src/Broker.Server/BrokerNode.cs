@@ -404,7 +404,6 @@ public sealed class BrokerNode
             Groups = replicas.Groups,
             ShareReplicas = replicas.Queues.Replicas,
             ShareStates = replicas.Queues.States,
-            TopicReaders = replicas.Queues.Readers,
             Transactions = replicas.Transactions,
             Deadlines = parts.Listeners.Deadlines,
             Ids = new RandomIds(new Random(_environment.Random.Next())),

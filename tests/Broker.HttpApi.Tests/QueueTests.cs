@@ -27,6 +27,17 @@ public sealed class QueueTests(ApiCluster cluster)
     }
 
     [Fact]
+    public async Task A_deletion_names_the_dead_letter_topic_that_it_keeps()
+    {
+        await Api.OkAsync("POST queues", "{'name':'owner','partitions':1}");
+        await Api.OkAsync(
+            "POST queues", "{'name':'guest','configs':{'errors.deadletterqueue.topic.name':'owner.dlq'}}");
+
+        Assert.Equal(["owner.dlq"], (await Api.SendAsync("DELETE queues/owner")).Headers.GetValues("X-Kept-Topic"));
+        Assert.False((await Api.SendAsync("DELETE queues/guest")).Headers.Contains("X-Kept-Topic"));
+    }
+
+    [Fact]
     public async Task Workers_get_each_record_once_and_acknowledge_through_another_broker()
     {
         await CreateAsync("jobs", 3);

@@ -171,7 +171,7 @@ public sealed class QueueClient : IQueueClient
     /// <summary>
     /// Deletes a share group without members, with its delivery state. Refuses a consumer group. A queue from
     /// <see cref="CreateAsync"/> must be empty, and also loses its topic, its configs and, unless another group needs
-    /// that, <c>NAME.dlq</c>.
+    /// that, <c>NAME.dlq</c>. Brokers before 1.2.0 always delete <c>NAME.dlq</c>.
     /// </summary>
     public Task DeleteAsync(string group, CancellationToken token = default) => DeleteAsync(group, false, token);
 

@@ -85,7 +85,8 @@ internal static class QueueEndpoints
     {
         try
         {
-            await call.RunAsync(QueueOperations.Delete, new(group, force == true));
+            if ((await call.RunAsync(QueueOperations.Delete, new(group, force == true))).KeptTopic is { } kept)
+                call.Http.Response.Headers["X-Kept-Topic"] = kept;
             return TypedResults.NoContent();
         }
         catch (AdminException e) when (e.Code == ErrorCode.PolicyViolation)

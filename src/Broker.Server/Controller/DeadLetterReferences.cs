@@ -21,18 +21,14 @@ internal static class DeadLetterReferences
             .FirstOrDefault(group => group != except && group != topic && TopicOf(image, group) == topic);
     }
 
-    /// <summary>Refuses a new reference to a topic whose deletion may already have checked for references.</summary>
-    public static Refusal? Check(ClusterImage image, GroupConfigsChanged change)
-    {
-        if (change.Configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) is not [_, ..] name
-            || name == TopicOf(image, change.Group))
-        {
-            return null;
-        }
-
-        string? problem = image.FindTopic(name) is not { } topic ? "does not exist; create it first"
-            : image.QueueDeletions.GetValueOrDefault(name)?.Topic == topic.Id ? "is being deleted; choose another"
+    /// <summary>
+    /// Refuses a new reference to a topic that was deleted after the sender's check. A restore may bring back a config
+    /// without its topic, and notes that in its plan.
+    /// </summary>
+    public static Refusal? Check(ClusterImage image, GroupConfigsChanged change) =>
+        change.Configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) is [_, ..] name
+        && name != TopicOf(image, change.Group) && image.FindTopic(name) is null
+        && !(image.FindTopic(change.Group) is { } queue && image.TopicRestores.ContainsKey(queue.Id))
+            ? new(RefusalReason.InvalidConfig, $"Dead-letter topic '{name}' does not exist; create it first.")
             : null;
-        return problem is null ? null : new(RefusalReason.InvalidConfig, $"Dead-letter topic '{name}' {problem}.");
-    }
 }

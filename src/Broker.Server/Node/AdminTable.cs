@@ -45,8 +45,7 @@ internal static class AdminTable
         QueueRequests groups = new(router.Requests);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
-        DeletionCheck check =
-            new(cluster, contents, router.Subscriptions, groups, services.TopicReaders!, authorizer, services.Time);
+        DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(cluster, changes, check, router.Subscriptions, groups, topics, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, topics, services.ConfigAlteration, services.LiveOptions, authorizer,

@@ -50,17 +50,15 @@ internal sealed class NodeQueues
         };
         States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
-        Readers = new TopicReaderSearch(cluster, mesh, groups);
-        Readers.Serve();
-        Cleaner = new QueueCleaner(Replicas, host, Readers, _resources, options.Topics.RetentionCheckInterval);
+        var readers = new TopicReaderSearch(cluster, mesh, groups);
+        readers.Serve();
+        Cleaner = new QueueCleaner(Replicas, host, readers, _resources, options.Topics.RetentionCheckInterval);
         QueueHealth.Register(parts.Health, Replicas);
     }
 
     public ShareReplicas Replicas { get; } = new();
 
     public QueueCleaner Cleaner { get; }
-
-    public TopicReaderSearch Readers { get; }
 
     public MeshShareStates States { get; }
 

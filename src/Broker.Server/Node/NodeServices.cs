@@ -48,8 +48,6 @@ internal sealed class NodeServices
 
     public IShareStates? ShareStates { get; init; }
 
-    public ITopicReaders? TopicReaders { get; init; }
-
     public ShareReplicas ShareReplicas { get; init; } = new();
 
     public Uri? SchemaRegistryUrl { get; init; }

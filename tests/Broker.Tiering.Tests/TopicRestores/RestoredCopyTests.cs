@@ -92,7 +92,7 @@ public sealed class RestoredCopyTests
     }
 
     [Fact]
-    public async Task A_restored_queue_always_has_a_dead_letter_topic()
+    public async Task A_restored_queue_gets_a_dead_letter_topic_or_a_note()
     {
         using var site = new BackupSite();
         await using TestCluster cluster = await site.StartAsync("live", 1);
@@ -107,7 +107,8 @@ public sealed class RestoredCopyTests
         await client.Queues.DeleteAsync("jobs", force: true, Token);
         await client.Queues.DeleteAsync("bare", force: true, Token);
 
-        await AssertDeadLettersAsync("bare", "bare", "bare.dlq");
+        TopicRestorePlan bare = await client.Restores.PlanAsync(new("bare") { Point = point.Number }, Token);
+        Assert.Contains("until you also restore bare.dlq", Assert.Single(bare.Notes));
         await AssertDeadLettersAsync("bare", "copy", "copy.dlq");
         await AssertDeadLettersAsync("jobs", "jobs.dlq", "jobs.dlq.dlq");
         TopicRestorePlan plan = await client.Restores.PlanAsync(new("jobs") { Point = point.Number }, Token);

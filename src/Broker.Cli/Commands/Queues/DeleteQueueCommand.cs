@@ -18,7 +18,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Delete a queue even if it has unfinished jobs or dead letters, or other groups use it",
+        Description = "Delete a queue even if it has unfinished jobs or dead letters",
     };
 
     public DeleteQueueCommand()
@@ -37,9 +37,9 @@ internal sealed class DeleteQueueCommand : ClientCommand
         else
             await client.Queues.DeleteOffsetsAsync(group, topic, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["deleted"] = group, ["topic"] = topic });
+            Json.Print(new JsonObject { ["deleted"] = group, ["topic"] = topic, ["keptTopic"] = result.KeptTopic });
         else if (result.WasQueue)
-            Console.WriteLine($"deleted queue '{group}' and its {(result.Note is null ? "topics" : "topic")}");
+            Console.WriteLine($"deleted queue '{group}' and its {(result.KeptTopic is null ? "topics" : "topic")}");
         else
             Console.WriteLine($"deleted {(topic is null ? "" : $"the state of '{topic}' in ")}share group '{group}'");
         if (result.Note is not null)

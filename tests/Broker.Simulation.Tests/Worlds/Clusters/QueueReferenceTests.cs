@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Routing;
-using Broker.Server.Routing.Requests;
 using Broker.Server.Services;
 using Broker.Server.Services.Configs;
 using Xunit;
@@ -11,7 +10,7 @@ using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
-/// <summary>Deleting the queue "jobs" must not cost another group its records.</summary>
+/// <summary>Deleting the queue "jobs" must not cost another group its dead letters.</summary>
 [Trait("Tier", "Default")]
 public sealed class QueueReferenceTests : IDisposable
 {
@@ -83,11 +82,13 @@ public sealed class QueueReferenceTests : IDisposable
     }
 
     [Fact]
-    public void A_queue_that_takes_dead_letters_needs_force_and_later_ones_wait_for_its_successor()
+    public void A_queue_that_takes_dead_letters_is_deleted_once_empty_and_later_ones_wait_for_its_successor()
     {
         Create("other", "jobs");
-        AssertRefused("dead-letter topic of group 'other'");
-        Delete(force: true);
+        Fail("other", "first");
+        AssertRefused("1 unfinished jobs");
+        Work("jobs", Settlement.Accept);
+        Assert.Contains("of group 'other' stay pending", Delete().Note);
         Fail("other", "a");
 
         Create("jobs", Letters);
@@ -136,40 +137,23 @@ public sealed class QueueReferenceTests : IDisposable
     }
 
     [Fact]
-    public void Finished_jobs_that_other_groups_have_not_read_prevent_the_deletion()
+    public void A_lagging_reader_does_not_prevent_the_deletion()
     {
         Assert.Null(Brokers.Run(Entry, () => _world.Open().SubscribeAsync(_world.Queue, "mirror")));
-        Commit(0);
-        Fail("jobs", "a");
-        Redrive("jobs");
+        _world.Send("a");
+        Work("jobs", Settlement.Accept);
 
-        AssertRefused("group 'mirror' has not finished");
-        Assert.Equal(["a", "a"], Work("jobs", Settlement.Accept, "mirror"));
-        AssertRefused("a consumer group has not read");
-
-        // Only the redrive's commit marker follows.
-        Commit(2);
-        Assert.True(Delete().WasQueue);
-
-        void Commit(long offset) => Brokers.Run(Entry, async () =>
-        {
-            var router = (Router)Brokers.World.Seat(Entry).Node!.Host!.Router;
-            await new GroupRequests(router.Requests, router.Leaders)
-                .CommitAsync(Caller, "audit", "jobs", [new(0, offset)]);
-            return true;
-        });
+        Assert.Equal(new(WasQueue: true), Delete());
     }
 
-    [Theory]
-    [InlineData("jobs")]
-    [InlineData(Letters)]
-    public void A_reference_that_races_the_deletion_is_refused_or_keeps_its_topic(string topic) => Race(() =>
+    [Fact]
+    public void A_reference_that_races_the_deletion_is_refused_or_keeps_its_topic() => Race(() =>
     {
-        Task<ErrorCode> referring = Refer("other", topic);
+        Task<ErrorCode> referring = Refer("other", Letters);
         return () =>
         {
             bool isSet = Brokers.Finish(referring) == ErrorCode.None;
-            Assert.Equal(isSet, Image.FindTopic(topic) is not null);
+            Assert.Equal(isSet, Image.FindTopic(Letters) is not null);
             Brokers.Finish(Refer("other", ""));
             return isSet;
         };
@@ -268,6 +252,5 @@ public sealed class QueueReferenceTests : IDisposable
         return Work(queue, Settlement.Accept);
     }
 
-    private string[] Work(string topic, Settlement outcome, string? group = null) =>
-        Brokers.Work(Entry, _world.Resolve(topic), outcome, group);
+    private string[] Work(string topic, Settlement outcome) => Brokers.Work(Entry, _world.Resolve(topic), outcome);
 }

@@ -122,12 +122,12 @@ internal sealed class RoutedWorld : IDisposable
         Run(broker, () => Open(broker).ProduceAsync(topic, Records(values))), result => Assert.Null(result.Error));
 
     /// <summary>Settles up to four jobs, lets their dead letters be written, and returns the jobs.</summary>
-    public string[] Work(BrokerId broker, Destination queue, Settlement outcome, string? group = null) =>
+    public string[] Work(BrokerId broker, Destination queue, Settlement outcome) =>
         Run(broker, async () =>
         {
             using ICallerSession worker = Open(broker);
-            FetchResult jobs = await worker.ReceiveAsync(queue, group ?? queue.Name, new(4, Caller.Timeout), default);
-            await worker.AcknowledgeAsync(group ?? queue.Name, Receipts(jobs), outcome);
+            FetchResult jobs = await worker.ReceiveAsync(queue, queue.Name, new(4, Caller.Timeout), default);
+            await worker.AcknowledgeAsync(queue.Name, Receipts(jobs), outcome);
             await DelayAsync(broker, 6000);
             return Values(jobs);
         });

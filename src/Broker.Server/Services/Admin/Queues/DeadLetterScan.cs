@@ -38,15 +38,15 @@ internal sealed class DeadLetterScan(
     /// <summary>Why the topic must outlive the queue; null if nothing is known against its deletion.</summary>
     public string? ReasonToKeep { get; set; }
 
-    /// <summary>Reads from where the last call ended to the current end, for at most the call's timeout.</summary>
+    /// <summary>Reads from where the last call ended to the current end, unless it stalls for the timeout.</summary>
     public async Task ContinueAsync(CallContext call)
     {
         if (Own > 0 || _hasGivenUp || (IsForced && ReasonToKeep is not null))
             return;
 
-        long began = time.GetTimestamp();
         long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
         long[] ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
+        long progressed = time.GetTimestamp();
         for (int index = 0; index < _next.Length; index++)
         {
             _next[index] = Math.Max(_next[index], starts[index]);
@@ -54,14 +54,20 @@ internal sealed class DeadLetterScan(
             {
                 if (IsForced && ReasonToKeep is not null)
                     return;
-                if (time.GetElapsedTime(began) > call.Timeout)
+                if (await TryReadPageAsync(call, index))
                 {
-                    ReasonToKeep ??= "it could not be read to its end in time";
+                    progressed = time.GetTimestamp();
+                }
+                else if (time.GetElapsedTime(progressed) <= call.Timeout)
+                {
+                    await Task.Delay(RetryPause, time, call.Cancellation);
+                }
+                else
+                {
+                    ReasonToKeep ??= "it could not be read to its end";
                     _hasGivenUp = true;
                     return;
                 }
-
-                await ReadPageAsync(call, index);
             }
 
             Own += Math.Max(0, ends[index] - _next[index]);
@@ -81,7 +87,8 @@ internal sealed class DeadLetterScan(
         return _next[index] < end;
     }
 
-    private async Task ReadPageAsync(CallContext call, int index)
+    /// <summary>False if an open transaction or a download holds up the read.</summary>
+    private async Task<bool> TryReadPageAsync(CallContext call, int index)
     {
         (IReadOnlyList<IncomingRecord> page, long next) =
             await contents.ReadLettersAsync(call, QueueContents.DestinationOf(topic), new(index, _next[index]), Page);
@@ -97,10 +104,9 @@ internal sealed class DeadLetterScan(
                 Own++;
         }
 
-        // An open transaction or a download holds up the read.
-        if (next == _next[index])
-            await Task.Delay(RetryPause, time, call.Cancellation);
+        bool hasMoved = next != _next[index];
         _next[index] = next;
+        return hasMoved;
     }
 
     private async ValueTask<(long Offset, string? Metadata)> PositionOfAsync(CallContext call, string group, int index)

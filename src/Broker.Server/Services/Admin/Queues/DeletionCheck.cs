@@ -2,7 +2,6 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
-using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
@@ -19,12 +18,9 @@ internal sealed class DeletionCheck(
     QueueContents contents,
     ShareSubscriptions subscriptions,
     QueueRequests groups,
-    ITopicReaders readers,
     Authorizer authorizer,
     TimeProvider time)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Null if the queue has no topic with the default name for its dead letters.</summary>
     public DeadLetterScan? BeginScan(CallContext call, ClusterImage image, TopicImage queue, bool force)
     {
@@ -41,15 +37,13 @@ internal sealed class DeletionCheck(
         };
     }
 
-    /// <summary>Throws if the group has members or, without force, if any group would lose a record.</summary>
+    /// <summary>Throws if the group has members or, without force, unfinished jobs or dead letters.</summary>
     /// <param name="deletion">If it has begun, the topics are fenced first, so that the result stays true.</param>
     public async Task RequireUnusedAsync(
         CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
     {
         if (!force && IsRestoring(queue))
             throw Refusal("it is being restored; wait for that, or cancel it");
-        if (!force && DescribeUser(call, queue, queue) is { } user)
-            throw Refusal($"{user}; change that group's {ShareConfigTable.DeadLetterTopic}, or delete the queue");
         if (!force && deletion is not null)
             await contents.FenceAsync(call, queue, deletion);
 
@@ -58,13 +52,19 @@ internal sealed class DeletionCheck(
             throw new AdminException(error.Code, error.Message);
         await ScanAsync(call, letters, deletion);
         if (!force)
-        {
             await RequireEmptyAsync(call, queue, letters, topics.Where(topic => topic != queue.Name));
-            await RequireReadAsync(call, queue);
-        }
-
         if (hasMembers)
             throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
+    }
+
+    /// <summary>What the deletion of the queue has left behind; null for nothing.</summary>
+    public string? NoteOf(CallContext call, TopicImage queue, DeadLetterScan? letters)
+    {
+        string? kept = letters?.ReasonToKeep is { } reason ? $"Topic '{letters.Topic.Name}' was kept: {reason}." : null;
+        return DeadLetterReferences.FindUser(cluster.Image, queue.Name, queue.Name) is { } group
+            ? ($"The dead letters of {NameOf(call, group)} stay pending until '{queue.Name}' exists again, or you "
+                + $"change its {ShareConfigTable.DeadLetterTopic}. {kept}").TrimEnd()
+            : kept;
     }
 
     private static AdminException Refusal(string text) =>
@@ -105,41 +105,6 @@ internal sealed class DeletionCheck(
                 $"it has {jobs} unfinished jobs and {letters?.Own ?? 0} dead letters that were not redriven; "
                 + "finish them, or discard them");
         }
-    }
-
-    /// <summary>A queue keeps its finished jobs for the other groups that read it.</summary>
-    private async Task RequireReadAsync(CallContext call, TopicImage queue)
-    {
-        if (cluster.Image.FindTopic(InternalTopics.ConsumerOffsets) is null
-            || !await contents.HasRecordsAsync(call, queue, new long[queue.Partitions.Count]))
-        {
-            return;
-        }
-
-        const string Remedy = "let it catch up, delete that group, or discard them";
-        TopicReaders found = await FindReadersAsync(call, queue);
-        foreach (string group in found.ShareGroups.Except([queue.Name]))
-        {
-            if (await contents.CountJobsAsync(call, group, queue) is > 0 and long count)
-                throw Refusal($"{NameOf(call, group)} has not finished {count} of its records; {Remedy}");
-        }
-
-        if (await contents.HasRecordsAsync(call, queue, found.Committed))
-            throw Refusal($"a consumer group has not read all of its records; {Remedy}");
-    }
-
-    private async Task<TopicReaders> FindReadersAsync(CallContext call, TopicImage queue)
-    {
-        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) <= call.Timeout / 2;)
-        {
-            if (await readers.FindAsync(new() { [queue.Name] = queue.Partitions.Count }, call.Cancellation) is { } all)
-                return all[queue.Name];
-            await Task.Delay(RetryPause, time, call.Cancellation);
-        }
-
-        throw new AdminException(
-            ErrorCode.CoordinatorNotAvailable,
-            "a group coordinator is unavailable, so other groups may still need its records; try again");
     }
 
     private bool IsRestoring(TopicImage topic) => cluster.Image.TopicRestores.ContainsKey(topic.Id);

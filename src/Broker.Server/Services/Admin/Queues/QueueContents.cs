@@ -37,27 +37,6 @@ internal sealed class QueueContents(IClusterView cluster, IShareStates states, Q
         return (RecordsOf(page), next[0].Offset);
     }
 
-    /// <summary>Whether a record that is committed, or may yet be, is at or after its partition's offset.</summary>
-    public async Task<bool> HasRecordsAsync(CallContext call, TopicImage topic, long[] offsets)
-    {
-        using ICallerSession session = router.Open(call, LockLifetime.Timed);
-        FetchOptions one = new(1, TimeSpan.Zero) { SkipsDeleted = true };
-        long[] starts = await FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
-        for (int index = 0; index < offsets.Length; index++)
-        {
-            ReadPosition[] next = [new(index, Math.Max(offsets[index], starts[index]))];
-            while (next[0].Offset is var from && from < ends[index])
-            {
-                FetchResult page = await session.ReadAsync(DestinationOf(topic), next, one, CancellationToken.None);
-                if (RecordsOf(page).Count > 0 || next[0].Offset == from)
-                    return true;
-            }
-        }
-
-        return false;
-    }
-
     public static Destination DestinationOf(TopicImage topic) =>
         new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue);
 

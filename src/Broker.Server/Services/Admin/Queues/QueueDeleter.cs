@@ -65,12 +65,11 @@ internal sealed class QueueDeleter(
                 await DeleteDeadLetterGroupAsync(call, name);
         }
 
-        audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", request.Force ? "force" : "");
+        string? kept = letters?.ReasonToKeep is null ? null : letters.Topic.Name;
+        string detail = (request.Force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
+        audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
         await LeaveFailureAsync(FinishAsync(call, name));
-        return new(WasQueue: true)
-        {
-            Note = letters?.ReasonToKeep is { } reason ? $"Topic '{letters.Topic.Name}' was kept: {reason}." : null,
-        };
+        return new(WasQueue: true) { KeptTopic = kept, Note = check.NoteOf(call, queue, letters) };
     }
 
     /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>

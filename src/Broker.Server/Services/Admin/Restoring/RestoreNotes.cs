@@ -38,16 +38,13 @@ internal static class RestoreNotes
         ClusterImage saved, ClusterImage current, string source, string name, string letters)
     {
         (TopicImage? before, TopicImage? now) = (saved.FindTopic(letters), current.FindTopic(letters));
-        if (before is null && now is null)
-        {
-            yield return $"{name} gets the new, empty dead-letter topic {letters}.";
-        }
-        else if (before is not null && now is not null && before.Id != now.Id)
+        if (before is not null && now is not null && before.Id != now.Id)
         {
             yield return $"{letters} was created again since the backup, and stays as it is. For the backup's dead "
                 + "letters, restore that topic under another name.";
         }
-        else if (name != source && letters == DeadLetterReferences.TopicOf(saved, source))
+        else if (name != source && (now ?? before) is not null
+            && letters == DeadLetterReferences.TopicOf(saved, source))
         {
             yield return $"{name} shares the dead-letter topic {letters}, whose earlier records belong to {source}. "
                 + $"'broker queue redrive {source} --from-topic {letters} --to-topic {name}' sends them to the copy.";

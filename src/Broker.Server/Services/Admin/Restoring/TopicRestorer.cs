@@ -239,7 +239,8 @@ internal sealed class TopicRestorer(
         // A queue that is its own dead-letter topic would discard its failed jobs.
         if (letters == name)
             configs[ShareConfigTable.DeadLetterTopic] = letters = QueueConfigs.DeadLetterTopicOf(name);
-        if (letters != "" && configs.ContainsKey(ShareConfigTable.DeadLetterTopic))
+        bool isConfigured = configs.ContainsKey(ShareConfigTable.DeadLetterTopic);
+        if (letters != "" && isConfigured)
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Write, Resource.Topic(letters)));
             if (!authorizer.Allows(call, AclOperation.Read, Resource.Topic(name)))
@@ -250,7 +251,7 @@ internal sealed class TopicRestorer(
         {
             draft.Notes.AddRange(
                 RestoreNotes.OfDeadLetters(draft.Point.Image, cluster.Image, request.Topic, name, letters));
-            await AddDeadLettersAsync(call, draft, request, letters, token);
+            await AddDeadLettersAsync(call, draft, request, letters, isConfigured, token);
         }
 
         if (existing.FirstOrDefault(each => configs.GetValueOrDefault(each.Key, each.Value) != each.Value).Key
@@ -265,13 +266,20 @@ internal sealed class TopicRestorer(
     }
 
     private async Task AddDeadLettersAsync(
-        CallContext call, Draft draft, TopicRestoreRequest request, string name, CancellationToken token)
+        CallContext call, Draft draft, TopicRestoreRequest request, string name, bool isConfigured,
+        CancellationToken token)
     {
         if (cluster.Image.FindTopic(name) is not null || draft.Topics.Exists(each => each.Name == name))
             return;
 
         if (draft.Point.Image.FindTopic(name) is { } saved)
         {
+            if (!isConfigured)
+            {
+                draft.Notes.Add($"Dead letters stay pending until you also restore {name}, with its groups.");
+                return;
+            }
+
             if (draft.Point.Image.TopicRestores.TryGetValue(saved.Id, out TopicRestore? running))
                 draft.Notes.Add($"{name} may be incomplete: it was itself being restored from point {running.Point}.");
 
@@ -285,8 +293,11 @@ internal sealed class TopicRestorer(
         var configs = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
         var spec = new TopicWish(name, default, 1, draft.Topics[^1].ReplicationFactor, [], [.. configs]);
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
-        AdminException.ThrowIfFailed(code, message);
-        draft.Steps.Add(changes.Create(spec));
+        if (code == ErrorCode.None)
+            draft.Steps.Add(changes.Create(spec));
+        draft.Notes.Add(code == ErrorCode.None
+            ? $"The dead-letter topic {name} is created empty."
+            : $"Dead letters stay pending until you create {name}. {message ?? ErrorText.MessageFor(code)}");
     }
 
     private Dictionary<string, string?> ConfigsOf(
