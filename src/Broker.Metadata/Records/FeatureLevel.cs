@@ -12,7 +12,7 @@ public static class FeatureLevel
     public const int AccessControl = 7;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 10;
+    public const int Newest = 11;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
@@ -140,4 +140,7 @@ public static class FeatureLevel
 
     /// <summary>A checkpoint may omit old aborted transactions, which are then found by their markers.</summary>
     public const int OmittedAborts = 10;
+
+    /// <summary>A tunnel states that its anonymous caller used a listener that needs no login.</summary>
+    public const int OpenListeners = 11;
 }
