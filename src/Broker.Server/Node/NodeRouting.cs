@@ -8,6 +8,7 @@ using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Routing.Writing;
+using Broker.Server.Security;
 
 namespace Broker.Server.Node;
 
@@ -46,7 +47,8 @@ internal static class NodeRouting
             Options = services.LiveOptions,
             Ids = services.Ids,
             Decompression = queues.Decompression,
-            Producers = new ProducerPool(services.TransactionService, services.Deadlines),
+            Producers = new ProducerPool(
+                services.TransactionService, CallContext.OfBroker(services.Cluster.Self, default), services.Deadlines),
             TransactionalIds =
                 new TransactionalIds(leaders, services.CoordinatorTopics.Transactions, services.LiveOptions),
             Lines = new ReceiveLines(services.Time),

@@ -26,7 +26,6 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
-    private static readonly CallContext Self = new(Principal.Anonymous, "", "", "", default) { IsAuthorized = true };
 
     private uint _sessions;
 
@@ -88,7 +87,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         SharedBuffer buffer = SharedBuffer.Rent(batch.Length);
         batch.CopyTo(buffer.Memory);
         var call = new DeadLettersCall(
-            Self, topic.Id, [new(partition, 0)], new ProduceBatch(buffer, 0, batch.Length, Exclusive: false));
+            CallContext.OfBroker(Leaders.Cluster.Self, CancellationToken.None),
+            topic.Id, [new(partition, 0)], new ProduceBatch(buffer, 0, batch.Length, Exclusive: false));
         PartResult result = (await Leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         return result.Error is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException

@@ -51,17 +51,21 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
 
         if (cluster.Image.Level < FeatureLevel.ClientTunnels)
             throw new IOException($"forwarding needs feature level {FeatureLevel.ClientTunnels}");
+        if (cluster.Image.Level >= FeatureLevel.OpenListeners)
+            caller = caller with { UsedOpenListener = LacksLogin(caller) };
         Stream? stream = null;
         try
         {
             stream = await mesh.OpenTunnelAsync(broker.Id, broker.Peer, token);
             await stream.WriteAsync(caller.ToBytes(), token);
             byte[] reply = await stream.ReadBytesAsync(1, token);
-            return reply[0] == Accepted ? stream : throw new IOException("that broker requires authentication");
+            return reply[0] == Accepted ? stream : throw new LoginRequiredException(broker.Id);
         }
         catch (Exception failure)
         {
             stream?.Dispose();
+            if (failure is LoginRequiredException)
+                throw;
             if (failure is PeerConnectionException || TunnelTransport.IsBroken(failure))
                 throw new IOException(failure.Message, failure);
             throw;
@@ -86,8 +90,7 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
             if (Interlocked.Increment(ref _handshakes) > resources.Options.Resources.PeerHandshakes)
                 throw new IOException("Too many tunnels are opening.");
             TunnelHeader caller = await TunnelHeader.ReadAsync(stream, timeout.Token);
-            bool isRefused =
-                resources.Options.Security.RequiresAuthentication && caller.Principal == Principal.Anonymous;
+            bool isRefused = LacksLogin(caller) && !caller.UsedOpenListener;
             await stream.WriteAsync(new[] { isRefused ? NeedsAuthentication : Accepted }, timeout.Token);
             if (isRefused)
                 stream.Dispose();
@@ -104,6 +107,9 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
         }
     }
 
+    private bool LacksLogin(TunnelHeader caller) =>
+        resources.Options.Security.RequiresAuthentication && caller.Principal == Principal.Anonymous;
+
     private void Admit(Stream stream, TunnelHeader caller)
     {
         if (!_pending.Writer.TryWrite(new TunnelTransport(stream, caller)))
@@ -111,3 +117,7 @@ internal sealed class ClientTunnels(PeerMesh mesh, IClusterView cluster, ClientR
         _needed.TrySetResult();
     }
 }
+
+internal sealed class LoginRequiredException(BrokerId broker) : IOException(
+    $"Broker {broker} requires authentication, and refused this anonymous call. Log in. If every broker has an open "
+    + "listener beside the secured one, run 'broker cluster finalize' to allow such calls.");

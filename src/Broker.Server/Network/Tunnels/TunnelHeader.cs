@@ -9,6 +9,12 @@ internal sealed record TunnelHeader(Principal Principal, string Address, bool Is
 {
     private const int MaxBytes = 128 << 10;
 
+    /// <summary>
+    /// The caller is anonymous although the opening broker requires authentication, so it used a Kafka listener that is
+    /// open on purpose. Sent from feature level 11.
+    /// </summary>
+    public bool UsedOpenListener { get; init; }
+
     /// <exception cref="IOException">The header is incomplete or malformed.</exception>
     public static async Task<TunnelHeader> ReadAsync(Stream stream, CancellationToken token)
     {
@@ -24,7 +30,10 @@ internal sealed record TunnelHeader(Principal Principal, string Address, bool Is
             for (int left = reader.ReadInt32(); left > 0; left--)
                 roles.Add(reader.ReadString());
             bool isAuthorized = reader.BaseStream.Position < length && reader.ReadBoolean();
-            return new TunnelHeader(new Principal(name) { Roles = [.. roles] }, address, isAuthorized);
+            return new TunnelHeader(new Principal(name) { Roles = [.. roles] }, address, isAuthorized)
+            {
+                UsedOpenListener = reader.BaseStream.Position < length && reader.ReadBoolean(),
+            };
         }
         catch (FormatException malformed)
         {
@@ -42,7 +51,9 @@ internal sealed record TunnelHeader(Principal Principal, string Address, bool Is
         writer.Write(Principal.Roles.Length);
         foreach (string role in Principal.Roles)
             writer.Write(role);
-        if (IsAuthorized)
+        if (IsAuthorized || UsedOpenListener)
+            writer.Write(IsAuthorized);
+        if (UsedOpenListener)
             writer.Write(true);
         byte[] bytes = buffer.ToArray();
         BinaryPrimitives.WriteInt32LittleEndian(bytes, bytes.Length - sizeof(int));

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Coordination;
+using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -74,6 +75,9 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
             BrokerId leader = LeaderOf(partition);
             BrokerReply<TResponse> reply =
                 await AttemptAsync(caller, leader, request, version, () => LeaderOf(partition) != leader);
+            if (reply.IsRefused)
+                return reply with { Error = ErrorCode.LeaderNotAvailable, IsUncertain = isUncertain };
+
             var result = new PartResult(-1, reply.Response is { } got ? errorOf(got) : ErrorCode.LeaderNotAvailable);
             isUncertain |= reply.IsUncertain || result.IsUncertain || result.Error == ErrorCode.CoordinatorNotAvailable;
             if (result.IsRetriable && await leaders.PauseAsync(attempt, deadline))
@@ -135,6 +139,10 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
 
             return new(broker, await sending, ErrorCode.None, null);
         }
+        catch (TunnelException e) when (e.InnerException is LoginRequiredException)
+        {
+            return new(broker, null, ErrorCode.BrokerNotAvailable, e.Message) { IsRefused = true };
+        }
         catch (TunnelException e)
         {
             caller.Cancellation.ThrowIfCancellationRequested();
@@ -155,6 +163,9 @@ internal sealed record BrokerReply<TResponse>(BrokerId Broker, TResponse? Respon
 {
     /// <summary>An attempt may have taken effect without reporting success.</summary>
     public bool IsUncertain { get; init; }
+
+    /// <summary>The broker does not accept this caller, so a retry cannot help.</summary>
+    public bool IsRefused { get; init; }
 
     /// <inheritdoc cref="TunnelException.WasStale"/>
     public bool WasStale { get; init; }

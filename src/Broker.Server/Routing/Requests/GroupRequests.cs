@@ -89,6 +89,8 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
         var reply = await requests.TryCoordinatorAsync(call, group, request, 9, response => response.Topics
             .SelectMany(each => each.Partitions, (_, each) => each.ErrorCode)
             .FirstOrDefault(code => code != ErrorCode.None));
+        if (reply.Error == ErrorCode.GroupIdNotFound)
+            Check(group, reply.Error, "it is a share group, which takes no consumer offsets; delete it first.");
         Check(group, reply.Error == ErrorCode.UnknownMemberId ? ErrorCode.NonEmptyGroup : reply.Error, reply.Message);
     }
 

@@ -12,10 +12,10 @@ namespace Broker.Server.Routing.Writing;
 /// Lends idempotent producers to sessions while they have writes in flight. A partition therefore stores state for as
 /// many producers as wrote to it at once, however many sessions there are.
 /// </summary>
-internal sealed class ProducerPool(TransactionService producerIds, Deadlines deadlines) : IProducerSource
+internal sealed class ProducerPool(TransactionService producerIds, CallContext self, Deadlines deadlines)
+    : IProducerSource
 {
     private static readonly TimeSpan MaxIdle = TimeSpan.FromHours(1);
-    private static readonly CallContext Self = new(Principal.Anonymous, "", "", "", default) { IsAuthorized = true };
 
     private readonly Lock _gate = new();
 
@@ -35,7 +35,7 @@ internal sealed class ProducerPool(TransactionService producerIds, Deadlines dea
             }
         }
 
-        (ErrorCode error, ProducerId producer, short epoch) = await producerIds.InitIdempotentAsync(Self);
+        (ErrorCode error, ProducerId producer, short epoch) = await producerIds.InitIdempotentAsync(self);
         return error == ErrorCode.None ? new ProducerStream(producer, epoch) : null;
     }
 

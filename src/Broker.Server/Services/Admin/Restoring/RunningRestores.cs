@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Restoring;
@@ -29,13 +30,13 @@ internal sealed class RunningRestores(
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
 
-    // On the metadata leader: what holds up each restore, and the timestamp since when something has.
-    private volatile Dictionary<string, (string Problem, long Since)> _stuck = [];
+    // On the metadata leader: what holds up each restore.
+    private volatile Dictionary<TopicId, Obstacle> _stuck = [];
 
     public void Register(HealthConditions health) => health.Add("topic_restore_stuck", Severity.Warning, canSee =>
-        _stuck.Where(each => time.GetElapsedTime(each.Value.Since) >= WarnAfter)
-            .Select(each => canSee(each.Key)
-                ? $"{each.Key}: {each.Value.Problem}"
+        _stuck.Values.Where(each => time.GetElapsedTime(each.Since) >= WarnAfter)
+            .Select(each => canSee(each.Topic)
+                ? $"{each.Topic}: {each.Problem}"
                 : "a topic; 'broker topic restores' shows why.")
             .Select(cause => $"Cannot finish the restore of {cause} Fix the cause, or delete the topic to cancel.")
             .FirstOrDefault());
@@ -53,19 +54,26 @@ internal sealed class RunningRestores(
         if (request.Topic is not null && image.FindTopic(request.Topic) is null)
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, "The topic does not exist, or was deleted.");
 
+        // A caller who names the topic is waiting for it, and waiting does not help against a permanent error.
+        if (request.Topic is not null && ObstacleOf(image, request.Topic) is { IsPermanent: true } obstacle)
+        {
+            throw new AdminException(
+                obstacle.Code,
+                $"{obstacle.Problem} The restore resumes once that is fixed; to cancel, delete the topic.");
+        }
+
         return new(
         [
             .. from status in await StatusesAsync(image, call.Cancellation)
                where (request.Topic ?? status.Topic) == status.Topic
                    && authorizer.Allows(call, AclOperation.Describe, Resource.Topic(status.Topic))
-               select status with { Problem = status.Problem ?? _stuck.GetValueOrDefault(status.Topic).Problem },
+               select status with { Problem = status.Problem ?? ObstacleOf(image, status.Topic)?.Problem },
         ]);
     }
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var call =
-            new CallContext(Principal.Anonymous, "", "", "", stop) { IsAuthorized = true, Timeout = StepTimeout };
+        CallContext call = CallContext.OfBroker(cluster.Self, stop) with { Timeout = StepTimeout };
         while (true)
         {
             if (!HasWork(cluster.Image))
@@ -74,15 +82,16 @@ internal sealed class RunningRestores(
             await Task.Delay(Poll, time, stop);
 
             ClusterImage image = cluster.Image;
-            Dictionary<string, (string, long)> stuck = [];
+            Dictionary<TopicId, Obstacle> stuck = [];
             foreach (TopicRestoreStatus status in await StatusesAsync(image, stop))
             {
-                string? problem = status.FinishedPartitions == status.Partitions
-                    ? await TryEndAsync(call, image.Topics[status.Topic])
-                    : status.Problem;
-                long since = _stuck.TryGetValue(status.Topic, out var known) ? known.Since : time.GetTimestamp();
+                TopicImage topic = image.Topics[status.Topic];
+                (ErrorCode code, string? problem) = status.FinishedPartitions == status.Partitions
+                    ? await TryEndAsync(call, topic)
+                    : (ErrorCode.None, status.Problem);
+                long since = _stuck.GetValueOrDefault(topic.Id)?.Since ?? time.GetTimestamp();
                 if (problem is not null)
-                    stuck[status.Topic] = (problem, since);
+                    stuck[topic.Id] = new(topic.Name, code, problem, since);
             }
 
             _stuck = stuck;
@@ -90,6 +99,9 @@ internal sealed class RunningRestores(
     }
 
     private bool HasWork(ClusterImage image) => !image.TopicRestores.IsEmpty && watch.Leadership.Leader == cluster.Self;
+
+    private Obstacle? ObstacleOf(ClusterImage image, string topic) =>
+        image.Topics[topic].Id is var id && image.TopicRestores.ContainsKey(id) ? _stuck.GetValueOrDefault(id) : null;
 
     private async Task<TopicRestoreStatus[]> StatusesAsync(ClusterImage image, CancellationToken cancellation)
     {
@@ -114,7 +126,7 @@ internal sealed class RunningRestores(
     }
 
     /// <summary>Returns the error, if there is one.</summary>
-    private async Task<string?> TryEndAsync(CallContext call, TopicImage topic)
+    private async Task<(ErrorCode Code, string? Problem)> TryEndAsync(CallContext call, TopicImage topic)
     {
         try
         {
@@ -130,12 +142,20 @@ internal sealed class RunningRestores(
             }
 
             await changes.CommitAsync(call, new EndTopicRestore(topic.Id));
-            return null;
+            return default;
         }
         catch (Exception failure) when (failure is AdminException or IOException)
         {
             await Task.Delay(4 * Poll, time, call.Cancellation);
-            return failure.Message;
+            return ((failure as AdminException)?.Code ?? ErrorCode.KafkaStorageError, failure.Message);
         }
+    }
+
+    /// <param name="Since">The timestamp since which something has held up the restore.</param>
+    private sealed record Obstacle(string Topic, ErrorCode Code, string Problem, long Since)
+    {
+        public bool IsPermanent => Code is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId
+            or ErrorCode.InvalidCommitOffsetSize or ErrorCode.PolicyViolation
+            or ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed;
     }
 }
