@@ -51,7 +51,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        _dev.Dispose();
+        using DevProcess dev = _dev;
         if (Browser is not null)
             await Browser.CloseAsync();
         _playwright?.Dispose();

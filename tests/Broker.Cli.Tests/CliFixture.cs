@@ -27,7 +27,12 @@ public sealed class CliFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => Cluster = await TestCluster.StartAsync(1);
 
-    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        Exception? crash = Cluster[1].IsRunning ? null : await Cluster[1].Exited;
+        await Cluster.DisposeAsync();
+        Assert.True(crash is null, $"The broker exited unexpectedly: {crash}");
+    }
 
     public async Task<string> NewTopicAsync(int partitions = 1)
     {

@@ -52,7 +52,7 @@ public sealed class CopiedDirectoryTests : IDisposable
         CopyFolder(data, Path.Combine(_folder, "data"));
         string path = Path.Combine(_folder, "copy.json");
         File.WriteAllText(path, configuration.ToJsonString());
-        return new BrokerProcess(original, path, client, "");
+        return new BrokerProcess(original, path, client, "") { MayExit = true };
     }
 
     private static void CopyFolder(string from, string to)

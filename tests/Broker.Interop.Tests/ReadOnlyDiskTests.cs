@@ -19,6 +19,7 @@ public sealed class ReadOnlyDiskTests
         await load.LeadsAsync(4, leads: true);
         await load.TakesAsync(100);
 
+        four.MayExit = true;
         await FailingDisk.TurnReadOnlyAsync(data);
         await load.LeadsAsync(4, leads: false);
         await load.TakesAsync(500);

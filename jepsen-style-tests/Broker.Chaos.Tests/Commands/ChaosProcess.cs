@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
 using Xunit;
@@ -61,6 +62,8 @@ internal sealed class ChaosProcess : IDisposable
     {
         _process.Dispose();
         TestContext.Current.TestOutputHelper?.WriteLine(Printed);
+        if (Regex.IsMatch(Printed, @"broker \d+ exited unexpectedly"))
+            Assert.Fail($"A broker exited unexpectedly. The logs are kept in {_folder}");
         Directory.Delete(_folder, recursive: true);
     }
 }

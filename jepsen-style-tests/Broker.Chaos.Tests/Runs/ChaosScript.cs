@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
 using Broker.Chaos.Reports;
@@ -36,6 +37,9 @@ internal sealed class ChaosScript : IDisposable
 
     public string Report { get; }
 
+    /// <summary>Whether the report and the logs stay. They do after an unexpected exit of a broker.</summary>
+    public bool KeepsReport { get; set; }
+
     /// <summary>The PATH of a user other than root, which lacks the administrator's programs.</summary>
     private static string UserPath => string.Join(
         ':', $"{Environment.GetEnvironmentVariable("PATH")}".Split(':').Except(["/usr/sbin", "/sbin"]));
@@ -52,7 +56,9 @@ internal sealed class ChaosScript : IDisposable
     public async Task<(int Code, string Printed)> EndAsync()
     {
         await _process.WaitForExitAsync();
-        return (_process.ExitCode, await _output + await _errors);
+        string printed = await _output + await _errors;
+        KeepsReport |= Regex.IsMatch(printed, @"broker \d+ exited");
+        return (_process.ExitCode, printed);
     }
 
     public void Dispose()
@@ -64,7 +70,8 @@ internal sealed class ChaosScript : IDisposable
         }
 
         _process.Dispose();
-        Directory.Delete(Report, recursive: true);
+        if (!KeepsReport)
+            Directory.Delete(Report, recursive: true);
     }
 
     private static string Read(string path)

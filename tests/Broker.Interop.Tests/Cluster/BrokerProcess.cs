@@ -1,5 +1,6 @@
 using System.Net;
 using Broker.Chaos.Clusters;
+using Xunit;
 
 namespace Broker.Interop.Tests.Cluster;
 
@@ -9,6 +10,7 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
 
     private readonly string _log = Path.Combine(Path.GetTempPath(), $"broker-{id}-{Guid.NewGuid():N}.log");
+    private readonly List<LaunchedProcess> _runs = [];
     private LaunchedProcess? _process;
     private string _printedBeforeDisposal = "";
 
@@ -20,6 +22,9 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
 
     /// <summary>A command prefix that executes the broker in place, such as <c>nsenter</c>.</summary>
     public IReadOnlyList<string> Launcher { get; set; } = [];
+
+    /// <summary>Whether the test expects that the broker may exit by itself.</summary>
+    public bool MayExit { get; set; }
 
     public int ProcessId => _process!.Id;
 
@@ -35,6 +40,7 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
             [.. Launcher, executable ?? Tree.Executable, "serve", .. config],
             _log,
             [BrokerSettings.ExitOnReplicaFailure]);
+        _runs.Add(_process);
     }
 
     public async Task<bool> IsReadyAsync(HttpClient requests)
@@ -64,10 +70,27 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
 
     public Task KillAsync() => _process?.KillAsync() ?? Task.CompletedTask;
 
-    public void Dispose()
+    public void Dispose() => DisposeAll([this]);
+
+    /// <summary>Kills the brokers. If one has ever exited unexpectedly, keeps all logs and fails the test.</summary>
+    public static void DisposeAll(IReadOnlyCollection<BrokerProcess> brokers)
     {
-        _process?.Dispose();
-        _printedBeforeDisposal = Printed;
-        File.Delete(_log);
+        foreach (BrokerProcess broker in brokers)
+            broker._process?.Dispose();
+        string[] exits =
+        [
+            .. from broker in brokers
+               from run in broker._runs
+               where !broker.MayExit && run.UnexpectedExit is not null
+               select $"broker {broker.Id} exited unexpectedly with code {run.UnexpectedExit}; "
+                   + LaunchedProcess.Tail(broker._log),
+        ];
+        string logs = string.Join(' ', brokers.Select(broker => broker._log));
+        Assert.True(exits.Length == 0, $"{string.Join('\n', exits)}\nThe logs are kept: {logs}");
+        foreach (BrokerProcess broker in brokers)
+        {
+            broker._printedBeforeDisposal = broker.Printed;
+            File.Delete(broker._log);
+        }
     }
 }

@@ -84,16 +84,18 @@ internal sealed class ProcessCluster : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        foreach (BrokerProcess broker in _brokers)
-        {
-            broker.Dispose();
-        }
-
         _requests.Dispose();
-        await Task.CompletedTask;
-        Directory.Delete(_folder, recursive: true);
+        try
+        {
+            BrokerProcess.DisposeAll(_brokers);
+            return default;
+        }
+        finally
+        {
+            Directory.Delete(_folder, recursive: true);
+        }
     }
 
     private BrokerProcess Configure(

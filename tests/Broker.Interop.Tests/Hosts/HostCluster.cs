@@ -88,9 +88,5 @@ internal sealed class HostCluster(HostNetwork network, Action<JsonObject>? confi
         }
     }
 
-    public void Dispose()
-    {
-        foreach (BrokerProcess broker in _brokers.Values)
-            broker.Dispose();
-    }
+    public void Dispose() => BrokerProcess.DisposeAll([.. _brokers.Values]);
 }

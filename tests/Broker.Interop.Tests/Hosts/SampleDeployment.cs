@@ -65,7 +65,7 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         });
     }
 
-    public void Dispose() => _brokers.ForEach(broker => broker.Dispose());
+    public void Dispose() => BrokerProcess.DisposeAll(_brokers);
 
     private async Task<bool> IsReadyAsync(BrokerProcess broker)
     {

@@ -48,6 +48,7 @@ public sealed class DistantClusterTests
             {
                 await BootstrapAsync(cluster, variables);
                 await CopyFileAsync(cluster, new LinkFilter(network), Path.Combine(folder, "copy"));
+                cluster.ThrowIfAnyExited();
             }
             catch
             {

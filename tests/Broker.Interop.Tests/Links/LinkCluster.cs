@@ -136,6 +136,7 @@ internal sealed class LinkCluster : IAsyncDisposable
     {
         await Client.DisposeAsync();
         await Brokers.DisposeAsync();
+        Brokers.ThrowIfAnyExited();
     }
 
     private int[] ReplicasOf(int partition) => [.. Enumerable.Range(partition, 3).Select(i => (i % Size) + 1)];

@@ -22,6 +22,7 @@ internal static class Sandboxed
         Requires.Programs("nsenter", "ip", "nft", "kcat");
         ITestContext context = TestContext.Current;
         string folder = Directory.CreateTempSubdirectory("sandbox-").FullName;
+        bool keepsLogs = false;
         try
         {
             string log = Path.Combine(folder, "test.log");
@@ -34,13 +35,15 @@ internal static class Sandboxed
                 ],
                 context.CancellationToken);
             string output = await File.ReadAllTextAsync(log, context.CancellationToken);
+            keepsLogs = output.Contains("exited unexpectedly", StringComparison.Ordinal);
             Assert.True(code == 0, output);
             Assert.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", output, StringComparison.Ordinal);
             context.TestOutputHelper!.WriteLine(output);
         }
         finally
         {
-            Directory.Delete(folder, recursive: true);
+            if (!keepsLogs)
+                Directory.Delete(folder, recursive: true);
         }
     }
 }

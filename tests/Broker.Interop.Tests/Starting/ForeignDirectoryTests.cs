@@ -27,6 +27,7 @@ public sealed class ForeignDirectoryTests(SharedCluster cluster) : IDisposable
         string config = Path.ChangeExtension(cluster.Running.DataOf(1), ".json");
         JsonNode theirs = JsonNode.Parse(await File.ReadAllTextAsync(config, TestContext.Current.CancellationToken))!;
         using BrokerProcess moved = Configured([.. theirs["metadata.voters"]!.AsArray().Select(each => (string)each!)]);
+        moved.MayExit = true;
         moved.Start();
         await SaysAsync(moved, "needs another data.dir");
         await moved.StopAsync();

@@ -23,6 +23,8 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
         (await cli.RunAsync("tls", "create", _folder, "--broker", "localhost", "--client", "app")).Success();
         int[] ports = FreePorts();
         using Process broker = Serve(ports);
+        Task<string[]> printed =
+            Task.WhenAll(broker.StandardOutput.ReadToEndAsync(Token), broker.StandardError.ReadToEndAsync(Token));
         try
         {
             string ca = await File.ReadAllTextAsync($"{_folder}/ca.crt", Token);
@@ -41,8 +43,10 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
         }
         finally
         {
+            bool hasExited = broker.HasExited;
             broker.Kill();
             await broker.WaitForExitAsync(Token);
+            Assert.False(hasExited, $"The broker exited unexpectedly:\n{string.Concat(await printed)}");
         }
     }
 
@@ -70,7 +74,7 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
 
     private Process Serve(int[] ports)
     {
-        Process broker = Process.Start(new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "broker"), "serve")
+        return Process.Start(new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "broker"), "serve")
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -89,9 +93,6 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
                 ["KAFKA_LISTENER_NAME_APP_PLAIN_SASL_JAAS_CONFIG"] = $"{Login} user_admin=\"secret\" user_ann=\"a\";",
             },
         })!;
-        broker.BeginOutputReadLine();
-        broker.BeginErrorReadLine();
-        return broker;
     }
 
     private async Task<CliResult> RunAsync(string profile, params string[] arguments)
