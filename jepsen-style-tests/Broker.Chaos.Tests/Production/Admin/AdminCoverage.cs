@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Harness;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+
+namespace Broker.Chaos.Tests.Production.Admin;
+
+/// <summary>Compares what the scenarios ran with what the product offers. Anything new is required.</summary>
+internal sealed class AdminCoverage
+{
+    /// <summary>These work on files or start their own brokers, and never log in.</summary>
+    private const string OfflineCommands =
+        "^(backup|chaos|config|dev|log|recover|remote-storage|restore|serve|tls)( |$)";
+
+    private const string ReadingCommands =
+        " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop|bundle)$";
+
+    private const string RecordCommands = "^(produce|consume|queue consume|perf .*)$";
+
+    /// <summary>Producers and consumers use these. The workloads of the soak run cover them.</summary>
+    private static readonly ApiKey[] RecordApis =
+    [
+        ApiKey.Produce, ApiKey.Fetch, ApiKey.OffsetForLeaderEpoch, ApiKey.JoinGroup, ApiKey.SyncGroup, ApiKey.Heartbeat,
+        ApiKey.LeaveGroup, ApiKey.AddPartitionsToTxn, ApiKey.AddOffsetsToTxn, ApiKey.TxnOffsetCommit, ApiKey.EndTxn,
+        ApiKey.ShareGroupHeartbeat, ApiKey.ShareFetch, ApiKey.ShareAcknowledge,
+    ];
+
+    private readonly ConcurrentBag<string> _ran = [];
+
+    /// <param name="call">Such as <c>broker topic create t</c> or <c>DELETE topics/t</c>.</param>
+    public void Add(string call) => _ran.Add(call);
+
+    /// <summary>Adds the Kafka APIs that the running brokers have served.</summary>
+    public async Task AddServedApisAsync(NodeCluster cluster, CancellationToken token)
+    {
+        using HttpClient http = cluster.CreateHttpClient(TimeSpan.FromMinutes(1));
+        foreach (Node node in cluster.Nodes.Where(node => node.IsRunning))
+        {
+            string text = await http.GetStringAsync(cluster.UrlOf(node.Addresses.Http, "metrics"), token);
+            foreach (Match served in Regex.Matches(text, """request_duration_seconds_count\{.*api="(\w+)".*\} [1-9]"""))
+                Add($"API {Enum.Parse<ApiKey>(served.Groups[1].Value)}");
+        }
+    }
+
+    public IEnumerable<string> Missing() =>
+        from required in Operations().Concat(Apis()).Concat(Commands()).Concat(Routes())
+        let pattern = $"^{Regex.Replace(required, @"\{\w+\}", "[^/]+")}($|[ ?])"
+        where !_ran.Any(call => Regex.IsMatch(call, pattern))
+        select required;
+
+    private static IEnumerable<string> Operations() =>
+        from type in typeof(QueueOperations).Assembly.GetTypes()
+        from property in type.GetProperties(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static)
+        where property.PropertyType.Name == typeof(AdminOperation<,>).Name
+        select $"operation {property.PropertyType.GetProperty("Name")!.GetValue(property.GetValue(null))}";
+
+    private static IEnumerable<string> Apis() =>
+        ApiCatalogue.All.Select(api => api.Key).Except(RecordApis).Select(key => $"API {key}");
+
+    private static IEnumerable<string> Commands()
+    {
+        string[] all = [.. Contract("commands.txt").Where(line => !Regex.IsMatch(line, "(^| )[-<]"))];
+        return from command in all
+               where !all.Any(other => other.StartsWith($"{command} ", StringComparison.Ordinal))
+               where !Regex.IsMatch(command, $"{OfflineCommands}|{ReadingCommands}|{RecordCommands}")
+               select $"broker {command}";
+    }
+
+    private static IEnumerable<string> Routes() => Contract("openapi.txt")
+        .Select(line => Regex.Match(line, @"^paths /api/v1/(\S+) (post|put|patch|delete) "))
+        .Where(route => route.Success)
+        .Select(route => $"{route.Groups[2].Value.ToUpperInvariant()} {route.Groups[1].Value}").Distinct();
+
+    // The Cli suite keeps these files equal to the code.
+    private static string[] Contract(string name) =>
+        File.ReadAllLines(Path.Combine(Tree.Root, "tests", "Broker.Cli.Tests", "Contracts", name));
+}

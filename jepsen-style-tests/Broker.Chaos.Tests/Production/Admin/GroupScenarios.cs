@@ -1,0 +1,91 @@
+using Broker.Chaos.Harness.Production;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Model;
+using Xunit;
+using static Broker.Chaos.Harness.Production.Grant;
+using static Broker.Chaos.Tests.Production.Admin.AdminScenario;
+using static Broker.Model.Acls.AclOperation;
+
+namespace Broker.Chaos.Tests.Production.Admin;
+
+internal static class GroupScenarios
+{
+    public static async Task GroupsAsync(AdminScenario run)
+    {
+        string name = run.Name;
+        Grant[] toReset = [Group(name, Read), Topic(name, Read)];
+        await run.CreateFilledTopicAsync();
+        await CreateGroupAsync();
+        await run.CliAsync($"group reset {name} --topic {name} --to latest", toReset);
+        Assert.Equal(Records, await SumCommittedAsync());
+        await run.HttpAsync($"POST groups/{name}/offsets/reset", new { topic = name, offset = 1 }, toReset);
+        Assert.Equal(Partitions, await SumCommittedAsync());
+        await run.SdkAsync(
+            sdk => sdk.Groups.DeleteOffsetsAsync(name, [run.First], Token), Group(name, Delete), Topic(name, Read));
+        Assert.Equal(Partitions - 1, await SumCommittedAsync());
+        var listed = await run.SdkAsync(sdk => sdk.Groups.ListAsync(Token), Group(name, Describe));
+        Assert.Equal(name, Assert.Single(listed.Groups).Id);
+
+        await run.CliAsync($"group delete {name}", Group(name, Delete));
+        Assert.Equal(0, await SumCommittedAsync());
+        await CreateGroupAsync();
+        await run.HttpAsync($"DELETE groups/{name}", null, Group(name, Delete));
+        Assert.Equal(0, await SumCommittedAsync());
+
+        Task CreateGroupAsync() => run.Root.Groups.ResetAsync(name, [new(run.First, null, new Offset(1))], Token);
+
+        async Task<long> SumCommittedAsync() =>
+            (await run.Root.Groups.ListOffsetsAsync(name, Token)).Values.Sum(offset => offset.Value);
+    }
+
+    public static async Task MembersAsync(AdminScenario run)
+    {
+        string name = run.Name;
+        Grant[] grants = [Group(name, Describe), Topic(name, Describe)];
+        await run.CreateFilledTopicAsync();
+        await using var consumer = run.Root.CreateConsumer<string, string>(new()
+        {
+            GroupId = name,
+            Protocol = RebalanceProtocol.Consumer,
+            OffsetReset = OffsetResetPolicy.Earliest,
+        });
+        consumer.Subscribe([name]);
+        await using var records = consumer.ReadAsync(Token).GetAsyncEnumerator(Token);
+        Assert.True(await records.MoveNextAsync());
+
+        Assert.Single((await run.SdkAsync(sdk => sdk.Groups.DescribeConsumerGroupAsync(name, Token), grants)).Members);
+        Assert.Single((await run.HttpAsync($"GET groups/{name}", null, grants))["members"]!.AsArray());
+    }
+
+    public static async Task TransactionsAsync(AdminScenario run)
+    {
+        string name = run.Name;
+        await run.Root.Admin.CreateTopicAsync(name, new() { Partitions = 1 }, Token);
+        await using (Producer fenced = await BeginAsync())
+        {
+            var listed = await run.SdkAsync(sdk => sdk.Transactions.ListAsync(Token), Transaction(name, Describe));
+            Assert.Equal("Ongoing", Assert.Single(listed).State);
+            await run.CliAsync($"transaction abort {name} --yes", Transaction(name, Write));
+            await ExpectAsync(null, FindOpenAsync);
+        }
+
+        await using Producer forced = await BeginAsync();
+        ProducerDescription open = (await FindOpenAsync())!;
+        await run.SdkAsync(sdk => sdk.Transactions.ForceAbortAsync(open, Token), Cluster(Alter), Topic(name, Read));
+        await ExpectAsync(null, FindOpenAsync);
+
+        async Task<Producer> BeginAsync()
+        {
+            Producer producer =
+                run.Root.CreateProducer(new() { TransactionalId = name, TransactionTimeout = TimeSpan.FromMinutes(9) });
+            await producer.BeginTransactionAsync(Token);
+            await producer.SendAsync(new() { Topic = name, Value = new byte[1] }, Token);
+            return producer;
+        }
+
+        async Task<ProducerDescription?> FindOpenAsync() =>
+            (await run.SdkAsync(sdk => sdk.Transactions.DescribeProducersAsync(run.First, Token), Topic(name, Read)))
+                .SingleOrDefault(producer => producer.TransactionStart is not null);
+    }
+}
