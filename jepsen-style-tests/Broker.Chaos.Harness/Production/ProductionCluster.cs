@@ -71,6 +71,7 @@ internal sealed class ProductionCluster : IAsyncDisposable
             await profile.StartAsync(release: null, [], token);
             await profile.GrantSubjectsAsync(token);
             await profile.WatchAsync(test(profile), token);
+            await profile.WatchAsync(profile.Cluster.StopAsync(), token);
         }
         catch (Exception failure)
         {
@@ -127,12 +128,13 @@ internal sealed class ProductionCluster : IAsyncDisposable
     // Clients may wait for a crashed broker for a long time, and their errors would hide the cause.
     private async Task WatchAsync(Task test, CancellationToken token)
     {
-        do
+        for (bool isOver = false; !isOver;)
         {
             await Task.WhenAny(test, Task.Delay(TimeSpan.FromMilliseconds(250), token));
+            isOver = test.IsCompleted || token.IsCancellationRequested;
             Cluster.ThrowIfAnyExited();
         }
-        while (!test.IsCompleted && !token.IsCancellationRequested);
+
         await test.WaitAsync(token);
     }
 

@@ -18,6 +18,7 @@ public sealed class UnexpectedExitTests : IDisposable
     [InlineData("exit 0", 0)]
     [InlineData("kill -KILL $$", 137)]
     [InlineData("trap 'kill -USR1 $$' TERM; echo up; sleep 600 & wait", 138)]
+    [InlineData("trap 'exit 1' TERM; echo up; sleep 600 & wait", 1)]
     [InlineData("trap 'exit 0' TERM; echo up; sleep 600 & wait", null)]
     [InlineData("echo up; exec sleep 600", null)]
     public async Task Neither_a_stop_nor_a_restart_hides_an_exit(string script, int? code)

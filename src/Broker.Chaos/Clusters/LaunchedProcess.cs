@@ -69,9 +69,9 @@ internal sealed partial class LaunchedProcess : IDisposable
     /// <summary>Its exit code, if it exited before it was stopped or killed.</summary>
     public int? OwnExit => IsRunning || _isSignalled ? null : Exited.Result;
 
-    /// <summary>Also the code of a crash during a stop, which ends the process with another signal.</summary>
+    /// <summary>Also the code of a failure during a stop.</summary>
     public int? UnexpectedExit =>
-        !IsRunning && Exited.Result - SignalExit is > 0 and not (SigInt or SigKill or SigTerm)
+        !IsRunning && Exited.Result != 0 && Exited.Result - SignalExit is not (SigInt or SigKill or SigTerm)
             ? Exited.Result
             : OwnExit;
 

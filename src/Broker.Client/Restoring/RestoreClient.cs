@@ -33,7 +33,9 @@ public sealed class RestoreClient : IRestoreClient
 
     /// <summary>Waits until a topic is restored. Cancelling the wait does not cancel the restore.</summary>
     /// <param name="progress">Receives the status about twice a second.</param>
-    /// <exception cref="RequestException">The topic was deleted, or the caller may not describe it.</exception>
+    /// <exception cref="RequestException">
+    /// The topic was deleted, the caller may not describe it, or a group can never take its offsets.
+    /// </exception>
     public async Task WaitAsync(
         string topic, Action<TopicRestoreStatus>? progress = null, CancellationToken token = default)
     {

@@ -43,12 +43,12 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         var request = new ApiVersionsRequest { ClientSoftwareName = "c", ClientSoftwareVersion = "1" };
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
         string[] expected =
-            told ? ["broker.version 1-10", "transaction.version 1-2", "group.version 1-1", "share.version 1-1"] : [];
+            told ? ["broker.version 1-11", "transaction.version 1-2", "group.version 1-1", "share.version 1-1"] : [];
         Assert.Equal(
             expected,
             response.SupportedFeatures.Select(feature => $"{feature.Name} {feature.MinVersion}-{feature.MaxVersion}"));
         Assert.Equal(
-            told ? [10, 2, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
+            told ? [11, 2, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
         Assert.Equal(told ? _bench.Cluster.Image.Index : -1, response.FinalizedFeaturesEpoch);
     }
 

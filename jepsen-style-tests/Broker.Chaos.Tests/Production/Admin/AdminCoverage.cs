@@ -16,7 +16,7 @@ internal sealed class AdminCoverage
         "^(backup|chaos|config|dev|log|recover|remote-storage|restore|serve|tls)( |$)";
 
     private const string ReadingCommands =
-        " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop|bundle)$";
+        " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop)$";
 
     private const string RecordCommands = "^(produce|consume|queue consume|perf .*)$";
 

@@ -23,8 +23,8 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
     private static readonly Func<AdminScenario, Task>[] Sequential =
     [
         ClusterScenarios.ChecksAsync, ClusterScenarios.BalancerAsync, ClusterScenarios.ReassignmentsAsync,
-        ClusterScenarios.MaintenanceAsync, ClusterScenarios.DrainsAsync, ClusterScenarios.VotersAsync,
-        ClusterScenarios.UnregisterAsync,
+        ClusterScenarios.MaintenanceAsync, ClusterScenarios.DrainsAsync, ClusterScenarios.DiagnosticsAsync,
+        ClusterScenarios.VotersAsync, ClusterScenarios.UnregisterAsync,
     ];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

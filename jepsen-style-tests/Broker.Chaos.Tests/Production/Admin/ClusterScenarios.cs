@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -143,6 +144,21 @@ internal static class ClusterScenarios
             await ExpectAsync(voters, async () => string.Join(
                 ',', (await run.Root.Quorum.DescribeAsync(Token)).Voters.Select(voter => voter.Broker.Value).Order()));
         }
+    }
+
+    public static async Task DiagnosticsAsync(AdminScenario run)
+    {
+        Grant grant = Cluster(Describe, DescribeConfigs);
+        BrokerId entry = new((await run.FindEntryAsync()).Id);
+        DiagnosticsResponse found = await run.RunAsync(HealthOperations.DescribeDiagnostics, new(entry), grant);
+        Assert.Contains("sasl.bootstrap.password", found.Configs);
+        Assert.DoesNotContain(run.Profile.Connection.Sasl!.Password!, found.Configs);
+
+        string file = Path.Combine(run.Profile.Folder, "bundle.zip");
+        await run.CliAsync($"debug bundle --output {file}", grant);
+        using ZipArchive bundle = ZipFile.OpenRead(file);
+        using StreamReader missing = new(bundle.Entries.Single(each => each.Name == "missing.txt").Open());
+        Assert.Equal("", (await missing.ReadToEndAsync(Token)).Trim());
     }
 
     /// <summary>Follows <see cref="DrainsAsync"/>, which empties the last broker.</summary>

@@ -154,8 +154,8 @@ internal sealed class RunningRestores(
     /// <param name="Since">The timestamp since which something has held up the restore.</param>
     private sealed record Obstacle(string Topic, ErrorCode Code, string Problem, long Since)
     {
-        public bool IsPermanent => Code is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId
-            or ErrorCode.InvalidCommitOffsetSize or ErrorCode.PolicyViolation
-            or ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed;
+        /// <summary>Members leave, budgets free up and brokers return, but these need an operator.</summary>
+        public bool IsPermanent =>
+            Code is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.InvalidCommitOffsetSize;
     }
 }
