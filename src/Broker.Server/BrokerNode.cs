@@ -366,7 +366,8 @@ public sealed class BrokerNode
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
-        Readiness = new NodeReadiness(parts.Health, Disk, control, replicas.Host, rejoined, _environment.Time);
+        Readiness = new NodeReadiness(
+            parts.Health, Disk, control, replicas.Host, replicas.Reconciler.Quarantine, rejoined, _environment.Time);
         work.Add(Readiness.RunAsync);
         ServeClients(parts, control, replicas, work);
         await rejoined.WithinAsync(QuorumMembership.ServeTimeout, _environment.Time, stop);

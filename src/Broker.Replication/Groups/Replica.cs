@@ -220,7 +220,10 @@ public sealed class Replica
     }
 
     /// <summary>Runs an action on the replica's loop, between two entries. It must not block or throw.</summary>
-    public void RunOnLoop(Action action) => Tell(_ => action(), action);
+    public void RunOnLoop(Action action) => Tell(_ => action());
+
+    /// <summary>The same for a caller that waits: if the replica has failed, the second action runs instead.</summary>
+    public void RunOnLoop(Action action, Action reject) => Tell(_ => action(), reject);
 
     /// <summary>
     /// Takes a snapshot for a backup. Null if it is not needed, this replica is not a ready leader, or the log is not

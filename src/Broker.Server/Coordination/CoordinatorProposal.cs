@@ -22,6 +22,7 @@ internal sealed class CoordinatorProposal : Proposal
     private readonly int _length;
     private readonly RecordBatchHeader _header;
     private readonly SharedBuffer _buffer;
+    private IPartitionReplica? _replica;
     private int _answered;
 
     // Reporting the outcome, and the end of the proposal in the Raft group.
@@ -61,6 +62,7 @@ internal sealed class CoordinatorProposal : Proposal
     /// <param name="deadline">When the proposal times out, and its outcome is reported as unknown.</param>
     public void Begin(IPartitionReplica replica, long deadline)
     {
+        _replica = replica;
         _deadlines.Add(_expiry, deadline);
         if (!replica.TryPropose(this))
             End(ErrorCode.CoordinatorNotAvailable);
@@ -110,6 +112,19 @@ internal sealed class CoordinatorProposal : Proposal
         FinishStep();
     }
 
+    private void TimeOut()
+    {
+        try
+        {
+            Answer(ErrorCode.CoordinatorNotAvailable);
+        }
+        catch (Exception failure)
+        {
+            if (!_replica!.TryQuarantine(failure))
+                throw;
+        }
+    }
+
     private void FinishStep()
     {
         if (Interlocked.Decrement(ref _stepsLeft) == 0)
@@ -118,6 +133,6 @@ internal sealed class CoordinatorProposal : Proposal
 
     private sealed class Expiry(CoordinatorProposal proposal) : Deadline
     {
-        protected internal override void Expired() => proposal.Answer(ErrorCode.CoordinatorNotAvailable);
+        protected internal override void Expired() => proposal.TimeOut();
     }
 }

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
+using Broker.Server.Reconciliation;
 
 namespace Broker.Server.Node;
 
@@ -14,15 +15,17 @@ internal sealed class NodeReadiness
     private readonly DiskMonitor _disk;
     private readonly NodeControl _control;
     private readonly ReplicaHost _host;
+    private readonly ReplicaQuarantine _failed;
     private readonly Task _rejoined;
     private readonly TimeProvider _time;
     private readonly ReplicaCatchUp _catchUp;
 
     /// <param name="rejoined">Completes when this broker has its metadata vote, or needs none.</param>
     public NodeReadiness(
-        HealthConditions health, DiskMonitor disk, NodeControl control, ReplicaHost host, Task rejoined,
-        TimeProvider time)
+        HealthConditions health, DiskMonitor disk, NodeControl control, ReplicaHost host, ReplicaQuarantine failed,
+        Task rejoined, TimeProvider time)
     {
+        _failed = failed;
         (_disk, _control, _host, _rejoined, _time) = (disk, control, host, rejoined, time);
         _catchUp = new ReplicaCatchUp(control.View, ReadAsync, time);
         health.Add("catching_up", Severity.Failure, DescribeCatchUp);
@@ -34,7 +37,7 @@ internal sealed class NodeReadiness
     public string? Obstacle => _disk.State == DiskState.Hung ? "the disk is not responding"
         : _control.Reach.Obstacle is { } unreachable ? unreachable
         : !_rejoined.IsCompleted ? "rejoining the metadata quorum, which needs a majority of the other voters"
-        : DescribeCatchUp() ?? DescribeQuarantine();
+        : DescribeFailed() ?? DescribeCatchUp() ?? DescribeQuarantine();
 
     /// <summary>Counts the pending replicas before its first await.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -56,6 +59,15 @@ internal sealed class NodeReadiness
     private string? DescribeCatchUp() => CatchingUp is > 0 and var count
         ? $"replicas that have not caught up since the start: {count}. Do not stop another broker"
         : null;
+
+    private string? DescribeFailed() => _failed.Current().Count(each => IsNeeded(each.Id)) is > 0 and var count
+        ? $"replicas that are quarantined after an internal error: {count}. Do not stop another broker"
+        : null;
+
+    // An error that fails every replica of one partition must not make all of their brokers unready.
+    private bool IsNeeded(PartitionId id) => _control.View.Image.FindTopic(id.Topic) is { } topic
+        && topic.Partitions[id.Index].Original is { Length: > 1 } voters && voters.Contains(_control.View.Self)
+        && !_control.View.IsOffline(topic, id.Index);
 
     // This holds for offline partitions too: the next disk to be replaced might hold their last copy.
     private string? DescribeQuarantine() => _host.Replicas.Count(IsQuarantinedVoter) is > 0 and var count

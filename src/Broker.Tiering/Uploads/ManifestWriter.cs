@@ -182,7 +182,7 @@ internal sealed class ManifestWriter(
         // Another replica may have evicted jobs that this one still has.
         RemoteManifest basis = Committed!;
         var needed = new TaskCompletionSource<Offset?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.RunOnLoop(() => needed.SetResult(shared.KeepFrom(Id)));
+        replica.RunOnLoop(() => needed.SetResult(shared.KeepFrom(Id)), () => needed.SetResult(Offset.Zero));
         if (await needed.Task.OrCancelledAsync(cancellation) is { } kept && Offset.Max(kept, start) < basis.End)
             return;
 

@@ -41,7 +41,10 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
                 (await ClusterHealthCheck.RunAsync(_client, Token)).Failures, IsQuarantine);
             Assert.Matches($"broker {failed.Id}: .*: orders-0", problem.Cause);
             BrokerId other = _cluster.Brokers.First(each => each != failed).Options.Id;
-            Assert.NotEmpty(await ClusterHealthCheck.FindStopBlockersAsync(_client, [other], Token));
+            var blockers = await ClusterHealthCheck.FindStopBlockersAsync(_client, [other], Token);
+            Assert.Contains(blockers, each => each.Partition?.Topic == Orders);
+            Assert.DoesNotContain("replica_failed", string.Concat(blockers));
+            await Eventually.HoldsAsync(() => failed.Node.NotReadyReason?.Contains("internal error") == true);
             var diagnostics = await ClusterHealthCheck.DescribeDiagnosticsAsync(
                 _client, new(failed.Options.Id, failed.Address, null), Token);
             Assert.Matches("replicas.failed.*topic=.orders.,partition=.0.. 1", diagnostics.Metrics);
@@ -51,6 +54,22 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
         ClusterHealthReport health = await ClusterHealthCheck.RunAsync(_client, Token);
         Assert.DoesNotContain(health.Failures, IsQuarantine);
         Assert.Contains(health.Warnings, each => each.Condition == "recent_replica_failure");
+    }
+
+    [Fact]
+    public async Task Brokers_stay_ready_if_all_replicas_of_a_partition_fail()
+    {
+        await StartAsync(3);
+        await Eventually.HoldsAsync(() => _cluster.Brokers.All(each => ReplicaOf(each) is { IsAsleep: true }));
+        foreach (TestBroker broker in _cluster.Brokers)
+        {
+            Break(broker, DiskOperationKind.Read);
+            ReplicaOf(broker)!.Fail(Bug());
+        }
+
+        await Eventually.HoldsAsync(
+            () => _cluster.Brokers.All(each => Reports(each).Length >= 2 && each.Node.IsCaughtUp));
+        Assert.Equal(0, await ProduceAsync("other"));
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Health;
+using Broker.Server.Monitoring;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services.Admin.Checks;
@@ -48,10 +49,10 @@ internal sealed class StopCheck(
             yield return $"the metadata quorum cannot confirm the replicas, as {outage}: see `broker cluster health`";
         }
 
-        // A failure such as a hung disk hides how much margin is left.
+        // A failure such as a hung disk hides how much margin is left. Failed replicas count per partition.
         foreach (Finding failure in state.Survey.Conditions(Severity.Failure))
         {
-            if (!stopping.Contains(failure.Broker!.Value))
+            if (!stopping.Contains(failure.Broker!.Value) && failure.Condition != QuarantineMonitor.Condition)
                 yield return failure.Cause + failure.Separator + failure.Remedy;
         }
     }
