@@ -65,6 +65,9 @@ public sealed record ClusterImage
     /// </summary>
     public bool KeepsBackupHistory { get; init; }
 
+    /// <summary>The cluster was created at <see cref="FeatureLevel.AdaptiveCatchUp"/> or later.</summary>
+    public bool AdaptsCatchUp { get; init; }
+
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;
 
@@ -258,6 +261,7 @@ public sealed record ClusterImage
             Level = Known(record.Level),
             BalancesByDefault = record.Level >= FeatureLevel.Balancer,
             KeepsBackupHistory = record.Level >= FeatureLevel.VerifiedBackups,
+            AdaptsCatchUp = record.Level >= FeatureLevel.AdaptiveCatchUp,
         };
     }
 

@@ -31,6 +31,7 @@ public static class ImageCodec
                 .Select(pair => new SingleReplicaCreated(pair.Key, pair.Value))],
             BalancesByDefault = image.BalancesByDefault,
             KeepsBackupHistory = image.KeepsBackupHistory,
+            AdaptsCatchUp = image.AdaptsCatchUp,
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
@@ -78,6 +79,7 @@ public static class ImageCodec
                 snapshot.SingleReplicaTopics.ToImmutableDictionary(each => each.Topic, each => each.IsDefault),
             BalancesByDefault = snapshot.BalancesByDefault,
             KeepsBackupHistory = snapshot.KeepsBackupHistory,
+            AdaptsCatchUp = snapshot.AdaptsCatchUp,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,

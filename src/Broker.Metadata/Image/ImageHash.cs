@@ -17,6 +17,9 @@ public static class ImageHash
 
     private const int LayoutFields = 13;
 
+    /// <summary>Likewise, the fields that release 1.1.0 hashes at the next level.</summary>
+    private const int NextLevelFields = 18;
+
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a
     /// sample image, so it changes when a field is added to a broker, topic or partition.
@@ -27,7 +30,13 @@ public static class ImageHash
     {
         var reader = new MessagePackReader(ImageCodec.Encode(image));
         int fields = reader.ReadArrayHeader();
-        return HashOfNext(ref reader, image.Level <= LayoutLevel ? LayoutFields : fields, asArray: true);
+        int hashed = image.Level switch
+        {
+            <= LayoutLevel => LayoutFields,
+            LayoutLevel + 1 => NextLevelFields,
+            _ => fields,
+        };
+        return HashOfNext(ref reader, hashed, asArray: true);
     }
 
     private static ulong HashOfNext(ref MessagePackReader reader, int values, bool asArray = false)

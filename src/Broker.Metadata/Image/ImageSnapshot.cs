@@ -47,4 +47,7 @@ public sealed record ImageSnapshot(
         get;
         init => field = value.IsDefault ? [] : value;
     } = [];
+
+    [Key(18)]
+    public bool AdaptsCatchUp { get; init; }
 }

@@ -143,4 +143,7 @@ public static class FeatureLevel
 
     /// <summary>A tunnel states that its anonymous caller used a listener that needs no login.</summary>
     public const int OpenListeners = 11;
+
+    /// <summary>A cluster that is created at this level adds the rate of writes to its catch-up rate.</summary>
+    public const int AdaptiveCatchUp = 11;
 }

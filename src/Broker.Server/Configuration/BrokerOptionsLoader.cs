@@ -258,7 +258,7 @@ public static class BrokerOptionsLoader
         ConcurrentPartitions = values.Get(Settings.ConcurrentReassignments),
         CatchUpBytesPerSecond = values.Get(Settings.CatchUpBytes),
         IsCatchUpRateSet = values.Given.ContainsKey(Settings.CatchUpBytes.Key),
-        CatchUpAddsWrites = values.Get(Settings.CatchUpAddsWrites),
+        CatchUpAddsWrites = bool.TryParse(values.Get(Settings.CatchUpAddsWrites), out bool adds) ? adds : null,
     };
 
     private static RebuildOptions Rebuilds(SettingValues values) => new()

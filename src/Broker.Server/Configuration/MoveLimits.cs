@@ -1,3 +1,5 @@
+using Broker.Metadata;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>The limits on copying data from this broker to new and lagging replicas.</summary>
@@ -9,9 +11,12 @@ public sealed record MoveLimits
     /// <summary>The total rate of disk reads for replicas that lag far behind.</summary>
     public required long CatchUpBytesPerSecond { get; init; }
 
-    /// <summary>Whether the operator has set that rate, which makes it a hard limit.</summary>
+    /// <summary>Whether the operator has set that rate.</summary>
     internal bool IsCatchUpRateSet { get; init; }
 
-    /// <summary>Whether the rate of writes is added to it nevertheless.</summary>
-    internal bool CatchUpAddsWrites { get; init; }
+    /// <summary>Whether the rate of writes is added to it; null for <c>auto</c>.</summary>
+    internal bool? CatchUpAddsWrites { get; init; }
+
+    internal bool IsCatchUpLimitHard(ClusterImage image) =>
+        !(CatchUpAddsWrites ?? (image.AdaptsCatchUp && !IsCatchUpRateSet));
 }

@@ -263,12 +263,14 @@ public static class Settings
 
     public static readonly Setting<long> CatchUpBytes = SettingKind.Long(
         "replica.catch.up.bytes.per.second", 134_217_728, 1_048_576, long.MaxValue,
-        "The bytes per second that this broker reads from disk for new or lagging replicas. If set, it is a hard "
-        + "limit. By default, the rate of writes to their partitions is added.");
+        "The maximum bytes per second that this broker reads from disk for new or lagging replicas, plus the rate "
+        + "of writes if `replica.catch.up.add.write.rate` adds that.");
 
-    public static readonly Setting<bool> CatchUpAddsWrites = SettingKind.Flag(
-        "replica.catch.up.add.write.rate", false,
-        "Whether the rate of writes is added to `replica.catch.up.bytes.per.second` even if that is set.");
+    public static readonly Setting<string> CatchUpAddsWrites = new(
+        "replica.catch.up.add.write.rate", "auto", "true, false, auto",
+        "Whether the rate of writes is added to `replica.catch.up.bytes.per.second`. `auto`: unless that is set, "
+        + "or the cluster was upgraded from a release before 1.2.0.",
+        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
 
     public static readonly Setting<bool> RebalanceLeaders = SettingKind.Flag(
         "auto.leader.rebalance.enable", true,

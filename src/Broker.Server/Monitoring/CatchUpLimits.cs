@@ -5,21 +5,22 @@ using Broker.Server.Health;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>Reports the rates that the operator set while they keep replicas from catching up.</summary>
+/// <summary>Reports hard limits on the rate while they keep replicas from catching up.</summary>
 internal static class CatchUpLimits
 {
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(30);
 
     public static void Register(HealthConditions health, ReplicaHost host)
     {
-        health.Add("catch_up_throttled", Severity.Warning, () =>
-            Describe(Settings.CatchUpBytes.Key, host.CatchUpLimitedFor));
         health.Add("catch_up_throttled", Severity.Warning, () => Describe(
-            $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor));
+            Settings.CatchUpBytes.Key, host.CatchUpLimitedFor, $"set {Settings.CatchUpAddsWrites.Key}=true"));
+        health.Add("catch_up_throttled", Severity.Warning, () => Describe(
+            $"{ReplicationThrottles.LeaderRate} or {ReplicationThrottles.FollowerRate}", host.Quota.LimitedFor,
+            "remove it"));
     }
 
-    private static string? Describe(string setting, TimeSpan limitedFor) => limitedFor < WarnAfter
+    private static string? Describe(string setting, TimeSpan limitedFor, string remedy) => limitedFor < WarnAfter
         ? null
         : $"{setting} has limited the copying to new or lagging replicas for {(long)limitedFor.TotalSeconds} s. They "
-            + "cannot catch up while producers write faster than that. If their lag grows, raise or remove the limit.";
+            + $"cannot catch up while producers write faster than that. If their lag grows, raise it, or {remedy}.";
 }

@@ -301,7 +301,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             lock (gate)
             {
                 BrokerOptions options = control.LiveOptions.At(control.Watch.Image);
-                _host.IsCatchUpLimitHard = options.Moves.IsCatchUpRateSet && !options.Moves.CatchUpAddsWrites;
+                _host.IsCatchUpLimitHard = options.Moves.IsCatchUpLimitHard(control.Watch.Image);
                 _host.Pace(
                     catchUp: options.Moves.CatchUpBytesPerSecond,
                     scrub: options.Scrub.BytesPerSecond,

@@ -35,7 +35,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
 
                 // Its unwritten entries are gone, and its file names may belong to a successor.
                 if (state.IsClosed)
-                    return into.Entries > 0 ? ReadOutcome.Ok : ReadOutcome.Damaged;
+                    return into.Entries > 0 ? ReadOutcome.Ok : ReadOutcome.Closed;
                 plan = PlanPiece(request, into);
             }
 

@@ -22,4 +22,7 @@ public enum ReadOutcome
     /// The data on disk is corrupt, and the log is quarantined. See <see cref="PartitionLog.Damage"/>.
     /// </summary>
     Damaged,
+
+    /// <summary>The replica has stopped, because it was deleted, moved or reopened.</summary>
+    Closed,
 }

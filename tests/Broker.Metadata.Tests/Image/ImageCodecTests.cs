@@ -42,6 +42,18 @@ public sealed class ImageCodecTests
         Assert.True(read.BalancesByDefault);
     }
 
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(11, true)]
+    public void Only_a_new_cluster_adapts_its_catch_up_rate_and_hashes_that_field(int level, bool isNew)
+    {
+        ClusterImage created = ClusterImage.Empty.Then(new ClusterCreated(Cluster.Id, level));
+        ClusterImage image = isNew ? created : created.Then(new FeatureLevelRaised(FeatureLevel.Newest));
+
+        Assert.Equal(isNew, ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image))).AdaptsCatchUp);
+        Assert.Equal(isNew, ImageHash.Of(created) != ImageHash.Of(created with { AdaptsCatchUp = !isNew }));
+    }
+
     [Fact]
     public void The_remote_storage_claim_is_in_a_snapshot_and_has_one_successor()
     {
@@ -91,7 +103,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(18, snapshot.Length);
+        Assert.Equal(19, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

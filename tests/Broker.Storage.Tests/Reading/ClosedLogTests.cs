@@ -30,7 +30,7 @@ public sealed class ClosedLogTests
         CancellationToken token = TestContext.Current.CancellationToken;
         Task<ReadOutcome> read = Task.Run(
             () => bench.Log.ReadBatches(new Offset(from), new Offset(from + 1), 1000, true, slices), token);
-        Assert.Equal(ReadOutcome.Damaged, await read.WaitAsync(TimeSpan.FromSeconds(30), token));
+        Assert.Equal(ReadOutcome.Closed, await read.WaitAsync(TimeSpan.FromSeconds(30), token));
         Assert.Equal(0, bench.Resources.OpenFiles.Count);
         Assert.Null(bench.Log.Damage);
     }

@@ -230,6 +230,7 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             ReadOutcome.Ok => found,
             ReadOutcome.BelowStart => found with { Fault = PartitionFault.OffsetOutOfRange },
             ReadOutcome.Damaged => found with { Fault = PartitionFault.Quarantined },
+            ReadOutcome.Closed => found with { Fault = PartitionFault.Stopping },
 
             // Committed entries are never truncated. If the read raced with a truncation of later ones, the client
             // retries.
