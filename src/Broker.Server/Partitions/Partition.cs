@@ -223,10 +223,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     public void CountClientBytes(long bytes) => Interlocked.Add(ref _clientBytes, bytes);
 
-    /// <summary>Proposes a validated batch. A transactional one must have passed the gate.</summary>
+    /// <summary>
+    /// Proposes a validated batch. A transactional one must have passed the gate. During a restore, even the broker's
+    /// own batches, such as dead letters, must wait: they would take the offsets of restored records.
+    /// </summary>
     internal ValueTask<ProduceOutcome> Begin(
-        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) =>
-        _resources.Proposals.Rent().Begin(this, batch, header, terms);
+        in ProduceBatch batch, in RecordBatchHeader header, in AppendOptions terms) => IsRestoring
+        ? ValueTask.FromResult(new ProduceOutcome(PartitionFault.NotLeader))
+        : _resources.Proposals.Rent().Begin(this, batch, header, terms);
 
     /// <summary>Obtains a token for appending a coordinator's own records within a transaction.</summary>
     internal Task<(PartitionFault Fault, TransactionToken Token)> EnterAsync(in TransactionClaim claim)

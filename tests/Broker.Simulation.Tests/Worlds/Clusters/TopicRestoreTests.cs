@@ -14,6 +14,35 @@ public sealed class TopicRestoreTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 8 : 1)];
 
+    [Fact]
+    public void Dead_letters_wait_until_their_topic_is_restored()
+    {
+        using var world = new RoutedWorld(isTiered: true, backup: new() { Interval = TimeSpan.FromSeconds(2) });
+        (ClusterWorld cluster, BrokerId entry) = (world.World, world.World.Seats[0].Id);
+        (Destination letters, Destination queue) = (world.Create("jobs.dlq", isQueue: false), world.Create("jobs"));
+        world.Produce(entry, letters, "old");
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        var topics = cluster.Seat(entry).Node!.Services!.TopicService;
+        world.Run(entry, () => topics.DeleteAsync(Caller, [new(letters.Name, default)]));
+        world.Produce(entry, queue, "new");
+        ICallerSession worker = world.Open(entry);
+        FetchResult job = world.Run(entry, () => worker.ReceiveAsync(queue, "jobs", new(1, Caller.Timeout), default));
+
+        world.Start(entry, RestoreOperations.Start, new TopicRestoreRequest(letters.Name));
+        world.Until(() => !cluster.Metadata.Image.TopicRestores.IsEmpty);
+        cluster.Bucket!.ChangeFaults(faults => faults.IsDown = true);
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        world.Run(entry, () => worker.AcknowledgeAsync("jobs", Receipts(job), Settlement.Reject));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.NotEmpty(cluster.Metadata.Image.TopicRestores);
+        cluster.Bucket.Heal();
+        world.Until(() => cluster.Metadata.Image.TopicRestores.IsEmpty);
+        cluster.RunFor(TimeSpan.FromSeconds(30));
+
+        letters = world.Run(entry, async () => await worker.ResolveAsync(letters.Name, AclOperation.Read)).Value!;
+        Assert.Equal(["old", "new"], world.ReadAll(entry, letters).Select(ValueOf));
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_restore_serves_no_client_keeps_its_point_and_survives_a_failover(int seed)
