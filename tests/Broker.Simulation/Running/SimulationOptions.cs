@@ -1,4 +1,6 @@
 using System.Globalization;
+using Broker.Chaos.Harness.Operators;
+using Broker.Simulation.Worlds.Clusters;
 
 namespace Broker.Simulation.Running;
 
@@ -17,7 +19,9 @@ public sealed record SimulationOptions
                        queues: a share group with retries and dead letters; jobs: the same, acknowledged in
                        transactions; moves: four brokers, and replicas that move; gone: one of the four is lost;
                        draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
-                       consensus core alone, with members that change, with groups that sleep, with relaxed ones
+                       consensus core alone, with members that change, with groups that sleep, with relaxed ones;
+                       operator: random admin operations
+          --steps      with --world operator: run this sequence instead of the seed's, and do not shrink it
           --trace      print every event
           --seeds N    run N seeds, starting at SEED
           --hours H    a soak test: run consecutive seeds of all (or the named) scenarios for H hours, each for an
@@ -41,6 +45,8 @@ public sealed record SimulationOptions
 
     public int Threads { get; init; } = Environment.ProcessorCount;
 
+    private Step[]? Steps { get; init; }
+
     /// <exception cref="FormatException">It is not to be understood; the message says why.</exception>
     public static SimulationOptions Parse(IReadOnlyList<string> arguments)
     {
@@ -55,6 +61,7 @@ public sealed record SimulationOptions
                 "--trace" => options with { Trace = true },
                 "--seeds" => options with { Seeds = Number(name, Value(), 1) },
                 "--world" => options with { Worlds = [.. options.Worlds, Kind(Value())] },
+                "--steps" => options with { Steps = Step.Parse(Value()) },
                 "--hours" => options with { Time = Hours(Value()) },
                 "--threads" => options with { Threads = Number(name, Value(), 1) },
                 "--first" => options with { First = Number(name, Value(), 0) },
@@ -82,6 +89,14 @@ public sealed record SimulationOptions
     {
         if (Time is not null && (Trace || Seeds != 1))
             throw new FormatException("--hours cannot be combined with --trace or --seeds");
+
+        if (Steps is { } steps)
+        {
+            WorldKind replay = Worlds is [{ Name: "operator" } kind]
+                ? kind with { Run = (seed, lines) => OperatorWorld.Replay(seed, steps, new(), lines) }
+                : throw new FormatException("--steps needs --world operator");
+            return (this with { Steps = null, Worlds = [replay] }).Complete();
+        }
 
         bool isSoak = Time is not null;
         return this with

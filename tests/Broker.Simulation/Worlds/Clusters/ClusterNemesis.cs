@@ -70,6 +70,14 @@ internal sealed class ClusterNemesis(ClusterWorld world)
             _faults.Isolate(world.Seat(leader));
     }
 
+    /// <summary>Crashes, pauses or isolates a broker that is running an operation.</summary>
+    public void Interrupt(BrokerId broker)
+    {
+        Action<Machine>[] faults = [_faults.Crash, _faults.Crash, _faults.Pause, _faults.Isolate];
+        if (_faults.IsRunning)
+            faults[_queue.Random.Next(faults.Length)](world.Seat(broker));
+    }
+
     private void Next() => _queue.After(_queue.Draw(1, 2 * _pause), _queue.World, "nemesis", () =>
     {
         if (!_faults.IsRunning)

@@ -1,0 +1,42 @@
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+
+namespace Broker.Chaos.Harness.Operators.Operations;
+
+/// <summary>Deletes a queue. Without force it gives up no message, of this queue or any other.</summary>
+internal sealed class DeleteQueue() : OperatorAction("delete-queue", weight: 5)
+{
+    public override bool IsAudited => true;
+
+    public override string Draw(StepGenerator draw)
+    {
+        // Most choices follow the advice of a refusal.
+        string name = draw.Queue();
+        string delete = $"{Verb} {name}";
+        string emptied = $"redrive {name}; work {name}; {delete}";
+        return Restore.Around(
+            draw, name, draw.OneOf($"{delete} force", delete, emptied, emptied, $"work {name}; work a.dlq; {delete}"));
+    }
+
+    public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
+    {
+        await context.Ledger.DeleteAsync([step.Name, step.DefaultDeadLetters], step.Has("force"), () =>
+            context.Calls.RunAsync(QueueOperations.Delete, new(step.Name, step.Has("force"))));
+        return before[step.Name] is { IsQueue: false } topic
+            ? new("the topic to remain", after => after[step.Name]?.Id == topic.Id)
+            : new("no queue", after => after[step.Name] is not { IsQueue: true });
+    }
+
+    public override bool IsCause(ErrorCode code, Step step, ClusterView view) => code switch
+    {
+        ErrorCode.GroupIdNotFound => view[step.Name] is not { IsQueue: true },
+
+        // The load can add a job and finish it between two views.
+        ErrorCode.PolicyViolation => !step.Has("force") && (step.Has(Step.Load)
+            || view.In(step.Name).Any(each => each.IsLive)
+            || view.In(step.DefaultDeadLetters).Any(each => each.IsLive && (each.FailedIn ?? step.Name) == step.Name)
+            || view.GroupConfigs.Keys.Any(group => view.DeadLettersOf(group) == step.Name)
+            || view.Consumed.Any(each => each.Topic == step.Name)),
+        _ => false,
+    };
+}

@@ -1,0 +1,24 @@
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Health;
+
+namespace Broker.Chaos.Harness.Operators.Operations;
+
+/// <summary>Runs the operations that change nothing.</summary>
+internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
+{
+    public override bool IsChange => false;
+
+    public override string Draw(StepGenerator draw) => $"{Verb} {draw.Queue()}";
+
+    public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
+    {
+        OperatorCalls calls = context.Calls;
+        await calls.RunAsync(HealthOperations.Check, new());
+        await calls.RunAsync(HealthOperations.DescribeLinks, new());
+        await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
+        if (before[step.Name] is not null)
+            await calls.RunAsync(HealthOperations.DescribeReplicas, new([new(step.Name, 0)]));
+        var stop = await calls.RunAsync(HealthOperations.CanStop, new([.. context.Transport.Brokers.Take(3)]));
+        return new("an objection to stopping three voters", _ => stop.Blockers.Count > 0);
+    }
+}

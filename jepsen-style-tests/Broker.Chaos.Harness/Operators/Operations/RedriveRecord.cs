@@ -1,0 +1,32 @@
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+
+namespace Broker.Chaos.Harness.Operators.Operations;
+
+/// <summary>Copies a group's last dead letter.</summary>
+internal sealed class RedriveRecord() : OperatorAction("redrive-record", weight: 2)
+{
+    public override bool IsAudited => true;
+
+    public override string Draw(StepGenerator draw) => $"{Verb} {draw.Queue()} {draw.Maybe(0.3, $"to={draw.Name()}")}";
+
+    public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
+    {
+        if (before.In(before.DeadLettersOf(step.Name)).LastOrDefault(r => r.FailedIn == step.Name) is not { } letter)
+            return null;
+
+        string target = step.NameOf("to") ?? step.Name;
+        context.Ledger.Redrive(step.Name, target);
+        await context.Calls.RunAsync(
+            QueueOperations.RedriveRecord,
+            new(step.Name, letter.At.Partition, letter.Offset, letter.At.Topic, step.NameOf("to")));
+
+        // The load may have finished the copy already.
+        return step.Has(Step.Load) ? Effect.Any : new($"a new copy of message {letter.Id}", after =>
+            after.In(target).Except(before.Records).Any(each => each.Id == letter.Id));
+    }
+
+    public override bool IsCause(ErrorCode code, Step step, ClusterView view) =>
+        Redrive.Explains(code, step, view)
+        || (code == ErrorCode.ResourceNotFound && view[view.DeadLettersOf(step.Name)] is { IsQueue: true });
+}

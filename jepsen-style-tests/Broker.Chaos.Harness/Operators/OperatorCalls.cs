@@ -1,0 +1,85 @@
+using System.Text.Json;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Messages;
+
+namespace Broker.Chaos.Harness.Operators;
+
+/// <summary>Sends the requests of one lane, and separates refusals from errors that a fault explains.</summary>
+internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tally tally)
+{
+    public const int TimeoutMs = 3000;
+    public const sbyte TopicResource = 2;
+    public const sbyte GroupResource = 32;
+
+    private static readonly string[] TemporaryCauses = ["Free disk space", "is being deleted"];
+
+    /// <summary>The broker that served the last view, and receives the requests that any broker takes.</summary>
+    public BrokerId Entry { get; set; }
+
+    public static void Check(ErrorCode code, string? message = null)
+    {
+        // The last three: an earlier attempt of a redrive, which is still running, has fenced this one.
+        if (code is ErrorCode.RequestTimedOut or ErrorCode.NotController or ErrorCode.BrokerNotAvailable
+            or ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower or ErrorCode.NetworkException
+            or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress
+            or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.KafkaStorageError
+            or ErrorCode.OffsetNotAvailable or ErrorCode.UnstableOffsetCommit or ErrorCode.InvalidReplicationFactor
+            or ErrorCode.ConcurrentTransactions or ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch)
+        {
+            throw new RetryException($"{code} ({message})");
+        }
+
+        // A full disk, or a deletion that a fault has interrupted. Both must end.
+        if (Array.Exists(TemporaryCauses, cause => message?.Contains(cause, StringComparison.Ordinal) == true))
+            throw new RetryException($"{code} ({message})");
+        if (code != ErrorCode.None)
+            throw new RefusalException(code, message);
+    }
+
+    /// <summary>For a partition that the view has. Its leader or coordinator may not know it yet.</summary>
+    public static void CheckPartition(ErrorCode code, string? message = null)
+    {
+        if (code is ErrorCode.UnknownTopicId or ErrorCode.UnknownTopicOrPartition)
+            throw new RetryException($"{code} ({message})");
+        Check(code, message);
+    }
+
+    public async Task<TResponse> SendAsync<TResponse>(
+        IRequestFor<TResponse> request, short version, BrokerId? broker = null)
+        where TResponse : class, IResponse, new() =>
+        (broker == BrokerId.None ? null : await transport.SendAsync(lane, broker ?? Entry, request, version))
+        ?? throw new RetryException($"no response to {request.ApiKey} from broker {broker ?? Entry}");
+
+    public async Task<TResponse> ToCoordinatorAsync<TResponse>(
+        string group, IRequestFor<TResponse> request, short version)
+        where TResponse : class, IResponse, new()
+    {
+        FindCoordinatorResponse found = await SendAsync(new FindCoordinatorRequest { Key = group }, 3);
+        Check(found.ErrorCode, found.ErrorMessage);
+        return await SendAsync(request, version, found.NodeId);
+    }
+
+    public async Task<TOut> RunAsync<TIn, TOut>(AdminOperation<TIn, TOut> operation, TIn request)
+        where TIn : class
+        where TOut : class
+    {
+        byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request);
+        AdminResponse response =
+            await SendAsync(new AdminRequest { Operation = operation.Name, TimeoutMs = TimeoutMs, Body = body }, 0);
+        Check(response.ErrorCode, response.ErrorMessage);
+        tally.Add(operation.Name);
+        return JsonSerializer.Deserialize(response.Body.Span, operation.Response)!;
+    }
+
+    public async Task ConfigureAsync(sbyte type, string name, params (string Key, string Value)[] configs)
+    {
+        IncrementalAlterConfigsRequest request = new();
+        request.Resources.Add(new() { ResourceType = type, ResourceName = name });
+        foreach ((string key, string value) in configs)
+            request.Resources[0].Configs.Add(new() { Name = key, Value = value });
+        var result = (await SendAsync(request, 1)).Responses[0];
+        Check(result.ErrorCode, result.ErrorMessage);
+    }
+}
