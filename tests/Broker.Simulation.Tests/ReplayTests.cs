@@ -8,8 +8,9 @@ public sealed class ReplayTests
 {
     private static readonly int Seeds = Tier.IsFull ? 10 : 1;
 
-    public static TheoryData<string> Worlds =>
-        Tier.IsFull ? ["replica", "cluster", "losses", "groups", "moves", "gone"] : ["replica", "groups"];
+    public static TheoryData<string> Worlds => Tier.IsFull
+        ? ["replica", "cluster", "losses", "groups", "moves", "gone", "operator"]
+        : ["replica", "groups"];
 
     [Theory]
     [MemberData(nameof(Worlds))]

@@ -47,7 +47,8 @@ internal sealed class ImplicitQueues(
     /// <returns>Null if the topic exists now, or else the reason.</returns>
     public async Task<string?> CreateDeadLetterTopicAsync(string name)
     {
-        var configs = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var configs = QueueConfigs.DeadLetterDefaults.OrderBy(each => each.Key, StringComparer.Ordinal)
+            .ToDictionary(each => each.Key, string? (each) => each.Value);
         (ErrorCode code, string? message) = (await topics.CreateAsync(
             CallContext.OfBroker(cluster.Self, CancellationToken.None),
             [new TopicWish(name, default, 1, -1, [], [.. configs])],

@@ -41,6 +41,10 @@ internal sealed class QueueCreator(
     public Task<SafeDefaultsResponse> ApplySafeDefaultsAsync(CallContext call, SafeDefaultsRequest request) =>
         RetryAsync(() => TryApplySafeDefaultsAsync(call, request.Group));
 
+    /// <summary>Hash order differs between processes, and would change the trace of a simulation.</summary>
+    public static Dictionary<string, string?> InOrder(IReadOnlyDictionary<string, string> defaults) => defaults
+        .OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary(each => each.Key, string? (each) => each.Value);
+
     private static async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
     {
         for (int left = MaxAttempts; ; left--)
@@ -60,7 +64,7 @@ internal sealed class QueueCreator(
     {
         string name = request.Name;
         Dictionary<string, string?> ofGroup = [];
-        var ofTopic = QueueConfigs.TopicDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var ofTopic = InOrder(QueueConfigs.TopicDefaults);
         if (request.MaxBytes is { } limit)
             ofTopic[QueueConfigs.MaxBacklogBytes] = limit.ToString(CultureInfo.InvariantCulture);
         foreach ((string key, string? value) in request.Configs?.Where(each => each.Value is not null) ?? [])
@@ -165,7 +169,7 @@ internal sealed class QueueCreator(
         CallContext call, string group, Dictionary<string, string?> ofGroup, string deadLetters, int replicas)
     {
         List<ControllerRequest> steps = [];
-        var defaults = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var defaults = InOrder(QueueConfigs.DeadLetterDefaults);
         TopicImage? existing = cluster.Image.FindTopic(deadLetters);
         if (existing is null && deadLetters != "")
         {

@@ -290,7 +290,7 @@ internal sealed class TopicRestorer(
             return;
         }
 
-        var configs = QueueConfigs.DeadLetterDefaults.ToDictionary(each => each.Key, string? (each) => each.Value);
+        var configs = QueueCreator.InOrder(QueueConfigs.DeadLetterDefaults);
         var spec = new TopicWish(name, default, 1, draft.Topics[^1].ReplicationFactor, [], [.. configs]);
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
         if (code == ErrorCode.None)
