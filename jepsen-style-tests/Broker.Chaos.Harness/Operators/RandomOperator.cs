@@ -95,7 +95,15 @@ internal sealed class RandomOperator
             await RetryAsync($"'{step}'", async () =>
                 await AttemptAsync(action, step, await ViewAsync(action.IsAudited), isFirst: attempts++ == 0));
         _context.Transport.Log($"{_prefix} {step}: {refusal?.Message ?? (effect is null ? "nothing to do" : "done")}");
-        ClusterView after = await RetryAsync($"the view after '{step}'", () => ViewAsync(action.IsAudited));
+        ClusterView after = await ReadAfterAsync();
+        bool? holds = effect?.Holds(after);
+        if (holds == false && action.IsAudited)
+        {
+            // Metadata is always current, but records may have come from a leader that was just deposed.
+            await Task.Delay(TimeSpan.FromSeconds(5), _context.Transport.Time);
+            holds = effect!.Holds(after = await ReadAfterAsync());
+        }
+
         if (refusal is not null)
         {
             // The cause may have arisen after the first view: from a late request, the load, or a new dead letter.
@@ -105,7 +113,7 @@ internal sealed class RandomOperator
                 throw new ViolationException("FalseCause", $"'{step}' failed with {refusal.Message}, given {before}");
             Tally.Add(Tally.Refused);
         }
-        else if (effect?.Holds(after) == true)
+        else if (holds == true)
         {
             Tally.Add(Tally.Succeeded);
             Tally.Add(step.Verb);
@@ -116,6 +124,8 @@ internal sealed class RandomOperator
                 throw new ViolationException("NoEffect", $"after '{step}', expected {effect.Description}, in {after}");
             Tally.Add(Tally.Excused);
         }
+
+        Task<ClusterView> ReadAfterAsync() => RetryAsync($"the view after '{step}'", () => ViewAsync(action.IsAudited));
     }
 
     private async Task<(ClusterView, Effect?, RefusalException?)> AttemptAsync(

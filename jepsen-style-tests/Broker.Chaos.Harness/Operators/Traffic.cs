@@ -24,8 +24,8 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
         byte[] batch = MessageFormat.Write(ids, SchemaId ?? 0, transport.Time.GetUtcNow());
         ProduceRequest request = new() { Acks = -1, TimeoutMs = OperatorCalls.TimeoutMs };
         request.TopicData.Add(
-            new() { TopicId = topic.Id, PartitionData = { new() { Index = partition, Records = batch } } });
-        var result = (await calls.SendAsync(request, 13, topic.Leaders[partition])).Responses[0].PartitionResponses[0];
+            new() { Name = topic.Name, PartitionData = { new() { Index = partition, Records = batch } } });
+        var result = (await calls.SendAsync(request, 12, topic.Leaders[partition])).Responses[0].PartitionResponses[0];
         OperatorCalls.CheckPartition(result.ErrorCode, result.ErrorMessage);
         Array.ForEach(ids, ledger.Acknowledge);
     }

@@ -19,13 +19,15 @@ internal sealed class Drains(NodeCluster cluster, Progress progress)
     private BrokerId? _marked;
     private int _moves;
 
-    /// <summary>The moves that were seen to complete. Nothing but the balancer moves replicas in a soak run.</summary>
+    /// <summary>The moves that were seen to complete.</summary>
     public int Moves => Volatile.Read(ref _moves);
 
     public async Task RunAsync(CancellationToken until)
     {
         await using BrokerClient client = BrokerClient.Create(cluster.Connection);
-        Node[] drained = [.. cluster.Nodes.Where(node => node.Id != SoakCluster.LongLived)];
+
+        // The random operator drains the last one.
+        Node[] drained = [.. cluster.Nodes.SkipLast(1).Where(node => node.Id != SoakCluster.LongLived)];
         for (int round = 0; ; round++)
         {
             BrokerId broker = new(drained[round % drained.Length].Id);
@@ -99,6 +101,7 @@ internal sealed class Drains(NodeCluster cluster, Progress progress)
     {
         // During a move, a partition lists its old and new replicas.
         var settled = from topic in topics
+                      where !topic.Name.StartsWith(SoakOperator.Prefix, StringComparison.Ordinal)
                       from partition in topic.Partitions
                       where partition.Replicas.Count == NodeCluster.DefaultReplicas
                       select (Name: new TopicPartition(topic.Name, partition.Index), partition.Replicas);

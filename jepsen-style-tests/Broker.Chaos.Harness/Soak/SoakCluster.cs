@@ -19,6 +19,9 @@ internal static class SoakCluster
         ["balancer.delay.ms"] = "3000",
         ["remote.log.upload.interval.ms"] = "5000",
         ["remote.log.manager.task.interval.ms"] = "5000",
+
+        // Two minutes. The random operator restores points of up to one.
+        ["backup.retained.points"] = "40",
     };
 
     public static bool EndsProcess(Fault fault) => fault is Kill or Restart or Wipe;

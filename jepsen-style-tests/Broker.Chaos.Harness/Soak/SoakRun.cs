@@ -54,6 +54,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
     private ISoakActivity[] Activities(ProductionCluster profile) =>
     [
         new StockFileCopy(profile),
+        new SoakOperator(profile, options.Seed, options.Time!.Value),
     ];
 
     private async Task<SoakReport> RunClusterAsync(

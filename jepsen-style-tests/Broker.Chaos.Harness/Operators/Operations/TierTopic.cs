@@ -3,7 +3,7 @@ using Broker.Protocol;
 namespace Broker.Chaos.Harness.Operators.Operations;
 
 /// <summary>Moves the records of a topic to remote storage.</summary>
-internal sealed class AlterTopic() : OperatorAction("tier", weight: 2)
+internal sealed class TierTopic() : OperatorAction("tier", weight: 2)
 {
     public override string Draw(StepGenerator draw) => $"{Verb} {draw.Name()}";
 
