@@ -31,7 +31,7 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
             Tally.Succeeded, Tally.Acknowledged, Tally.Sequences, Tally.Refused, Tally.Found, Tally.DeadLetters,
             Tally.Redriven, Tally.Restored,
         }
-        where _tally[name] > 0 || duration >= LongRun || name is Tally.Succeeded or Tally.Acknowledged
+        where _tally[name] > 0 || duration >= LongRun || name is Tally.Succeeded or Tally.Acknowledged or Tally.Found
         select ($"operator: {name}", _tally[name]);
 
     public RunCheck Check => new(

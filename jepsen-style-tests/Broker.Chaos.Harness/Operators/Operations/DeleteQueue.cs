@@ -20,11 +20,14 @@ internal sealed class DeleteQueue() : OperatorAction("delete-queue", weight: 5)
 
     public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
     {
-        await context.Ledger.DeleteAsync([step.Name, step.DefaultDeadLetters], step.Has("force"), () =>
-            context.Calls.RunAsync(QueueOperations.Delete, new(step.Name, step.Has("force"))));
+        string? note = null;
+        await context.Ledger.DeleteAsync([step.Name, step.DefaultDeadLetters], step.Has("force"), async () =>
+            note = (await context.Calls.RunAsync(QueueOperations.Delete, new(step.Name, step.Has("force")))).Note);
+        TopicView? letters = before[step.Name] is null || note is not null ? null : before[step.DefaultDeadLetters];
         return before[step.Name] is { IsQueue: false } topic
             ? new("the topic to remain", after => after[step.Name]?.Id == topic.Id)
-            : new("no queue", after => after[step.Name] is not { IsQueue: true });
+            : new("no queue, and no dead-letter topic unless a note explains it", after =>
+                after[step.Name] is not { IsQueue: true } && after.Topics.All(each => each.Id != letters?.Id));
     }
 
     public override bool IsCause(ErrorCode code, Step step, ClusterView view) => code switch

@@ -15,6 +15,7 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         OperatorCalls calls = context.Calls;
         await calls.RunAsync(HealthOperations.Check, new());
         await calls.RunAsync(HealthOperations.DescribeLinks, new());
+        await calls.RunAsync(HealthOperations.DescribeDiagnostics, new(calls.Entry));
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
         if (before[step.Name] is not null)
             await calls.RunAsync(HealthOperations.DescribeReplicas, new([new(step.Name, 0)]));
