@@ -13,9 +13,6 @@ internal sealed record ClusterView(TopicView[] Topics, Dictionary<string, Dictio
     /// <summary>The offsets of the consumer group, if the view was audited.</summary>
     public Dictionary<TopicPartition, long> Committed { get; init; } = [];
 
-    /// <summary>Where that group or the consumer group of a redrive has an offset.</summary>
-    public List<TopicPartition> Consumed { get; init; } = [];
-
     public TopicView? this[string? name] => Array.Find(Topics, topic => topic.Name == name);
 
     public string? DeadLettersOf(string group) =>

@@ -13,7 +13,7 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
     public const sbyte TopicResource = 2;
     public const sbyte GroupResource = 32;
 
-    private static readonly string[] TemporaryCauses = ["Free disk space", "is being deleted"];
+    private static readonly string[] TemporaryCauses = ["Free disk space", "queue is being deleted"];
 
     /// <summary>The broker that served the last view, and receives the requests that any broker takes.</summary>
     public BrokerId Entry { get; set; }

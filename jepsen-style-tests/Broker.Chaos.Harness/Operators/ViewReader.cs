@@ -44,18 +44,15 @@ internal sealed class ViewReader(OperatorCalls calls, string prefix)
                 all.AddRange((await ReadAsync(topic, partition)).Select(r => r with { IsLive = r.Offset >= start }));
         }
 
-        Dictionary<TopicPartition, long> committed = await OffsetsAsync(prefix + ConsumerGroup);
-        List<TopicPartition> consumed = [.. committed.Keys];
-        foreach (string group in view.GroupConfigs.Keys)
+        foreach (string group in all.Select(each => each.FailedIn).OfType<string>().Distinct().ToArray())
         {
             Dictionary<TopicPartition, long> redriven = await OffsetsAsync(group + ".redrive");
-            consumed.AddRange(redriven.Keys);
             all = all.ConvertAll(each => each.FailedIn == group && each.Offset < redriven.GetValueOrDefault(each.At)
                 ? each with { IsLive = false }
                 : each);
         }
 
-        return view with { Records = [.. all], Committed = committed, Consumed = consumed };
+        return view with { Records = [.. all], Committed = await OffsetsAsync(prefix + ConsumerGroup) };
     }
 
     private bool IsOwn(string name) => name.StartsWith(prefix, StringComparison.Ordinal);

@@ -20,13 +20,13 @@ internal sealed class DeleteQueue() : OperatorAction("delete-queue", weight: 5)
 
     public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
     {
-        string? note = null;
+        string? kept = null;
         await context.Ledger.DeleteAsync([step.Name, step.DefaultDeadLetters], step.Has("force"), async () =>
-            note = (await context.Calls.RunAsync(QueueOperations.Delete, new(step.Name, step.Has("force")))).Note);
-        TopicView? letters = before[step.Name] is null || note is not null ? null : before[step.DefaultDeadLetters];
+            kept = (await context.Calls.RunAsync(QueueOperations.Delete, new(step.Name, step.Has("force")))).KeptTopic);
+        TopicView? letters = before[step.Name] is null || kept is not null ? null : before[step.DefaultDeadLetters];
         return before[step.Name] is { IsQueue: false } topic
             ? new("the topic to remain", after => after[step.Name]?.Id == topic.Id)
-            : new("no queue, and no dead-letter topic unless a note explains it", after =>
+            : new("no queue, and no dead-letter topic unless it is reported as kept", after =>
                 after[step.Name] is not { IsQueue: true } && after.Topics.All(each => each.Id != letters?.Id));
     }
 
@@ -37,9 +37,7 @@ internal sealed class DeleteQueue() : OperatorAction("delete-queue", weight: 5)
         // The load can add a job and finish it between two views.
         ErrorCode.PolicyViolation => !step.Has("force") && (step.Has(Step.Load)
             || view.In(step.Name).Any(each => each.IsLive)
-            || view.In(step.DefaultDeadLetters).Any(each => each.IsLive && (each.FailedIn ?? step.Name) == step.Name)
-            || view.GroupConfigs.Keys.Any(group => view.DeadLettersOf(group) == step.Name)
-            || view.Consumed.Any(each => each.Topic == step.Name)),
+            || view.In(step.DefaultDeadLetters).Any(each => each.IsLive && (each.FailedIn ?? step.Name) == step.Name)),
         _ => false,
     };
 }
