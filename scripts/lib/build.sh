@@ -96,7 +96,7 @@ build_chaos() {
 }
 
 build_all() {
-    local folders=(src tests jepsen-style-tests)
+    local folders=(src tests jepsen-style-tests scripts/lib/package)
     [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
     build_once all Broker.sln "${folders[@]}"
     touch -r "$STATE/all.built" "$STATE"/{broker,chaos,invoicing,orders,simulation}.built
@@ -109,5 +109,5 @@ build_projects() {
     list=$(printf '"%s",' "$@")
     mkdir -p "$STATE"
     echo "{\"solution\": {\"path\": \"../Broker.sln\", \"projects\": [${list%,}]}}" >"$STATE/$name.slnf"
-    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests
+    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests scripts/lib/package
 }

@@ -26,6 +26,7 @@ public sealed class NativeWorkerTests : IDisposable
         string output = await build.StandardOutput.ReadToEndAsync(token);
         await build.WaitForExitAsync(token);
         Assert.True(build.ExitCode == 0, output);
+        Assert.Equal(0, SelfTailCalls.Command.Run($"{_folder}/NativeWorker", TextWriter.Null));
 
         deadline.CancelAfter(TimeSpan.FromMinutes(1));
         await using TestCluster cluster = await TestCluster.StartSecureAsync(token: token);
