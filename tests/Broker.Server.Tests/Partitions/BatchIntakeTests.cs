@@ -68,10 +68,13 @@ public sealed class BatchIntakeTests
     {
         using PartitionBench bench = Leader(TopicSettings.Default);
         byte[] small = Batch(CompressionType.None, 1, [1]);
+        var resume = new TaskCompletionSource();
+        await bench.BlockDecompressionAsync(resume.Task);
         Task<ProduceOutcome> first = bench.SendAsync(Batch(CompressionType.Gzip, 20 << 20, [1]));
-        Task<ProduceOutcome> second = bench.SendAsync(small);
+        Task<ProduceOutcome> second = CommitAsync(bench, bench.SendAsync(small));
+        resume.SetResult();
 
-        Assert.Equal(1, (await CommitAsync(bench, second)).BaseOffset.Value);
+        Assert.Equal(1, (await second).BaseOffset.Value);
         Assert.Equal(0, (await first).BaseOffset.Value);
     }
 

@@ -105,7 +105,15 @@ internal sealed class PartitionBench : IDisposable
     }
 
     /// <summary>Completes when the batches queued so far are proposed or rejected.</summary>
-    public Task DrainDecompressionAsync() => _diskReads.RunAsync(() => true);
+    public Task DrainDecompressionAsync() => _diskReads.RunInOrderAsync(0, () => true);
+
+    /// <summary>Occupies the decompression loop until the task completes. Returns once the loop is occupied.</summary>
+    public Task BlockDecompressionAsync(Task until)
+    {
+        var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = _diskReads.RunAsync(() => blocked.TrySetResult() && until.Wait(Timeout.Infinite));
+        return blocked.Task;
+    }
 
     public void Dispose()
     {
