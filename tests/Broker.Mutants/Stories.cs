@@ -10,9 +10,7 @@ namespace Broker.Mutants;
 /// </summary>
 internal static class Stories
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
-    /// <summary>The name of the first that fails; null if none does.</summary>
+    /// <summary>The name and error of the first that fails; null if none does.</summary>
     public static string? FirstToFail(string within)
     {
         foreach ((MethodInfo story, object?[] arguments) in In(within))
@@ -25,7 +23,7 @@ internal static class Stories
             }
             catch (Exception failure) when (failure is TargetInvocationException or Xunit.Sdk.IAssertionException)
             {
-                return $"{story.DeclaringType!.Name}.{story.Name}";
+                return $"{story.DeclaringType!.Name}.{story.Name}: {failure.GetBaseException().Message}";
             }
             finally
             {
@@ -48,7 +46,7 @@ internal static class Stories
 
     private static bool IsTold(Task story)
     {
-        bool ended = ((IAsyncResult)story).AsyncWaitHandle.WaitOne(Patience);
+        bool ended = HangDetector.Completes(story);
         if (ended)
             story.GetAwaiter().GetResult();
         return ended;
