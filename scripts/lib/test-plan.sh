@@ -58,11 +58,11 @@ command_for() {
 
 # add_test LANE NAME NEEDS [ARGUMENT]...: runs $command.
 add_test() {
-    local minutes=20
-    [ "$tier" != full ] || minutes=60
-    [ "$1" != background ] || minutes=$((3 * minutes))
-    add_job test "$1" "$2" "$3" timeout -k 10 "${minutes}m" "${command[@]}" "${@:4}" -longRunning 60 \
-        -result-xml "$LOGS/$2.xml"
+    local minutes=20 each=10
+    [ "$tier" != full ] || minutes=60 each=45
+    [ "$1" != background ] || minutes=$((3 * minutes)) each=$((3 * each))
+    add_job test "$1" "$2" "$3" timeout -k 10 "${minutes}m" env BROKER_TEST_TIMEOUT_SECONDS=$((60 * each)) \
+        "${command[@]}" "${@:4}" -longRunning 60 -result-xml "$LOGS/$2.xml"
     may_be_empty[$2]=$filter
 }
 
