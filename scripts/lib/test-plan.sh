@@ -12,7 +12,7 @@ deterministic=(Broker.Mutants Broker.{Simulation,Storage,Raft,Protocol,Schemas,M
 longest_first=("${slow[@]}" Broker.Server.Tests Broker.MetadataQuorum.Tests Broker.Replication.Tests)
 
 # The release that each test of UpgradeTests starts, by the beginning of its name.
-declare -A upgrades=([The_last_release]=1.0.0 [The_release_before_1_0]=0.1.0-level8
+declare -A upgrades=([The_last_release]=1.1.0 [Release_1_0]=1.0.0 [The_release_before_1_0]=0.1.0-level8
     [The_oldest_release]=0.1.0-level6 [A_cluster_at_the_oldest]=0.1.0-level6)
 # In the full tier, this class needs 12 minutes of CPU time and no timers.
 large_histories=Broker.Chaos.Tests.Checkers.LargeHistoryTests

@@ -12,7 +12,6 @@ namespace Broker.Interop.Tests;
 /// </summary>
 public sealed class UpgradeTests
 {
-    private const string LastRelease = "1.0.0";
     private const string Topic = "upgraded";
     private const string Jobs = "jobs";
     private const int QueueLevel = 8;
@@ -24,11 +23,12 @@ public sealed class UpgradeTests
     private static readonly string[] QueueReader = ["queue", "consume", Jobs, "-g", "workers", "--from", "earliest"];
 
     [Fact]
-    public async Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use()
-    {
-        using var rounds = new FeatureRounds(LastRelease, await ExecutableOfAsync(LastRelease), Topic);
-        await UpgradeAsync(LastRelease, rounds.Configure, rounds);
-    }
+    public Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use() =>
+        UpgradeWithFeaturesAsync("1.1.0");
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Release_1_0_is_upgraded_with_the_same_features_in_use() => UpgradeWithFeaturesAsync("1.0.0");
 
     [Fact]
     [Trait("Tier", "Full")]
@@ -44,6 +44,12 @@ public sealed class UpgradeTests
     [Trait("Tier", "Full")]
     public Task A_cluster_at_the_oldest_feature_level_is_upgraded() =>
         UpgradeAsync("0.1.0-level6", configuration => configuration[FoundingLevel] = OldestLevel);
+
+    private static async Task UpgradeWithFeaturesAsync(string release)
+    {
+        using var rounds = new FeatureRounds(release, await ExecutableOfAsync(release), Topic);
+        await UpgradeAsync(release, rounds.Configure, rounds);
+    }
 
     /// <param name="rounds">Null for a release that lacks their features.</param>
     private static async Task UpgradeAsync(string release, Action<JsonObject>? configure, FeatureRounds? rounds = null)
