@@ -279,9 +279,15 @@ internal sealed class BrokerConnection : IAsyncDisposable
     /// <summary>A write that the broker does not read would block this request and all later ones.</summary>
     private async Task CloseIfStalledAsync(Task sending, ApiKey api, TimeSpan limit)
     {
-        await sending.WaitAsync(limit, _options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (sending.IsCompleted)
-            return;
+        int sent;
+        do
+        {
+            sent = _socket.PartsSent;
+            await sending.WaitAsync(limit, _options.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (sending.IsCompleted)
+                return;
+        }
+        while (sent != _socket.PartsSent);
 
         UnreachableException stalled = new($"{Address} did not read a {api} request within {limit.TotalSeconds:0.#} s");
         Close(stalled);

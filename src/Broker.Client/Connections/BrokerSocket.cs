@@ -9,9 +9,16 @@ namespace Broker.Client.Connections;
 /// <summary>The bytes of one connection, with or without TLS. One send and one receive may run at a time.</summary>
 internal sealed class BrokerSocket : IDisposable
 {
+    /// <summary>A request is written in parts of this size, so that a slow write differs from a stalled one.</summary>
+    private const int PartBytes = 256 << 10;
+
     private readonly List<ArraySegment<byte>> _segments = [];
     private Socket? _socket;
     private Stream? _stream;
+    private int _partsSent;
+
+    /// <summary>Changes whenever a write makes progress. Any thread.</summary>
+    public int PartsSent => Volatile.Read(ref _partsSent);
 
     public bool IsEncrypted => _socket is not null && _stream is not null;
 
@@ -38,18 +45,23 @@ internal sealed class BrokerSocket : IDisposable
     public async Task SendAsync(ProtocolWriter writer)
     {
         _segments.Clear();
+        int free = PartBytes;
         foreach (ReadOnlyMemory<byte> segment in writer.Segments)
-            _segments.Add(MemoryMarshal.TryGetArray(segment, out ArraySegment<byte> array) ? array : segment.ToArray());
-
-        if (_stream is not null)
         {
-            await GatheredWrites.WriteAsync(_stream, _segments.Select(segment => (ReadOnlyMemory<byte>)segment))
-                .ConfigureAwait(false);
-            return;
+            if (!MemoryMarshal.TryGetArray(segment, out ArraySegment<byte> rest))
+                rest = segment.ToArray();
+            while (rest.Count > free)
+            {
+                _segments.Add(rest[..free]);
+                await SendPartAsync().ConfigureAwait(false);
+                (rest, free) = (rest[free..], PartBytes);
+            }
+
+            _segments.Add(rest);
+            free -= rest.Count;
         }
 
-        while (_segments.Count > 0)
-            Skip(await _socket!.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false));
+        await SendPartAsync().ConfigureAwait(false);
     }
 
     public async Task ReadFullAsync(Memory<byte> into, CancellationToken token)
@@ -67,6 +79,20 @@ internal sealed class BrokerSocket : IDisposable
     {
         _socket?.Dispose();
         _stream?.Dispose();
+    }
+
+    private async Task SendPartAsync()
+    {
+        if (_stream is not null)
+        {
+            await GatheredWrites.WriteAsync(_stream, _segments.Select(segment => (ReadOnlyMemory<byte>)segment))
+                .ConfigureAwait(false);
+            _segments.Clear();
+        }
+
+        while (_segments.Count > 0)
+            Skip(await _socket!.SendAsync(_segments, SocketFlags.None).ConfigureAwait(false));
+        Interlocked.Increment(ref _partsSent);
     }
 
     private void Skip(int sent)

@@ -65,6 +65,22 @@ public sealed class ConnectionRaceTests
     });
 
     [Fact]
+    public void A_request_that_is_read_slowly_completes() => Interleavings.Explore(seeds: 3, scenario: async run =>
+    {
+        MemoryCluster cluster = new(run);
+        BrokerConnection connection = await ConnectAsync(cluster);
+        cluster.Connections.Single().Transmit = bytes => Task.Delay(Timeout * bytes / 400_000, run.Time, Never);
+        FindCoordinatorRequest request = new();
+        for (int i = 0; i < 40; i++)
+            request.CoordinatorKeys.Add(new string('k', 30_000));
+
+        FindCoordinatorResponse response = await connection.SendAsync(request, Timeout, Never);
+
+        Assert.Equal(request.CoordinatorKeys[0], response.Coordinators[0].Key);
+        Assert.True(run.Time.Elapsed > 2 * Timeout);
+    });
+
+    [Fact]
     public void Older_metadata_does_not_replace_newer() => Interleavings.Explore(seeds: 150, scenario: async run =>
     {
         MemoryCluster cluster = new(run);

@@ -15,6 +15,9 @@ internal sealed class MemoryConnection(ScriptedBroker broker, Lock serving) : Me
     /// <summary>Writes wait, as they do for a broker that has stopped reading.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Delays a write of so many bytes.</summary>
+    public Func<int, Task> Transmit { get; set; } = _ => Task.CompletedTask;
+
     public bool IsDisposed { get; private set; }
 
     public void Disconnect()
@@ -26,6 +29,7 @@ internal sealed class MemoryConnection(ScriptedBroker broker, Lock serving) : Me
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
     {
         await Task.Yield();
+        await Transmit(buffer.Length);
         if (IsFull || _ended.Task.IsCompleted)
         {
             await _ended.Task;
