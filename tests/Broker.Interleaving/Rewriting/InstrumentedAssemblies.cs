@@ -63,6 +63,9 @@ internal sealed class InstrumentedAssemblies : AssemblyLoadContext
                 SymbolReaderProvider = new DefaultSymbolReaderProvider(throwIfNoSymbol: false),
             };
             using var module = ModuleDefinition.ReadModule(path, reading);
+
+            // scripts/test precompiles assemblies. Only their IL is copied.
+            (module.Attributes, module.Architecture) = (ModuleAttributes.ILOnly, TargetArchitecture.I386);
             new Instrumenter(module).Rewrite();
             StaticPools.Rewrite(module);
             var format = new PortablePdbWriterProvider();
