@@ -46,7 +46,13 @@ public sealed class OverlappingTransactionsTests : IDisposable
         Task<ErrorCode> add = _bench.Coordinator.AddAsync(Id, _producer, _epoch, Accounts(1));
         _bench.Commit();
         Assert.Equal(TransactionStatus.Ongoing, _bench.State!.Status);
-        _bench.Time.Advance(TimeSpan.FromSeconds(2));
+
+        // The request starts its timer on another thread, so the clock must keep moving.
+        await Eventually.HoldsAsync(() =>
+        {
+            _bench.Time.Advance(TimeSpan.FromMilliseconds(10));
+            return add.IsCompleted;
+        });
         Assert.Equal(ErrorCode.ConcurrentTransactions, await add);
 
         add = _bench.Coordinator.AddAsync(Id, _producer, _epoch, Accounts(1));
