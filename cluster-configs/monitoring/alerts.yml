@@ -150,8 +150,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Broker {{ $labels.broker }} has quarantined {{ $labels.topic }}-{{ $labels.partition }}"
-          description: Keep its files, and run broker debug bundle. See replica_failed in docs/runbooks.md.
+          summary: "Broker {{ $labels.broker }} has quarantined {{ $value }} replicas"
+          description: Keep their files, and run broker debug bundle. See replica_failed in docs/runbooks.md.
 
       - alert: RecentCrash
         expr: broker_health_condition{condition=~"recent_crash|recent_replica_failure"} == 1

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Health;
@@ -21,16 +20,12 @@ internal sealed class QuarantineMonitor(ReplicaQuarantine quarantine, Func<Clust
             .Where(topic => message.Contains($"{topic.Id}/", StringComparison.Ordinal) && canSeeTopic(topic.Name))
             .Aggregate(message, (text, topic) => text.Replace($"{topic.Id}/", $"{topic.Name}-"));
 
-    public void Register(HealthConditions health, BrokerMeter meter, int maxSeries)
+    public void Register(HealthConditions health, BrokerMeter meter)
     {
         health.Add(Condition, Severity.Failure, Describe);
-        meter.Gauges(
-            "broker.replicas.failed", null, "1 for each replica that is quarantined after an internal error.",
-            () => quarantine.Current().Take(Math.Max(maxSeries, 1)).Select(each => Measure(each.Id))
-                .DefaultIfEmpty(meter.Measure(0)));
-
-        Measurement<long> Measure(PartitionId id) => meter.Measure(
-            1, new("topic", image().FindTopic(id.Topic)?.Name ?? $"{id.Topic}"), new("partition", id.Index));
+        meter.Gauge(
+            "broker.replicas.failed", null, "Replicas that are quarantined after an internal error.",
+            () => quarantine.Current().Length);
     }
 
     private string? Describe(Func<string, bool> canSeeTopic)

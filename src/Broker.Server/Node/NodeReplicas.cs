@@ -77,7 +77,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
                 Reconciler.Reopen(replica.Id);
         };
         new QuarantineMonitor(Reconciler.Quarantine, () => control.Watch.Image)
-            .Register(parts.Health, parts.Metrics.Meter, options.Metrics.MaxSeries);
+            .Register(parts.Health, parts.Metrics.Meter);
         Moves = new ReassignmentKeeper(
             parts.Identity.Broker,
             _host,

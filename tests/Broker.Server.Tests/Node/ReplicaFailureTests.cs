@@ -47,7 +47,7 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
             await Eventually.HoldsAsync(() => failed.Node.NotReadyReason?.Contains("internal error") == true);
             var diagnostics = await ClusterHealthCheck.DescribeDiagnosticsAsync(
                 _client, new(failed.Options.Id, failed.Address, null), Token);
-            Assert.Matches("replicas.failed.*topic=.orders.,partition=.0.. 1", diagnostics.Metrics);
+            Assert.Matches("replicas.failed{.*} 1\n", diagnostics.Metrics);
         }
 
         await Eventually.HoldsAsync(() => ReplicaOf(failed) is { HighWatermark.Value: 2, Status.Abstains: false });
