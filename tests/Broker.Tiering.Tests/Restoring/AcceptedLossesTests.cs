@@ -41,6 +41,19 @@ public sealed class AcceptedLossesTests
         await RunAsync("late", 2);
         Assert.Equal((true, true), HasRecord("late"));
 
+        // The object stays lost, and the operator starts over as the refusal advises.
+        await RunAsync("again", 1);
+        LoseOrPutBack();
+        Assert.Contains(
+            "on broker 1 first", (await Assert.ThrowsAsync<BackupException>(() => RunAsync("again", 2))).Message);
+        Directory.Delete(site.PathOf("again"), recursive: true);
+        request = request with { Force = true };
+        await RunAsync("again", 1);
+        await RunAsync("again", 2);
+        Assert.Equal((false, false), HasRecord("again"));
+        request = request with { Force = false };
+        LoseOrPutBack();
+
         // Broker 1 has written its replica, and is overtaken or interrupted.
         await RunAsync("overtaken", 1, () => RunWithLossAsync("overtaken"));
         Assert.Equal((false, false), HasRecord("overtaken"));
