@@ -46,7 +46,9 @@ internal static class AdminTable
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, audit);
         QueueContents contents = new(cluster, services.ShareStates!, groups, router);
         DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
-        QueueDeleter deleter = new(cluster, changes, check, router.Subscriptions, groups, topics, authorizer, audit);
+        QueueDeleter deleter = new(
+            cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
+            authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, topics, services.ConfigAlteration, services.LiveOptions, authorizer,
             audit);

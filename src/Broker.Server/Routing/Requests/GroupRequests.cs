@@ -76,17 +76,20 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
     }
 
     /// <summary>Commits without being a member, which only an empty group accepts.</summary>
-    public async Task CommitAsync(CallContext call, string group, string topic, IEnumerable<ReadPosition> offsets)
+    /// <param name="id">If set, a late request cannot apply to a new topic with the same name.</param>
+    public async Task CommitAsync(
+        CallContext call, string group, string topic, IEnumerable<ReadPosition> offsets, TopicId? id = null)
     {
         var request = new OffsetCommitRequest { GroupId = group };
-        request.Topics.Add().Name = topic;
+        request.Topics.Add(id is null ? new() { Name = topic } : new() { TopicId = id.Value });
+        short version = (short)(id is null ? 9 : 10);
         foreach ((int partition, long offset) in offsets)
         {
             request.Topics[0].Partitions.Add(
                 new() { PartitionIndex = partition, CommittedOffset = offset, CommittedMetadata = "" });
         }
 
-        var reply = await requests.TryCoordinatorAsync(call, group, request, 9, response => response.Topics
+        var reply = await requests.TryCoordinatorAsync(call, group, request, version, response => response.Topics
             .SelectMany(each => each.Partitions, (_, each) => each.ErrorCode)
             .FirstOrDefault(code => code != ErrorCode.None));
         if (reply.Error == ErrorCode.GroupIdNotFound)

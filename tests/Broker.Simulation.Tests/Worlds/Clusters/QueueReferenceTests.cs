@@ -60,6 +60,29 @@ public sealed class QueueReferenceTests : IDisposable
         Assert.Null(Image.FindTopic(Letters));
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void A_recreated_queue_gets_no_dead_letter_that_was_redriven_or_discarded(bool isFormer, bool force)
+    {
+        Create("other", Letters);
+        Fail("other", "a");
+        if (isFormer)
+            Brokers.Finish(Refer("other", ""));
+        Fail("jobs", "redriven");
+        Redrive("jobs");
+        if (force)
+            Fail("jobs", "discarded");
+        Assert.Equal(Letters, Delete(force).KeptTopic);
+
+        Create("jobs", Letters);
+        Fail("jobs", "new");
+
+        Assert.Equal(["new"], Redrive("jobs"));
+        Assert.Equal(["a"], Redrive("other"));
+    }
+
     [Fact]
     public void A_record_that_a_redrive_skipped_keeps_the_topic()
     {
@@ -117,7 +140,7 @@ public sealed class QueueReferenceTests : IDisposable
         _world.Wait(15);
 
         Assert.Throws<AdminException>(() => DeleteOther(force: false));
-        Assert.Contains("could not be checked", DeleteOther(force: true).Note);
+        Assert.Matches("could not be checked.*other.redrive", DeleteOther(force: true).Note);
         Assert.NotNull(Image.FindTopic(letters.Id));
 
         DeleteQueueResponse DeleteOther(bool force) =>

@@ -38,14 +38,23 @@ internal sealed class DeadLetterScan(
     /// <summary>Why the topic must outlive the queue; null if nothing is known against its deletion.</summary>
     public string? ReasonToKeep { get; set; }
 
+    /// <summary>The end offsets at the last read; null if the topic was not read.</summary>
+    public long[]? Ends { get; private set; }
+
+    /// <summary>Keeps the topic, and reads no more of it.</summary>
+    public void GiveUp(string reason) => (ReasonToKeep, _hasGivenUp) = (ReasonToKeep ?? reason, true);
+
     /// <summary>Reads from where the last call ended to the current end, unless it stalls for the timeout.</summary>
     public async Task ContinueAsync(CallContext call)
     {
-        if (Own > 0 || _hasGivenUp || (IsForced && ReasonToKeep is not null))
+        if (Own > 0 || _hasGivenUp)
             return;
 
         long[] starts = await contents.FindAsync(call, topic, ReadPosition.Earliest);
-        long[] ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
+        long[] ends = Ends = await contents.FindAsync(call, topic, ReadPosition.Latest);
+        if (IsForced && ReasonToKeep is not null)
+            return;
+
         long progressed = time.GetTimestamp();
         for (int index = 0; index < _next.Length; index++)
         {
@@ -64,8 +73,7 @@ internal sealed class DeadLetterScan(
                 }
                 else
                 {
-                    ReasonToKeep ??= "it could not be read to its end";
-                    _hasGivenUp = true;
+                    GiveUp("it could not be read to its end");
                     return;
                 }
             }

@@ -86,7 +86,7 @@ internal sealed class DeletionCheck(
         }
         catch (AdminException failure) when (letters.IsForced)
         {
-            letters.ReasonToKeep ??= $"it could not be checked for other groups' dead letters ({failure.Message})";
+            letters.GiveUp($"it could not be checked for other groups' dead letters ({failure.Message})");
         }
     }
 

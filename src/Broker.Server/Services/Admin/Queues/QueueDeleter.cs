@@ -29,6 +29,7 @@ internal sealed class QueueDeleter(
     DeletionCheck check,
     ShareSubscriptions subscriptions,
     QueueRequests groups,
+    GroupRequests offsets,
     TopicService topics,
     Authorizer authorizer,
     AuditLog audit)
@@ -68,8 +69,11 @@ internal sealed class QueueDeleter(
         string? kept = letters?.ReasonToKeep is null ? null : letters.Topic.Name;
         string detail = (request.Force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
+        string? note = check.NoteOf(call, queue, letters);
+        if (kept is not null && request.Force && !await TryDiscardAsync(call, name, letters!))
+            note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
         await LeaveFailureAsync(FinishAsync(call, name));
-        return new(WasQueue: true) { KeptTopic = kept, Note = check.NoteOf(call, queue, letters) };
+        return new(WasQueue: true) { KeptTopic = kept, Note = note };
     }
 
     /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>
@@ -117,6 +121,30 @@ internal sealed class QueueDeleter(
         catch (AdminException)
         {
             // The deletion's record remains, so AbandonedDeletions repeats the step.
+        }
+    }
+
+    /// <summary>
+    /// Moves the queue's redrive position past the letters in a kept topic, or a new queue of that name would inherit
+    /// them. The offsets are from before the deletion, so they pass no letter of such a queue.
+    /// </summary>
+    private async Task<bool> TryDiscardAsync(CallContext call, string queue, DeadLetterScan letters)
+    {
+        if (letters.Ends is not { } ends)
+            return false;
+        if (ends.All(end => end == 0))
+            return true;
+
+        try
+        {
+            await offsets.CommitAsync(
+                call with { Timeout = call.Timeout / 6 }, Redriver.IdOf(queue), letters.Topic.Name,
+                ends.Select((end, index) => new ReadPosition(index, end)), letters.Topic.Id);
+            return true;
+        }
+        catch (AdminException)
+        {
+            return false;
         }
     }
 
