@@ -93,7 +93,10 @@ internal sealed partial class GroupCoordinator
             foreach ((string id, long since) in _orphans)
             {
                 if (_resources.Time.GetElapsedTime(since) >= OrphanRetention)
-                    _ = UpdateShareAsync(id, share => new(IsOrphan(share) ? new ShareGroup(id) : share));
+                {
+                    _ = _partition.GuardAsync(
+                        UpdateShareAsync(id, share => new(IsOrphan(share) ? new ShareGroup(id) : share)));
+                }
             }
         }
 

@@ -217,7 +217,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 return;
 
             // If a write fails, the next expiry check finds the records again.
-            _partition.Guard(table => _ = RemoveAsync(choose(table, IsLive)), _table);
+            _partition.Guard(table => _ = _partition.GuardAsync(RemoveAsync(choose(table, IsLive))), _table);
         }
     }
 

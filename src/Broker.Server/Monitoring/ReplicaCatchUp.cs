@@ -25,13 +25,20 @@ internal sealed class ReplicaCatchUp(
     private static readonly TimeSpan WaitForElection = TimeSpan.FromSeconds(30);
 
     private List<Tracked>? _tracked;
-    private volatile int _pending;
+    private volatile HashSet<PartitionId> _pending = [];
 
     /// <summary>The replicas that held up readiness at the last check. Any thread.</summary>
-    public int Pending => _pending;
+    public int Pending => _pending.Count;
 
     /// <summary>No further check is needed. An offline partition stays tracked although it is not pending.</summary>
     public bool IsComplete => _tracked is [];
+
+    /// <summary><see cref="Pending"/> without some distinct replicas. Any thread.</summary>
+    public int PendingExcept(IEnumerable<PartitionId> excluded)
+    {
+        HashSet<PartitionId> pending = _pending;
+        return pending.Count - excluded.Count(pending.Contains);
+    }
 
     /// <param name="hasMetadataLeader">False on an isolated broker, to which every partition looks offline.</param>
     public async Task CheckAsync(bool hasMetadataLeader, CancellationToken cancellation)
@@ -39,7 +46,7 @@ internal sealed class ReplicaCatchUp(
         if (_tracked is null)
         {
             _tracked = [.. Assigned()];
-            _pending = _tracked.Count;
+            _pending = [.. _tracked.Select(replica => replica.Id)];
         }
 
         Task<Reading?>[] readings = [.. _tracked.Select(each => read(each.Id, cancellation))];
@@ -62,7 +69,7 @@ internal sealed class ReplicaCatchUp(
         }
 
         _tracked = remaining;
-        _pending = remaining.Count(replica => !replica.IsExempt);
+        _pending = [.. remaining.Where(replica => !replica.IsExempt).Select(replica => replica.Id)];
     }
 
     private IEnumerable<Tracked> Assigned() =>

@@ -31,7 +31,8 @@ internal sealed class NodeReadiness
         health.Add("catching_up", Severity.Failure, DescribeCatchUp);
     }
 
-    public int CatchingUp => _catchUp.Pending;
+    /// <summary>A failed replica has its own condition, and counts again once it is reopened.</summary>
+    public int CatchingUp => _catchUp.PendingExcept(_failed.Current().Select(each => each.Id));
 
     /// <summary>Null if the broker is ready. Names no topic, because probes are anonymous. Any thread.</summary>
     public string? Obstacle => _disk.State == DiskState.Hung ? "the disk is not responding"
@@ -45,7 +46,7 @@ internal sealed class NodeReadiness
         while (!_catchUp.IsComplete)
         {
             await _catchUp.CheckAsync(_control.Watch.Leadership.Leader != BrokerId.None, cancellation);
-            await Task.Delay(CatchingUp > 0 ? CheckInterval : OfflineCheckInterval, _time, cancellation);
+            await Task.Delay(_catchUp.Pending > 0 ? CheckInterval : OfflineCheckInterval, _time, cancellation);
         }
 
         await Task.Delay(Timeout.InfiniteTimeSpan, _time, cancellation);

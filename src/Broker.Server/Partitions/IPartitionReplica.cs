@@ -76,4 +76,7 @@ internal interface IPartitionReplica
 
     /// <summary>Quarantines the replica after an unexpected exception. False if the broker must end instead.</summary>
     bool TryQuarantine(Exception failure) => false;
+
+    /// <summary>Quarantines the replica, or else ends the broker. For an exception that no caller would see.</summary>
+    void Fail(Exception failure) => TryQuarantine(failure);
 }

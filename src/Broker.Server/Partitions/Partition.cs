@@ -180,6 +180,19 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         }
     }
 
+    /// <summary>Fails this replica if a task that nobody awaits throws, unless a stop has ended that task.</summary>
+    public async Task GuardAsync(Task background)
+    {
+        try
+        {
+            await background;
+        }
+        catch (Exception failure) when (failure is not (OperationCanceledException or ObjectDisposedException))
+        {
+            _replica?.Fail(failure);
+        }
+    }
+
     /// <summary>Wraps a timer's callback in <see cref="Guard"/>.</summary>
     public Action<T> Guarded<T>(Action<T> callback) => argument => Guard(callback, argument);
 

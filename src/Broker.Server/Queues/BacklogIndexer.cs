@@ -51,6 +51,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         }
     }
 
+    /// <summary>Whether the last background run threw. The cleaner's next pass repeats it.</summary>
+    public bool HasFailed { get; private set; }
+
     public void Schedule(long withinMs = FollowMs)
     {
         lock (_gate)
@@ -102,6 +105,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
 
     private async Task RunAsync()
     {
+        bool hasFailed = false;
         try
         {
             await Task.Yield();
@@ -119,12 +123,13 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         }
         catch (Exception error)
         {
+            hasFailed = true;
             QueueLog.CleanupFailed(resources.Logger, error, share.Partition.Id);
         }
         finally
         {
             lock (_gate)
-                _isRunning = false;
+                (_isRunning, HasFailed) = (false, hasFailed);
         }
     }
 
@@ -220,10 +225,17 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             block.Expiry = long.MaxValue;
         }
 
-        while (from < end && await InBackgroundAsync(ReadAsync) is var reached && reached > from)
-            from = reached;
-        using (share.Enter(out _))
-            block.Expiry = from < end ? 0 : block.Expiry;
+        try
+        {
+            while (from < end && await InBackgroundAsync(ReadAsync) is var reached && reached > from)
+                from = reached;
+        }
+        finally
+        {
+            using (share.Enter(out _))
+                block.Expiry = from < end ? 0 : block.Expiry;
+        }
+
         return bytes;
 
         async ValueTask<long> ReadAsync(LogSlices read)

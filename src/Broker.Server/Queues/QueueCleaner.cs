@@ -72,9 +72,12 @@ internal sealed class QueueCleaner(
                 else if (share.Config.DeadLetterTopic is not null && RetentionEnd(replica) is { } end)
                     await share.Reader.ExpireAsync(end);
             }
+
+            replica.HasCleanupFailed = false;
         }
         catch (Exception error)
         {
+            replica.HasCleanupFailed = true;
             QueueLog.CleanupFailed(resources.Logger, error, replica.Partition.Id);
         }
     }

@@ -32,6 +32,11 @@ internal static class QueueHealth
             () => replicas.Led().Count(share => share.Indexer.IsFull),
             "lack the memory to order their whole backlog, so later jobs wait; add workers or memory");
         Add(
+            "queue_cleanup_failed",
+            () => replicas.InUse().Count(replica =>
+                replica.HasCleanupFailed || replica.Led().Any(share => share.NeedsIndex && share.Indexer.HasFailed)),
+            "cannot index, expire or delete their jobs; the broker's log has the exception");
+        Add(
             "dead_letters_blocked",
             () => replicas.Led().Count(share => share.AreDeadLettersBlocked),
             "cannot write their dead letters; `broker queue describe` shows the cause");

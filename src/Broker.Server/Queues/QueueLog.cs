@@ -13,6 +13,9 @@ internal static partial class QueueLog
     [LoggerMessage(LogLevel.Warning, "{Partition}: cleaning up share group records failed and will be retried.")]
     public static partial void CleanupFailed(ILogger logger, Exception error, PartitionId partition);
 
+    [LoggerMessage(LogLevel.Warning, "{Partition}: copying dead letters of group {Group} failed and will be retried.")]
+    public static partial void DeadLettersFailed(ILogger logger, Exception error, PartitionId partition, string group);
+
     [LoggerMessage(LogLevel.Warning,
         "{Partition}: dead letters of share group {Group} stay pending and hold back retention. {Reason}")]
     public static partial void DeadLettersPending(ILogger logger, PartitionId partition, string group, string reason);

@@ -45,6 +45,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     /// <summary>The high watermark. Use it on the group's loop.</summary>
     public long CommittedEnd { get; private set; }
 
+    /// <summary>Whether the last pass of the <see cref="QueueCleaner"/> threw.</summary>
+    public bool HasCleanupFailed { get; set; }
+
     public bool IsLeading
     {
         get

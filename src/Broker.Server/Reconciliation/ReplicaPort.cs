@@ -38,6 +38,8 @@ internal sealed class ReplicaPort(Replica replica, Partition partition) : IParti
 
     public void RequestCheckpoint() => replica.RequestCheckpoint();
 
+    public void Fail(Exception failure) => replica.Fail(failure);
+
     public bool TryQuarantine(Exception failure)
     {
         if (!replica.CanIsolate(failure))

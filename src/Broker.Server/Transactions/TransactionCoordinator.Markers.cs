@@ -74,7 +74,7 @@ internal sealed partial class TransactionCoordinator
         else if (isFree)
         {
             _markers[id] = (ending.Number, ending.IsCommit, false);
-            _ = WriteMarkersAsync(ending, _term, _led.Token);
+            _ = _partition.GuardAsync(WriteMarkersAsync(ending, _term, _led.Token));
         }
 
         if (isFree && _deferred.TryGetValue(id, out DeferredState? deferred) && !deferred.IsArmed)

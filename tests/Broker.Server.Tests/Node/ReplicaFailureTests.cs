@@ -4,6 +4,7 @@ using Broker.Client.Health;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Queues;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Storage;
 using Broker.Testing;
 using Xunit;
@@ -57,7 +58,7 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Brokers_stay_ready_if_all_replicas_of_a_partition_fail()
+    public async Task Brokers_stay_ready_and_may_be_restarted_if_all_replicas_of_a_partition_fail()
     {
         await StartAsync(3);
         await Eventually.HoldsAsync(() => _cluster.Brokers.All(each => ReplicaOf(each) is { IsAsleep: true }));
@@ -70,6 +71,37 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
         await Eventually.HoldsAsync(
             () => _cluster.Brokers.All(each => Reports(each).Length >= 2 && each.Node.IsCaughtUp));
         Assert.Equal(0, await ProduceAsync("other"));
+        var blockers = await ClusterHealthCheck.FindStopBlockersAsync(_client, [new(1), new(2)], Token);
+        Assert.Equal(["other"], blockers.Select(each => each.Partition?.Topic).Intersect([Orders, "other"]));
+    }
+
+    [Fact]
+    public async Task A_working_replica_of_an_offline_partition_still_blocks_a_stop()
+    {
+        await StartAsync(3);
+        await Eventually.HoldsAsync(() => _cluster.Brokers.All(each => ReplicaOf(each) is { IsAsleep: true }));
+        foreach (TestBroker broker in _cluster.Brokers.Take(2))
+        {
+            Break(broker, DiskOperationKind.Read);
+            ReplicaOf(broker)!.Fail(Bug());
+            await Eventually.HoldsAsync(() => Reports(broker).Length >= 2);
+        }
+
+        await Eventually.HoldsAsync(() => ReplicaOf(_cluster[3])!.Status.Leader == BrokerId.None);
+        var blockers = await ClusterHealthCheck.FindStopBlockersAsync(_client, [new(1), new(3)], Token);
+        Assert.Contains(blockers, each => each.Partition?.Topic == Orders);
+    }
+
+    [Fact]
+    public async Task A_failed_removal_of_offsets_quarantines_the_coordinator()
+    {
+        TestBroker broker = await StartAsync(1);
+        await _client.Queues.CreateAsync("jobs", new() { Partitions = 1 }, Token);
+
+        foreach (var coordinator in broker.Node.Replicas!.Groups.All())
+            coordinator.Forget((_, _) => null!);
+
+        await Eventually.HoldsAsync(() => Reports(broker).Length > 0);
     }
 
     [Theory]
@@ -80,6 +112,7 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
     [InlineData("write")]
     [InlineData("checkpoint")]
     [InlineData("queue timer")]
+    [InlineData("dead letters")]
     public async Task The_only_replica_is_reopened_with_its_records_after_a_failure_in(string place)
     {
         TestBroker broker = await StartAsync(1);
@@ -112,6 +145,18 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
 
         await _client.Admin.DeleteTopicAsync(Orders, Token);
         await Eventually.HoldsAsync(() => broker.Node.Replicas!.Reconciler.Quarantine.Current() is []);
+    }
+
+    [Fact]
+    public async Task A_replica_that_fails_at_startup_is_not_also_catching_up()
+    {
+        TestBroker broker = await StartAsync(3, breaksAtRestart: true);
+        await Eventually.HoldsAsync(() => ReplicaOf(broker) is { HighWatermark.Value: 1 });
+        await broker.StopAsync();
+        broker.Start();
+
+        await Eventually.HoldsAsync(() => broker.Node is { IsReady: true, Readiness.CatchingUp: 0 }
+            && broker.Node.NotReadyReason?.Contains("internal error") == true);
     }
 
     [Fact]
@@ -175,6 +220,14 @@ public sealed class ReplicaFailureTests : IAsyncDisposable
                 broker.Node.Replicas!.Queues.Replicas.Find(_id)!.Find("g", create: true, out SharePartition? share);
                 ClearField(share!, "_waiters");
                 share!.Expired();
+                break;
+            case "dead letters":
+                broker.Node.Replicas!.Queues.Replicas.Find(_id)!.Find("g", create: true, out share);
+                var copy = (SharePartition)typeof(object)
+                    .GetMethod(nameof(MemberwiseClone), BindingFlags.Instance | BindingFlags.NonPublic)!
+                    .Invoke(share, null)!;
+                ClearField(copy, "_gate");
+                new DeadLetterPump(copy, null!).Start();
                 break;
             default:
                 using (Break(broker, DiskOperationKind.Write))

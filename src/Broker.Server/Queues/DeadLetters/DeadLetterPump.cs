@@ -37,7 +37,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     public void Start()
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
-            _ = RunAsync();
+            _ = share.Partition.GuardAsync(RunAsync());
     }
 
     private async Task RunAsync()
@@ -55,6 +55,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             }
             catch (Exception failure)
             {
+                if (failure.Message != Error && !share.IsClosed)
+                    QueueLog.DeadLettersFailed(resources.Logger, failure, share.Partition.Id, share.Group);
                 error = failure.Message;
             }
 

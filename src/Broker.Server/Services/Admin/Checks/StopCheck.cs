@@ -63,6 +63,8 @@ internal sealed class StopCheck(
         TopicConfigDefaults defaults = options.At(state.Image).Topics.Configs;
         List<StopBlocker> blockers = [];
         int hidden = 0;
+        HashSet<BrokerId> withFailedReplicas = [.. state.Survey.Conditions(Severity.Failure)
+            .Where(each => each.Condition == QuarantineMonitor.Condition).Select(each => each.Broker!.Value)];
         foreach (SurveyedPartition[] batch in SurveyedPartition.AllOf(state.Image)
             .Where(each => each.Image.Replicas.Any(stopping.Contains)).Chunk(BrokerSurvey.BatchSize))
         {
@@ -70,6 +72,15 @@ internal sealed class StopCheck(
             foreach (SurveyedPartition partition in batch)
             {
                 var diagnosis = new PartitionDiagnosis(cluster, partition, reports[partition.Name]);
+
+                // A restart is the remedy for a failed replica, and takes nothing from an offline partition.
+                if (diagnosis.Leader is null && partition.Image.Replicas.Where(stopping.Contains).All(broker =>
+                    withFailedReplicas.Contains(broker) && state.Survey.IsResponding(broker)
+                    && reports[partition.Name].All(report => report.Broker != broker)))
+                {
+                    continue;
+                }
+
                 int minInSync = defaults.SettingsOf(partition.Topic).MinInSyncReplicas;
                 if (CheckPartition(diagnosis, minInSync, stopping) is not { } reason)
                     continue;
