@@ -110,7 +110,12 @@ internal sealed class Scheduler : SynchronizationContext
         Threads.Remove(thread);
         CountStep();
         ControlledThread? next = ChooseNext(thread);
-        thread.Worker!.Release();
+
+        // A failure unwinds threads at arbitrary points, so a later run must not inherit their thread-static fields.
+        if (_failure is null)
+            thread.Worker!.Release();
+        else
+            thread.Worker!.Retire();
         Resume(next);
     }
 

@@ -10,6 +10,7 @@ internal sealed class Worker
     private readonly ManualResetEventSlim _turn = new(initialState: false, spinCount: 0);
     private ControlledThread? _assigned;
     private Func<Action?>? _takePoolWork;
+    private bool _isRetired;
 
     private Worker() => new Thread(Loop) { IsBackground = true, Name = "interleaving" }.UnsafeStart();
 
@@ -31,11 +32,14 @@ internal sealed class Worker
 
     public void Release() => Idle.Push(this);
 
+    /// <summary>Ends the real thread after its current work. Only that thread may call it.</summary>
+    public void Retire() => _isRetired = true;
+
     private void Loop()
     {
         _takePoolWork = RuntimeInternals.CapturePoolWork();
         ExecutionContext empty = ExecutionContext.Capture()!;
-        while (true)
+        while (!_isRetired)
         {
             AwaitTurn();
             ControlledThread thread = _assigned!;

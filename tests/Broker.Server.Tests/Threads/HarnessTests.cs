@@ -8,6 +8,21 @@ namespace Broker.Server.Tests.Threads;
 [Collection(nameof(Interleavings))]
 public sealed class HarnessTests
 {
+    [ThreadStatic]
+    private static bool _wasUnwound;
+
+    [Fact]
+    public void A_failed_run_leaves_no_thread_static_state()
+    {
+        Assert.Throws<InterleavingException>(() => Interleavings.Explore(run => run.Start(() =>
+        {
+            _wasUnwound = true;
+            run.WaitUntil(() => false);
+        })));
+
+        Interleavings.Explore(run => run.Start(() => Assert.False(_wasUnwound)), seeds: 20);
+    }
+
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 
     [Fact]
