@@ -8,7 +8,6 @@ namespace Broker.Testing;
 public sealed record TestClusterOptions
 {
     internal const int PeerPortOffset = 100;
-    private const int MaxBrokers = 5;
 
     /// <summary>The number of brokers, 1 to 5. Their ids start at 1, and all are metadata voters. Default 3.</summary>
     public int Brokers { get; init; } = 3;
@@ -56,9 +55,11 @@ public sealed record TestClusterOptions
     /// <summary>Leaves <c>default.replication.factor</c> unset.</summary>
     internal bool UsesBuiltInReplication { get; init; }
 
+    internal int MaxBrokers { get; init; } = 5;
+
     internal void Validate()
     {
-        if (Brokers is < 1 or > MaxBrokers)
+        if (Brokers < 1 || Brokers > MaxBrokers)
             throw new ArgumentOutOfRangeException(nameof(Brokers), Brokers, $"Use 1 to {MaxBrokers} brokers.");
 
         int highest = ushort.MaxValue - PeerPortOffset - Brokers + 1;

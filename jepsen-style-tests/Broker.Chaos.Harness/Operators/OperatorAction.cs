@@ -12,7 +12,7 @@ internal abstract class OperatorAction(string verb, int weight)
         new CreateQueue(), new CreateTopic(), new ApplySafeDefaults(), new AlterQueue(), new TierTopic(),
         new Validate(), new Grow(), new Produce(), new Work(), new Commit(), new Redrive(), new RedriveRecord(),
         new Reset(), new DeleteRecords(), new DeleteGroup(), new DeleteQueue(), new DeleteTopic(), new BackUp(),
-        new Restore(), new Drain(), new Inspect(),
+        new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(),
     ];
 
     public string Verb => verb;

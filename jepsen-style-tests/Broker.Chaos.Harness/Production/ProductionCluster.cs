@@ -141,7 +141,11 @@ internal sealed class ProductionCluster : IAsyncDisposable
     private void AddNewSettings(IReadOnlyCollection<KeyValuePair<string, string>> settings)
     {
         foreach (Node node in Cluster.Nodes)
+        {
+            node.AddSettings([new("broker.rack", $"rack-{node.Id}")]);
             node.AddSettings([new("schema.registry.bind", $"{node.Addresses.SchemaRegistry}"), .. settings]);
+        }
+
         Cluster.EnableAmqp();
         Store.Attach(Cluster);
     }

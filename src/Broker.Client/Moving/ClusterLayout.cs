@@ -33,6 +33,10 @@ public sealed record ClusterLayout
     /// <summary>The brokers in maintenance mode, which keep their replicas and get no more.</summary>
     public IReadOnlySet<BrokerId> InMaintenance { get; init; } = ImmutableHashSet<BrokerId>.Empty;
 
+    /// <summary>The effective <c>leader.racks</c> of each topic that has any, the most preferred first.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> LeaderRacks { get; init; } =
+        ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
+
     /// <summary>A rebalance moves replicas off a disk that is fuller than this fraction. Default 0.8.</summary>
     public double DiskThreshold { get; init; } = BalanceLimits.Default.DiskThreshold;
 
@@ -65,6 +69,8 @@ public sealed record ClusterLayout
             Pinned = limits.Pinned.SelectMany(
                 topic => topic.PartitionIndexes.Select(index => new TopicPartition(topic.Name, index))).ToHashSet(),
             InMaintenance = limits.InMaintenance.ToHashSet(),
+            LeaderRacks = limits.LeaderRacks.ToDictionary(
+                string (topic) => topic.Name, IReadOnlyList<string> (topic) => [.. topic.Racks]),
             DiskThreshold = limits.DiskThreshold > 0 ? limits.DiskThreshold : BalanceLimits.Default.DiskThreshold,
             Brokers = cluster.Brokers,
             Draining = await client.Draining.FindAsync(cluster.Brokers, token).ConfigureAwait(false),

@@ -23,7 +23,8 @@ internal static class PlannerInput
             brokers,
             from topic in layout.Topics.OrderBy(topic => topic.Name, StringComparer.Ordinal)
             from partition in topic.Partitions
-            select PartitionOf(new TopicPartition(topic.Name, partition.Index), partition),
+            let spec = PartitionOf(new TopicPartition(topic.Name, partition.Index), partition)
+            select spec with { LeaderRacks = layout.LeaderRacks.GetValueOrDefault(topic.Name, []) },
             new BalanceLimits { DiskThreshold = layout.DiskThreshold });
 
         BrokerSpec BrokerOf(BrokerDescription broker)

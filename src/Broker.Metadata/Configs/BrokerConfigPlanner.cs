@@ -29,8 +29,8 @@ public static class BrokerConfigPlanner
         if (after.SequenceEqual(before))
             return marked;
 
-        return Require(image) is { } tooOld
-            ? tooOld
+        return (Require(image) ?? LeaderRacks.ValidateDefault(image, after)) is { } refusal
+            ? refusal
             : Plan.Of([.. marked.Records, new BrokerConfigsChanged(wish.Broker, after)]);
     }
 

@@ -27,6 +27,7 @@ public static class TopicConfigPlanner
             ?? CheckFixed(topic, configs)
             ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
+            ?? LeaderRacks.ValidateTopic(image, configs)
             ?? QueueConfigs.Validate(image, topic.Name, configs)
             ?? TieringConfigs.Validate(image, topic.Name, topic.Settings.IsTiered, configs, defaults)
             ?? CheckInternal(topic, configs, defaults);

@@ -156,19 +156,27 @@ public sealed record ClusterImage
     public ImmutableSortedDictionary<string, string> ConfigsOfGroup(string group) =>
         GroupConfigs.GetValueOrDefault(group, NothingSet);
 
-    /// <summary>Who is to lead: the first replica whose broker is neither draining nor in maintenance.</summary>
-    public BrokerId PreferredLeader(PartitionImage partition)
+    /// <summary>The preferred leader of a partition whose topic names no leader racks of its own.</summary>
+    public BrokerId PreferredLeader(PartitionImage partition) => PreferredLeader(partition, LeaderRacks.Of(this, null));
+
+    /// <summary>
+    /// The first replica in the most preferred rack, among those that are neither draining nor in maintenance.
+    /// </summary>
+    public BrokerId PreferredLeader(PartitionImage partition, LeaderRacks racks)
     {
+        BrokerId? best = null;
         foreach (BrokerId replica in partition.Replicas)
         {
-            if (!IsDraining(replica) && !IsInMaintenance(replica))
+            if ((best is null || racks.RankOf(replica) < racks.RankOf(best.Value)) && MayLead(replica))
             {
-                return replica;
+                best = replica;
             }
         }
 
-        return partition.Replicas[0];
+        return best ?? partition.Replicas[0];
     }
+
+    internal bool MayLead(BrokerId broker) => !IsDraining(broker) && !IsInMaintenance(broker);
 
     /// <summary>
     /// True where a replica was placed before this life of its broker's data directory began: its data and votes are

@@ -29,6 +29,7 @@ public static class DefaultReplication
         int count,
         TopicDefaults defaults,
         IReadOnlySet<BrokerId> doubted,
+        LeaderRacks racks,
         out ImmutableArray<ImmutableArray<BrokerId>> partitions)
     {
         int factor = defaults.ReplicationFactor;
@@ -37,7 +38,8 @@ public static class DefaultReplication
         if (expected.Length != missing || image.Brokers.Keys.Count(image.IsAlive) <= factor / 2)
             expected = [];
 
-        Refusal? refusal = ReplicaPlacer.Place(image, null, count, factor - expected.Length, doubted, out partitions);
+        Refusal? refusal =
+            ReplicaPlacer.Place(image, null, count, factor - expected.Length, doubted, racks, out partitions);
         partitions = [.. partitions.Select(replicas => replicas.AddRange(expected))];
         return refusal;
     }

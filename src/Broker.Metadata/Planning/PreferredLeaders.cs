@@ -2,11 +2,11 @@ using Broker.Model;
 
 namespace Broker.Metadata;
 
-// A leadership goes back to the first replica of its list that is not on a draining broker when
-//   that broker has been up, as one process, for so long (patience) as its leader knows
-//   the partition has been led here, in one term, for as long: so what fails again and again is moved back once in
-//     that time, not in a circle
-//   its replica is in sync; that it has room and is close enough is looked at by the group, in the step that hands over
+// Leadership is transferred to the preferred replica, or to another one in a better leader rack, when
+//   - that broker has been up, as one process, for the delay;
+//   - this broker has led the partition in one term for as long, which limits the transfers to a failing broker;
+//   - its replica is in sync. The Raft group checks its disk space and lag during the transfer.
+// After a rejected transfer the next candidate is tried, so that a faulty first rack does not block the second.
 
 /// <summary>
 /// Which of the leaderships that a broker has are due to go back to preferred replicas. Not shared between threads: its
@@ -15,7 +15,7 @@ namespace Broker.Metadata;
 public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
 {
     private SortedDictionary<BrokerId, (ProcessIncarnation Process, TimeSpan Since)> _up = [];
-    private SortedDictionary<PartitionId, (Term Term, TimeSpan Since)> _led = [];
+    private SortedDictionary<PartitionId, (Term Term, TimeSpan Since, int Attempts)> _led = [];
 
     /// <summary>Something that is led here belongs elsewhere: to be looked at again though nothing happens.</summary>
     public bool HasAny => _led.Count > 0;
@@ -30,17 +30,22 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
     {
         FollowBrokers(image, now);
         var due = new SortedDictionary<BrokerId, List<Handover>>();
-        SortedDictionary<PartitionId, (Term Term, TimeSpan Since)> elsewhere = [];
+        SortedDictionary<PartitionId, (Term Term, TimeSpan Since, int Attempts)> elsewhere = [];
         foreach (LeadershipReport report in led)
         {
             var id = new PartitionId(report.Topic, report.Partition);
-            if (PreferredElsewhere(image, id) is not { } preferred)
+            if (Candidates(image, id) is not [_, ..] candidates)
                 continue;
 
-            TimeSpan since = _led.TryGetValue(id, out var before) && before.Term == report.Term ? before.Since : now;
-            elsewhere.Add(id, (report.Term, since));
-            if (now - since >= patience && IsUp(preferred, now) && report.InSync.Contains(preferred))
-                ListFor(due, preferred).Add(new Handover(id, preferred));
+            if (!_led.TryGetValue(id, out var state) || state.Term != report.Term)
+                state = (report.Term, now, 0);
+            elsewhere.Add(id, state);
+            BrokerId[] ready = Array.FindAll(candidates, each => IsUp(each, now) && report.InSync.Contains(each));
+            if (now - state.Since < patience || ready.Length == 0)
+                continue;
+
+            BrokerId next = ready[state.Attempts % ready.Length];
+            ListFor(due, next).Add(new Handover(id, next));
         }
 
         _led = elsewhere;
@@ -69,12 +74,24 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
     private bool IsUp(BrokerId broker, TimeSpan now) =>
         _up.TryGetValue(broker, out var found) && now - found.Since >= patience;
 
-    // The leaderships of a broker in maintenance have been spread, and must not gather on the second replicas.
-    private BrokerId? PreferredElsewhere(ClusterImage image, PartitionId id) =>
-        image.FindPartition(id) is { } partition && image.PreferredLeader(partition) is var first && first != self
-            && !image.IsInMaintenance(partition.Replicas[0])
-            ? first
-            : null;
+    /// <summary>The replicas that should lead rather than this one, the best first.</summary>
+    private BrokerId[] Candidates(ClusterImage image, PartitionId id)
+    {
+        var racks = LeaderRacks.Of(image, id.Topic);
+        if (image.FindPartition(id) is not { } partition)
+            return [];
+        BrokerId preferred = image.PreferredLeader(partition, racks);
+        if (preferred == self)
+            return [];
+
+        // The leaderships of a broker in maintenance have been spread, and must not gather on the second replicas.
+        bool isSpread = image.IsInMaintenance(partition.Replicas.MinBy(racks.RankOf));
+        return
+        [
+            .. partition.Replicas.OrderBy(racks.RankOf).Where(each => (each == preferred && !isSpread)
+                || (image.MayLead(each) && racks.RankOf(each) < racks.RankOf(self))),
+        ];
+    }
 
     private List<Handover> Take(SortedDictionary<BrokerId, List<Handover>> due, TimeSpan now, int most)
     {
@@ -85,7 +102,11 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
             taken.RemoveRange(most, taken.Count - most);
 
         foreach (Handover handover in taken)
-            _led[handover.Partition] = _led[handover.Partition] with { Since = now };
+        {
+            (Term term, _, int attempts) = _led[handover.Partition];
+            _led[handover.Partition] = (term, now, attempts + 1);
+        }
+
         return taken;
     }
 }

@@ -24,6 +24,7 @@ public static class TopicPlanner
         Refusal? refusal = TopicConfigTable.Check(wish.Configs, out ImmutableSortedDictionary<string, string> configs)
             ?? SchemaConfigs.Validate(image, configs)
             ?? ExtendedTopicConfigs.Validate(image, configs)
+            ?? LeaderRacks.ValidateTopic(image, configs)
             ?? QueueConfigs.Validate(image, wish.Name, configs)
             ?? TieringConfigs.Validate(image, wish.Name, wasEnabled: false, configs, defaults)
             ?? CheckDurability(image, wish.Name, configs)
@@ -34,8 +35,9 @@ public static class TopicPlanner
             return refusal;
         }
 
+        var racks = LeaderRacks.Of(image, configs);
         refusal = wish.Assignments.IsDefaultOrEmpty
-            ? Place(image, wish, defaults, doubted, out ImmutableArray<ImmutableArray<BrokerId>> partitions)
+            ? Place(image, wish, defaults, doubted, racks, out ImmutableArray<ImmutableArray<BrokerId>> partitions)
             : TakeAssignments(image, wish, defaults, out partitions);
         return refusal is not null
             ? refusal
@@ -114,6 +116,7 @@ public static class TopicPlanner
         TopicWish wish,
         TopicDefaults defaults,
         IReadOnlySet<BrokerId> doubted,
+        LeaderRacks racks,
         out ImmutableArray<ImmutableArray<BrokerId>> partitions)
     {
         partitions = [];
@@ -126,8 +129,8 @@ public static class TopicPlanner
         }
 
         return wish.ReplicationFactor == -1
-            ? DefaultReplication.Place(image, count, defaults, doubted, out partitions)
-            : ReplicaPlacer.Place(image, null, count, wish.ReplicationFactor, doubted, out partitions);
+            ? DefaultReplication.Place(image, count, defaults, doubted, racks, out partitions)
+            : ReplicaPlacer.Place(image, null, count, wish.ReplicationFactor, doubted, racks, out partitions);
     }
 
     private static Refusal? TakeAssignments(

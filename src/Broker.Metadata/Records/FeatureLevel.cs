@@ -144,6 +144,9 @@ public static class FeatureLevel
     /// <summary>A tunnel states that its anonymous caller used a listener that needs no login.</summary>
     public const int OpenListeners = 11;
 
+    /// <summary>Leadership follows leader.racks. An older broker would transfer it back to the first replica.</summary>
+    public const int LeaderRacks = 11;
+
     /// <summary>A cluster that is created at this level adds the rate of writes to its catch-up rate.</summary>
     public const int AdaptiveCatchUp = 11;
 }

@@ -27,13 +27,15 @@ public static class Evacuation
 
     /// <summary>
     /// The candidate in the rack with the fewest of the partition's replicas, then one with a disk that is not nearly
-    /// full, then the one with the fewest replicas. Null if each has a replica already or lacks the disk space.
+    /// full, then one that keeps the leader rack, then the one with the fewest replicas. Null if each has a replica
+    /// already or lacks the disk space.
     /// </summary>
     public static PlannedBroker? Destination(
         ReplicaLayout layout, PlannedPartition partition, PlannedBroker leaving, IEnumerable<PlannedBroker> candidates)
         => candidates.Where(broker => !partition.IsOn(broker) && partition.Fits(broker)).MinBy(broker => (
             partition.OthersIn(broker.Rack, leaving),
             broker.UsageWith(partition.Bytes) > layout.Ceiling,
+            partition.RankAfter(leaving, broker),
             broker.Replicas));
 
     /// <summary>Whether every active broker has a replica, so that disk space is not the obstacle.</summary>

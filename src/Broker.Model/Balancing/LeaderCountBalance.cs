@@ -60,7 +60,7 @@ internal static class LeaderCountBalance
 
             foreach (PlannedBroker next in partition.Replicas)
             {
-                if (next == start || !next.CanLead)
+                if (next == start || !next.CanLead || !partition.MayBeLedBy(next))
                     continue;
                 PlannedPartition? known = cameBy[next.Index];
                 if (known is null)

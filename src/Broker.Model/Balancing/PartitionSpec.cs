@@ -10,6 +10,9 @@ public sealed record PartitionSpec(TopicPartition Name, IReadOnlyList<BrokerId> 
     /// <summary>The client bytes per second that its leader serves.</summary>
     public long Traffic { get; init; }
 
+    /// <summary>The racks that should lead it, the most preferred first; empty for any rack.</summary>
+    public IReadOnlyList<string> LeaderRacks { get; init; } = [];
+
     /// <summary>The replicas that a running reassignment adds, with the bytes that each already has.</summary>
     public IReadOnlyList<(BrokerId Broker, long Bytes)> Adding { get; init; } = [];
 

@@ -23,6 +23,8 @@ public sealed class PlannedBroker
     /// <summary>Equal for the brokers of one rack.</summary>
     internal int Rack { get; }
 
+    internal string? RackName => _spec.Rack;
+
     public bool IsActive => _spec.Use == BrokerUse.Active;
 
     public bool IsLeaving => _spec.Use == BrokerUse.Leaving;

@@ -33,7 +33,7 @@ public sealed class PlannedPartition
     /// <summary>The preferred leader first. Do not modify the array.</summary>
     public PlannedBroker[] Replicas { get; }
 
-    /// <summary>The first active replica; null if there is none.</summary>
+    /// <summary>The first active replica in the most preferred rack; null if there is none.</summary>
     internal PlannedBroker? Leader { get; set; }
 
     /// <summary>The cause of its first change, which is the most important one; null while it has none.</summary>
@@ -73,6 +73,35 @@ public sealed class PlannedPartition
     /// racks would not do: five replicas survive the loss of any rack as 2+2+1, but not as 3+1+1.
     /// </summary>
     internal int RackGain(PlannedBroker from, PlannedBroker to) => OthersIn(from.Rack, from) - OthersIn(to.Rack, from);
+
+    /// <summary>The position of a broker's rack in the leader racks. Unlisted racks share the last one.</summary>
+    internal int RankOf(PlannedBroker broker)
+    {
+        int rank = 0;
+        while (rank < Spec.LeaderRacks.Count && Spec.LeaderRacks[rank] != broker.RackName)
+            rank++;
+        return rank;
+    }
+
+    /// <summary>Whether the broker's rack is as preferred as that of the leader.</summary>
+    internal bool MayBeLedBy(PlannedBroker broker) => Leader is null || RankOf(broker) <= RankOf(Leader);
+
+    /// <summary>The rank of the leader's rack after a move.</summary>
+    internal int RankAfter(PlannedBroker from, PlannedBroker to)
+    {
+        int best = RankOf(to);
+        foreach (PlannedBroker replica in Replicas)
+            best = best > 0 && replica != from && replica.IsActive ? Math.Min(best, RankOf(replica)) : best;
+        return best;
+    }
+
+    internal PlannedBroker? FindLeader()
+    {
+        PlannedBroker? best = null;
+        foreach (PlannedBroker replica in Replicas)
+            best = replica.IsActive && (best is null || RankOf(replica) < RankOf(best)) ? replica : best;
+        return best;
+    }
 
     private static bool Contains(PlannedBroker[] brokers, PlannedBroker broker)
     {

@@ -68,7 +68,8 @@ public sealed class ReplicaLayout
 
     /// <summary>Whether a replica may move for the sake of balance.</summary>
     internal bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to) =>
-        partition.IsFree && CanMove(partition, from, to, Ceiling);
+        partition.IsFree && CanMove(partition, from, to, Ceiling)
+        && (from != partition.Leader || partition.RankAfter(from, to) <= partition.RankOf(from));
 
     /// <summary>Whether a move keeps the rack spread, and the destination's disk below a ceiling.</summary>
     internal static bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to, double ceiling) =>
@@ -113,7 +114,7 @@ public sealed class ReplicaLayout
     private static void UpdateLeader(PlannedPartition partition)
     {
         CountLead(-1);
-        partition.Leader = Array.Find(partition.Replicas, replica => replica.IsActive);
+        partition.Leader = partition.FindLeader();
         CountLead(1);
 
         void CountLead(int sign)

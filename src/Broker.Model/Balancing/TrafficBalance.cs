@@ -18,7 +18,7 @@ internal sealed class TrafficBalance(ReplicaLayout layout)
     }
 
     private static IEnumerable<PlannedPartition> Transferable(PlannedBroker from, PlannedBroker to) =>
-        from.Partitions.Where(partition => partition.Leader == from && partition.IsFree && partition.IsOn(to));
+        from.Partitions.Where(each => each.Leader == from && each.IsFree && each.IsOn(to) && each.MayBeLedBy(to));
 
     private bool IsNeeded(PlannedBroker from, PlannedBroker to) =>
         from.Traffic - to.Traffic > Tolerance && Math.Max(from.Traffic - _mean, _mean - to.Traffic) > Tolerance;

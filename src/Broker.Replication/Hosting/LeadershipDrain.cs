@@ -10,7 +10,7 @@ namespace Broker.Replication;
 /// <param name="lookAgain">The delay before retrying the groups that no follower could take over.</param>
 internal sealed class LeadershipDrain(
     Func<IEnumerable<Replica>> replicas,
-    Func<IEnumerable<BrokerId>, BrokerId?>? choose,
+    Func<PartitionId, IEnumerable<BrokerId>, BrokerId?>? choose,
     TimeSpan lookAgain,
     TimeProvider time,
     ILogger log)
@@ -46,7 +46,7 @@ internal sealed class LeadershipDrain(
     // Left to itself, every group with equal logs would pick the same broker.
     private async Task TransferAsync(Replica replica, CancellationToken token)
     {
-        BrokerId? next = choose?.Invoke(replica.Status.InSync);
+        BrokerId? next = choose?.Invoke(replica.Id, replica.Status.InSync);
         if (next is null || !await replica.TransferLeadershipAsync(next, token))
             await replica.TransferLeadershipAsync(null, token);
     }

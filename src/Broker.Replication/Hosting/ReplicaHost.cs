@@ -293,6 +293,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// </summary>
     public Func<Func<IEnumerable<BrokerId>, BrokerId?>>? ChooseSuccessors { get; set; }
 
+    /// <summary>Like <see cref="ChooseSuccessors"/>, for a pick that depends on the partition.</summary>
+    public Func<Func<PartitionId, IEnumerable<BrokerId>, BrokerId?>>? ChoosePartitionSuccessors { get; set; }
+
     /// <summary>
     /// Like <see cref="DrainAsync"/>, but skips hibernating groups. No client waits for those, and their elections
     /// would take CPU and disk time from the active groups.
@@ -364,8 +367,12 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
     }
 
-    private LeadershipDrain Drain() =>
-        new(() => Replicas, ChooseSuccessors?.Invoke(), _options.Tick, _environment.Time, _log);
+    private LeadershipDrain Drain() => new(
+        () => Replicas,
+        ChooseSuccessors?.Invoke() is { } choose ? (_, inSync) => choose(inSync) : ChoosePartitionSuccessors?.Invoke(),
+        _options.Tick,
+        _environment.Time,
+        _log);
 
     private FlushPlanner NewPlanner() => new(_environment.Storage.FileSystem, _environment.DataRoot);
 

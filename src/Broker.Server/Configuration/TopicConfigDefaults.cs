@@ -39,7 +39,8 @@ public sealed class TopicConfigDefaults
         InternalTopics.Writable(topic, TopicSettings.From(_values.SetItems(topic.Configs)));
 
     /// <summary>The broker's setting that this topic config falls back to; null if there is none.</summary>
-    public SettingDefinition? Find(string config) => _byConfig.GetValueOrDefault(config).Setting;
+    public SettingDefinition? Find(string config) =>
+        config == LeaderRacks.Config ? TopicDefaultSetting.Racks : _byConfig.GetValueOrDefault(config).Setting;
 
     private static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);
 

@@ -27,6 +27,9 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
         Of("compression.zstd.level", TopicConfigTable.ZstdLevel),
     ];
 
+    /// <summary>Never in a file, because all brokers must agree on it.</summary>
+    public static readonly TopicDefaultSetting Racks = Of(LeaderRacks.Config, LeaderRacks.Config);
+
     public TopicConfigDefinition Config { get; } = config;
 
     public override TopicConfigType Type => Config.Type;

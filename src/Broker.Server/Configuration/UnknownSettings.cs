@@ -12,6 +12,12 @@ internal static partial class UnknownSettings
         string key = Normalize(text.Key);
         if (text.MayBeUnknown && IsHarmless(key, text.Value))
             return null;
+        if (key == LeaderRacks.Config && !text.MayBeUnknown)
+        {
+            return $"{key}: all brokers must agree on it, so remove it from {text.Origin} and run "
+                + $"'broker cluster config -c {key}=RACK,...'.";
+        }
+
         if (Suggestion(text.Key) is { } meant)
             return $"{text.Key}: unknown key in {text.Origin}; did you mean {meant}?";
 

@@ -4,7 +4,7 @@ using Broker.Model;
 namespace Broker.Server.Elections;
 
 /// <summary>
-/// Runs leader elections on request. The preferred leader is a partition's first replica. Thread-safe.
+/// Runs leader elections on request. Thread-safe.
 /// </summary>
 public interface IElections
 {

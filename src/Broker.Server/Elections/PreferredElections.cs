@@ -60,7 +60,7 @@ internal sealed class PreferredElections(
             return ElectionOutcome.UnknownPartition;
 
         leader = view.LeaderOf(topic, id.Index).Leader;
-        preferred = view.Image.PreferredLeader(topic.Partitions[id.Index]);
+        preferred = view.Image.PreferredLeader(topic.Partitions[id.Index], LeaderRacks.Of(view.Image, id.Topic));
         if (leader == preferred)
             return ElectionOutcome.NotNeeded;
         return leader == BrokerId.None || !view.IsAlive(preferred)
@@ -91,8 +91,9 @@ internal sealed class PreferredElections(
     {
         for (int i = 0; i < outcomes.Length; i++)
         {
+            var racks = LeaderRacks.Of(view.Image, partitions[i].Topic);
             bool seen = view.Image.FindPartition(partitions[i]) is { } partition
-                && IsLed(new Handover(partitions[i], view.Image.PreferredLeader(partition)));
+                && IsLed(new Handover(partitions[i], view.Image.PreferredLeader(partition, racks)));
             if (outcomes[i] == ElectionOutcome.Elected && !seen)
                 outcomes[i] = ElectionOutcome.TimedOut;
         }

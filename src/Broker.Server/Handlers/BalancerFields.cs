@@ -27,6 +27,13 @@ internal sealed class BalancerFields(BalancerService balancer, IClusterView clus
                 entry.PartitionIndexes.AddRange(partitions);
             }
 
+            foreach ((string topic, IReadOnlyList<string> racks) in balancer.ListLeaderRacks(call))
+            {
+                Response.TopicLeaderRacks entry = response.LeaderRacks.Add();
+                entry.Name = topic;
+                entry.Racks.AddRange(racks);
+            }
+
             foreach ((BrokerId broker, (int total, int hidden)) in balancer.CountReplicas(call))
                 response.ReplicaCounts.Add(new() { BrokerId = broker, Total = total, Hidden = hidden });
         }

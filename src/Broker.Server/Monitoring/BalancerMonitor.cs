@@ -40,6 +40,9 @@ internal static class BalancerMonitor
                 ? $"the balancer is stuck. {stuck.Message}"
                 : null);
 
+        health.Add(LeaderRackCondition.Kind, Severity.Warning, canSeeTopic =>
+            balancer.Current is null ? null : LeaderRackCondition.Describe(cluster.Image, canSeeTopic));
+
         health.Add("reassignment_blocked", Severity.Warning, blocked.Describe);
 
         // The metadata leader reports it, because a broker in maintenance may be down.

@@ -107,7 +107,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         ConnectedLeaders = new ConnectedLeaderKeeper(
             parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger);
         Leaders = NewLeaders(control, logger);
-        _host.ChooseSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
+        _host.ChoosePartitionSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
         Health.RemoteStorageCondition.Register(parts.Health, options.RemoteStorage.IsEnabled, () => control.View.Image);

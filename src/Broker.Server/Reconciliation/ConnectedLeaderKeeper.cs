@@ -52,7 +52,7 @@ internal sealed class ConnectedLeaderKeeper(
             await Waiting.AllAsync(
                 from replica in some
                 let own = CountLinks(self, replica.Id, links)
-                let next = successors.Take(replica.Status.InSync.Where(
+                let next = successors.Take(replica.Id, replica.Status.InSync.Where(
                     peer => links(self)!.Contains(peer) && CountLinks(peer, replica.Id, links) > own))
                 where next is not null
                 select TransferAsync(replica, next.Value, cancellation));

@@ -67,7 +67,7 @@ internal sealed class PreferredLeaderKeeper(
             successors ??= new LeaderSuccessors(watch.Image, self);
             await Waiting.AllAsync(
                 from replica in some
-                let next = successors.Take(replica.Status.InSync)
+                let next = successors.Take(replica.Id, replica.Status.InSync)
                 where next is not null
                 select replica.TransferLeadershipAsync(next, cancellation));
         }

@@ -71,4 +71,11 @@ internal sealed class BalancerService(
         let pinned = Enumerable.Range(0, topic.Partitions.Count).Where(i => topic.Partitions[i].IsPinned).ToArray()
         where pinned.Length > 0 && authorizer.CanSeeTopic(call, topic.Name)
         select (topic.Name, pinned);
+
+    /// <summary>The topics that have leader racks, among those that the caller may describe.</summary>
+    public IEnumerable<(string Topic, IReadOnlyList<string> Racks)> ListLeaderRacks(CallContext call) =>
+        from topic in cluster.Image.Topics.Values
+        let racks = LeaderRacks.Of(cluster.Image, topic.Configs).Names
+        where racks.Count > 0 && authorizer.CanSeeTopic(call, topic.Name)
+        select (topic.Name, racks);
 }

@@ -25,6 +25,8 @@ internal static class TopicScenarios
         await run.ExpectTopicAsync(name, 3);
         await run.CliAsync($"topic alter {name} -c {Retention}=7200000", Topic(name, AlterConfigs));
         await run.ExpectConfigAsync(ConfigResourceType.Topic, name, Retention, "7200000");
+        await run.CliAsync($"topic alter {name} -c leader.racks=rack-2,rack-1", Topic(name, AlterConfigs));
+        await run.ExpectConfigAsync(ConfigResourceType.Topic, name, "leader.racks", "rack-2,rack-1");
         await run.FillAsync();
         await run.CliAsync($"topic delete-records {name}-0 --before 1", Topic(name, Delete));
         await ExpectAsync(1, () => run.SumOffsetsAsync(name, StartPosition.Earliest));

@@ -79,6 +79,8 @@ internal static class ReplicationFactorPlan
                     !partition.InSync.Contains(broker),
                     layout.Draining.Contains(broker),
                     replicas.Count(other => racks.AreTogether(other, broker)),
+                    layout.LeaderRacks.GetValueOrDefault(topic.Name, []).TakeWhile(
+                        rack => !layout.Brokers.Any(each => each.Id == broker && each.Rack == rack)).Count(),
                     broker != replicas[0],
                     load[broker]));
                 replicas.Remove(dropped);

@@ -44,6 +44,7 @@ internal sealed class ImageLayout(ClusterImage image, IReadOnlyDictionary<Broker
         var spec = new PartitionSpec(new(topic.Name, index), partition.Target, sizes.GetValueOrDefault(id))
         {
             Mobility = MobilityOf(partition),
+            LeaderRacks = LeaderRacks.Of(image, topic.Configs).Names,
             Traffic = Traffic?.GetValueOrDefault(id) ?? 0,
         };
         return partition.Reassignment is null ? spec : spec with

@@ -24,6 +24,7 @@ internal static class LeaderBalance
     private static int Compare(BrokerLoad left, BrokerLoad right, BrokerLoad[] replicas)
     {
         int order = left.Standing.CompareTo(right.Standing);
+        order = order != 0 ? order : left.Rack.LeaderRank.CompareTo(right.Rack.LeaderRank);
         order = order != 0 ? order : left.LeadsInTopic.CompareTo(right.LeadsInTopic);
         order = order != 0 ? order : left.LeadsInAll.CompareTo(right.LeadsInAll);
         order = order != 0 ? order : replicas.Sum(other => left.Followers[other.Index] - right.Followers[other.Index]);
@@ -41,7 +42,8 @@ internal static class LeaderBalance
             {
                 foreach (BrokerLoad next in replicas)
                 {
-                    if (next != from && next.Standing == BrokerStanding.Sound && cameBy.TryAdd(next.Id, replicas))
+                    if (next != from && next.Standing == BrokerStanding.Sound
+                        && next.Rack.LeaderRank <= leader.Rack.LeaderRank && cameBy.TryAdd(next.Id, replicas))
                     {
                         if (next.LeadsInTopic <= from.LeadsInTopic - 2)
                         {

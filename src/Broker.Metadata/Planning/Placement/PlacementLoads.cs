@@ -9,7 +9,7 @@ internal sealed class PlacementLoads
     private readonly SortedDictionary<BrokerId, BrokerLoad> _byId = [];
 
     /// <param name="doubted">Taken only where others don't suffice.</param>
-    public PlacementLoads(ClusterImage image, TopicImage? topic, IReadOnlySet<BrokerId> doubted)
+    public PlacementLoads(ClusterImage image, TopicImage? topic, IReadOnlySet<BrokerId> doubted, LeaderRacks leaders)
     {
         RackMap map = image.Racks;
         var racks = new SortedDictionary<string, RackLoad>(StringComparer.Ordinal);
@@ -18,7 +18,7 @@ internal sealed class PlacementLoads
             string key = map.KeyOf(broker.Id);
             if (!racks.TryGetValue(key, out RackLoad? rack))
             {
-                racks.Add(key, rack = new RackLoad());
+                racks.Add(key, rack = new RackLoad { LeaderRank = leaders.RankOf(broker.Id) });
             }
 
             rack.Brokers++;
@@ -75,6 +75,7 @@ internal sealed class PlacementLoads
     private static int Compare(BrokerLoad left, BrokerLoad right, List<BrokerLoad> taken, bool isLastRound)
     {
         int order = left.Standing.CompareTo(right.Standing);
+        order = order != 0 || taken.Count > 0 ? order : left.Rack.LeaderRank.CompareTo(right.Rack.LeaderRank);
         order = order != 0 ? order : left.Rack.InPartition.CompareTo(right.Rack.InPartition);
         order = order != 0 ? order : left.InTopic.CompareTo(right.InTopic);
         order = order != 0 ? order : PerBroker(left, right).CompareTo(PerBroker(right, left));

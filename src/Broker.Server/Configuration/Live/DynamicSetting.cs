@@ -33,6 +33,9 @@ public sealed class DynamicSetting
     internal DynamicSetting From(int level) =>
         new(Definition, _with) { IsOfCluster = IsOfCluster, RequiredLevel = level };
 
+    /// <summary>The same setting, which cannot be set per broker.</summary>
+    internal DynamicSetting OfCluster() => new(Definition, _with) { IsOfCluster = true, RequiredLevel = RequiredLevel };
+
     /// <summary>A setting that brokers below <see cref="FeatureLevel.ExtendedConfigs"/> ignore.</summary>
     internal static DynamicSetting Extended(
         SettingDefinition setting, Func<BrokerOptions, string, BrokerOptions?> with) =>

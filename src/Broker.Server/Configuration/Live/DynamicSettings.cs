@@ -44,9 +44,10 @@ public static class DynamicSettings
             setting.Apply(options.Topics, text) is { } topics ? options with { Topics = topics } : null)),
     ];
 
-    /// <summary>Never in a file: a leader reads its followers' rates from the metadata.</summary>
-    internal static readonly IReadOnlyList<DynamicSetting> Throttles =
+    /// <summary>Never in a file: other brokers read these from the metadata.</summary>
+    internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
     [
+        StoredOnly(TopicDefaultSetting.Racks).OfCluster().From(FeatureLevel.LeaderRacks),
         Throttle(ReplicationThrottles.LeaderRate, "Bytes per second that this broker's throttled leaders send."),
         Throttle(
             ReplicationThrottles.FollowerRate,
@@ -56,7 +57,7 @@ public static class DynamicSettings
 
     /// <summary>Returns null if the key is unknown or not dynamic.</summary>
     public static DynamicSetting? Find(string key) =>
-        All.Concat(Throttles).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
+        All.Concat(MetadataOnly).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
         ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
 
     /// <summary>Returns null if the key can be changed in this scope, and otherwise the reason.</summary>
@@ -82,7 +83,8 @@ public static class DynamicSettings
 
         string suggestion = NearestName.Suggestion(
             key,
-            Settings.All.Concat(IgnoredSetting.All).Select(one => one.Key).Concat(Throttles.Select(one => one.Key)));
+            Settings.All.Concat(IgnoredSetting.All).Select(one => one.Key)
+                .Concat(MetadataOnly.Select(one => one.Key)));
         return $"There is no broker config '{key}'.{suggestion}";
     }
 

@@ -11,7 +11,7 @@ internal static class BrokerConfigEntries
 {
     private static readonly SettingDefinition[] Definitions =
     [
-        .. Settings.All, .. DynamicSettings.Throttles.Select(throttle => throttle.Definition),
+        .. Settings.All, .. DynamicSettings.MetadataOnly.Select(setting => setting.Definition),
         BalancerSettings.Maintenance.Definition,
     ];
 

@@ -302,7 +302,7 @@ public sealed class BalancedClusterTests
         UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(
             warning => warning.Condition == condition && warning.Cause.Contains(cause, StringComparison.Ordinal)));
 
-    private static async Task UntilAsync(Func<Task<bool>> holds)
+    internal static async Task UntilAsync(Func<Task<bool>> holds)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!await holds())

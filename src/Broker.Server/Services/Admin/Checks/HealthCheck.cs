@@ -74,9 +74,12 @@ internal sealed class HealthCheck(
             ? finding with { Cause = QuarantineMonitor.WithNames(finding.Cause, image, CanSee) }
             : finding;
 
-        string? WithNames(string kind) => kind == UnreplicatedTopics.Condition
-            ? unreplicated.Describe(CanSee)
-            : null;
+        string? WithNames(string kind) => kind switch
+        {
+            UnreplicatedTopics.Condition => unreplicated.Describe(CanSee),
+            LeaderRackCondition.Kind => LeaderRackCondition.Describe(image, CanSee),
+            _ => null,
+        };
     }
 
     private async Task<(List<PartitionFinding> Visible, IEnumerable<Finding> Hidden)> CheckPartitionsAsync(
