@@ -118,6 +118,13 @@ public sealed record ClusterImage
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
+    /// <summary>Cheap if <see cref="Apply(IReadOnlyList{MetadataRecord}, long)"/> made this image.</summary>
+    public ImageTotals Totals =>
+        Counted.Topics == (object)Topics && Counted.Groups == (object)GroupConfigs ? Counted.Sum : ImageTotals.Of(this);
+
+    // A copy that replaces either collection invalidates the totals.
+    private (ImageTotals Sum, object Topics, object Groups) Counted { get; init; }
+
     // For look-ups only: its order is a hash's.
     private ImmutableDictionary<TopicId, string> NamesById { get; init; } = ImmutableDictionary<TopicId, string>.Empty;
 
@@ -196,12 +203,14 @@ public sealed record ClusterImage
         }
 
         ClusterImage image = this;
+        ImageTotals totals = Totals;
         foreach (MetadataRecord record in records)
         {
-            image = image.Apply(record, index);
+            ClusterImage next = image.Apply(record, index);
+            (totals, image) = (totals.Apply(record, image, next), next);
         }
 
-        return image with { Index = index };
+        return image with { Index = index, Counted = (totals, image.Topics, image.GroupConfigs) };
     }
 
     /// <summary>Makes the image that a snapshot described.</summary>

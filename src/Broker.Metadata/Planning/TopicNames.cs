@@ -5,6 +5,9 @@ public static class TopicNames
 {
     public const int MaxLength = 249;
 
+    internal static readonly IEqualityComparer<string> AsMetrics = EqualityComparer<string>.Create(
+        (left, right) => Fold(left!) == Fold(right!), name => Fold(name).GetHashCode(StringComparison.Ordinal));
+
     /// <summary>Null if the name is allowed, else why not.</summary>
     public static Refusal? Check(string name) => name switch
     {
@@ -25,10 +28,7 @@ public static class TopicNames
             return null;
         }
 
-        string folded = Fold(name);
-        string? other = image.Topics.Keys.FirstOrDefault(
-            existing => existing != name && existing.Length == name.Length && Fold(existing) == folded);
-        return other is null
+        return !image.Totals.Names.TryGetValue(name, out string? other) || other == name
             ? null
             : Refuse($"Topic '{name}' collides with topic '{other}': metric names do not distinguish '.' from '_'. "
                 + "Choose another name.");

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Budgets;
+using static Broker.Metadata.ImageSizes;
 using static Broker.Server.Budgets.StateBudget;
 
 namespace Broker.Server.Controller;
@@ -13,17 +14,13 @@ namespace Broker.Server.Controller;
 internal sealed class MetadataBudget(StateBudgets budgets)
 {
     private const int ReplicaBytes = 16 << 10;
-    private const int EntryBytes = 256;
-    private const int ConfigBytes = 96;
-
-    /// <summary>Includes a few configs, so that retention can be changed while the budget is full.</summary>
-    private const int MinTopicBytes = 1536;
+    private const int EntryBytes = ImageSizes.Entry;
 
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>
     public void Measure(ClusterImage image, BrokerId self)
     {
-        budgets.Replicas.Add(null, ReplicasOf(image.Topics.Values).GetValueOrDefault(self) - budgets.Replicas.Used);
-        budgets.Metadata.Add(null, MetadataOf(image).Sum(entry => entry.Bytes) - budgets.Metadata.Used);
+        budgets.Replicas.Add(null, ReplicasOf(image.Totals.Placements).GetValueOrDefault(self) - budgets.Replicas.Used);
+        budgets.Metadata.Add(null, image.Totals.Bytes - budgets.Metadata.Used);
         budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
     }
 
@@ -35,14 +32,14 @@ internal sealed class MetadataBudget(StateBudgets budgets)
             string? refusal = record switch
             {
                 TopicCreated topic when !InternalTopics.IsInternal(topic.Name) =>
-                    AdmitPartitions(topic.Name, topic.Partitions, TopicOf(topic.Name, topic.Configs)),
+                    AdmitPartitions(topic.Name, topic.Partitions, OfTopic(topic.Name, topic.Configs)),
                 PartitionsAdded added when image.FindTopic(added.Topic) is { } topic =>
                     AdmitPartitions(topic.Name, added.Partitions, 0),
                 TopicConfigsChanged changed when image.FindTopic(changed.Topic) is { } topic => AdmitMetadata(
-                    topic.Name, TopicOf(topic.Name, changed.Configs) - TopicOf(topic.Name, topic.Configs), true),
+                    topic.Name, OfTopic(topic.Name, changed.Configs) - OfTopic(topic.Name, topic.Configs), true),
                 GroupConfigsChanged { Group: var group } changed => AdmitMetadata(
                     group,
-                    GroupOf(group, changed.Configs) - GroupOf(group, image.ConfigsOfGroup(group)),
+                    OfGroup(group, changed.Configs) - OfGroup(group, image.ConfigsOfGroup(group)),
                     image.GroupConfigs.ContainsKey(group)),
                 AccessChanged changed => AdmitAccess(image.Access, image.Access.Apply(changed)),
                 _ => null,
@@ -61,7 +58,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         {
             string owner = FairShare.OwnerOf(name);
             return growth <= 0 ? null : budgets.Metadata.AdmitMeasured(
-                owner, growth, isExisting, MetadataOf(image).Sum(entry => entry.Bytes),
+                owner, growth, isExisting, image.Totals.Bytes,
                 () => ByOwner(MetadataOf(image)).GetValueOrDefault(owner));
         }
     }
@@ -69,33 +66,22 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     private static Dictionary<string, long> ByOwner(IEnumerable<(string Name, long Bytes)> entries) => entries
         .AggregateBy(entry => FairShare.OwnerOf(entry.Name), 0L, (sum, entry) => sum + entry.Bytes).ToDictionary();
 
-    private static Dictionary<BrokerId, long> ReplicasOf(IEnumerable<TopicImage> topics)
+    private static Dictionary<BrokerId, long> ReplicasOf(
+        IEnumerable<KeyValuePair<ImmutableArray<BrokerId>, int>> placements)
     {
         Dictionary<BrokerId, long> bytes = [];
-        foreach (TopicImage topic in topics)
+        foreach ((ImmutableArray<BrokerId> replicas, int partitions) in placements)
         {
-            for (int index = 0; index < topic.Partitions.Count; index++)
-            {
-                foreach (BrokerId broker in topic.Partitions[index].Replicas)
-                    bytes[broker] = bytes.GetValueOrDefault(broker) + ReplicaBytes;
-            }
+            foreach (BrokerId broker in replicas)
+                bytes[broker] = bytes.GetValueOrDefault(broker) + ((long)partitions * ReplicaBytes);
         }
 
         return bytes;
     }
 
     private static IEnumerable<(string Name, long Bytes)> MetadataOf(ClusterImage image) => image.Topics.Values
-        .Select(topic => (topic.Name, TopicOf(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
-        .Concat(image.GroupConfigs.Select(group => (group.Key, GroupOf(group.Key, group.Value))));
-
-    private static long TopicOf(string name, IReadOnlyDictionary<string, string> configs) =>
-        Math.Max(MinTopicBytes, (2 * EntryBytes) + SizeOf(name) + ConfigsOf(configs));
-
-    private static long GroupOf(string id, IReadOnlyDictionary<string, string> configs) =>
-        configs.Count == 0 ? 0 : EntryBytes + SizeOf(id) + ConfigsOf(configs);
-
-    private static long ConfigsOf(IReadOnlyDictionary<string, string> configs) =>
-        configs.Count == 0 ? 0 : configs.Sum(config => ConfigBytes + SizeOf(config.Key) + SizeOf(config.Value));
+        .Select(topic => (topic.Name, OfTopic(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
+        .Concat(image.GroupConfigs.Select(group => (group.Key, OfGroup(group.Key, group.Value))));
 
     // An ACL is also in the authorizer's index. A credential includes a usual salt, so a new password adds nothing.
     private static IEnumerable<(string Name, long Bytes)> AccessOf(AccessRules access) =>
@@ -124,9 +110,10 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     private string? AdmitReplicas(ClusterImage image, string topic, IEnumerable<BrokerId> added)
     {
         string owner = FairShare.OwnerOf(topic);
-        Dictionary<BrokerId, long> used = ReplicasOf(image.Topics.Values);
+        Dictionary<BrokerId, long> used = ReplicasOf(image.Totals.Placements);
         var held = new Lazy<Dictionary<BrokerId, long>>(
-            () => ReplicasOf(image.Topics.Values.Where(each => FairShare.OwnerOf(each.Name) == owner)));
+            () => ReplicasOf(image.Topics.Values.Where(each => FairShare.OwnerOf(each.Name) == owner)
+                .SelectMany(each => each.Partitions, (_, partition) => KeyValuePair.Create(partition.Replicas, 1))));
         return added.CountBy(broker => broker)
             .Select(each => budgets.Replicas.AdmitMeasured(
                 owner, (long)each.Value * ReplicaBytes, isExisting: false, used.GetValueOrDefault(each.Key),

@@ -10,6 +10,8 @@ namespace Broker.Server.Controller;
 internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMetadataSubscriber
 {
     private readonly Pulse _changes = new();
+    private readonly Lock _gate = new();
+    private readonly TopicChanges _topics = new();
     private volatile ClusterImage _image = ClusterImage.Empty;
     private long _topology;
 
@@ -37,6 +39,15 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     public MetadataLeadership Leadership => log.Leadership;
 
     public void Begin() => log.Subscribe(this);
+
+    /// <summary>
+    /// The image, and the topics that changed since the last call; null if any may have. Only the reconciler calls it.
+    /// </summary>
+    public (ClusterImage Image, IReadOnlySet<TopicId>? Topics) TakeChanges()
+    {
+        lock (_gate)
+            return (_image, _topics.Take());
+    }
 
     /// <summary>Makes waiters check their conditions again, after a change outside the image.</summary>
     public void Nudge() => _changes.Fire();
@@ -82,7 +93,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     void IMetadataSubscriber.Loaded(ClusterImage image)
     {
-        Publish(image, topology: true);
+        Publish(image, records: null);
         foreach (TopicImage topic in image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Count; i++)
@@ -93,9 +104,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     void IMetadataSubscriber.Applied(ClusterImage image, IReadOnlyList<MetadataRecord> records)
     {
         ClusterImage before = _image;
-        Publish(image, records.Any(record =>
-            record is TopicCreated or TopicDeleted or PartitionsAdded or PartitionsReassigned
-                or TopicRestoreChanged or ReassignmentsFinished or TopicConfigsChanged or BrokerConfigsChanged));
+        Publish(image, records);
         foreach (TopicDeleted deleted in records.OfType<TopicDeleted>())
         {
             if (before.FindTopic(deleted.Topic) is { } topic)
@@ -108,11 +117,15 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     void IMetadataSubscriber.LeadershipChanged(MetadataLeadership leadership) => Tell();
 
-    private void Publish(ClusterImage image, bool topology)
+    private void Publish(ClusterImage image, IReadOnlyList<MetadataRecord>? records)
     {
-        _image = image;
-        if (topology)
-            Interlocked.Increment(ref _topology);
+        lock (_gate)
+        {
+            _image = image;
+            if (_topics.Add(records))
+                Interlocked.Increment(ref _topology);
+        }
+
         Tell();
     }
 

@@ -84,6 +84,9 @@ internal sealed class ReassignmentKeeper(
 
     private IEnumerable<PartitionId> Moving(ClusterImage image)
     {
+        if (image.Totals.Reassignments == 0)
+            yield break;
+
         foreach (TopicImage topic in image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Count; i++)

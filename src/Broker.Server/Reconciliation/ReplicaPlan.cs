@@ -18,16 +18,20 @@ internal sealed record ReplicaPlan(
     IReadOnlyList<PartitionId> SetAside)
 {
     /// <param name="here">Running or on disk.</param>
+    /// <param name="topics">Limits the plan, and then <paramref name="here"/> must be limited likewise.</param>
     public static ReplicaPlan Make(
         ClusterImage image,
         BrokerId self,
         TopicConfigDefaults defaults,
         IReadOnlySet<PartitionId> running,
-        IEnumerable<PartitionId> here)
+        IEnumerable<PartitionId> here,
+        IReadOnlySet<TopicId>? topics = null)
     {
         List<ReplicaAssignment> start = [], keep = [];
         HashSet<PartitionId> assigned = [];
-        foreach (TopicImage topic in image.Topics.Values)
+        IEnumerable<TopicImage>? limited =
+            topics?.Select(image.FindTopic).OfType<TopicImage>().OrderBy(topic => topic.Name, StringComparer.Ordinal);
+        foreach (TopicImage topic in limited ?? image.Topics.Values)
         {
             TopicSettings settings = defaults.SettingsOf(topic);
             for (int i = 0; i < topic.Partitions.Count; i++)

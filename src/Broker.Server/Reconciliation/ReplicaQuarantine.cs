@@ -93,13 +93,10 @@ internal sealed class ReplicaQuarantine(TimeProvider time)
     }
 
     /// <summary>Forgets the replicas that were deleted or reassigned.</summary>
-    public void Retain(IEnumerable<PartitionId> assigned)
+    public void Retain(Predicate<PartitionId> isAssigned)
     {
         lock (_gate)
-        {
-            if (_entries.Count > 0)
-                _entries.Keys.Except(assigned).ToList().ForEach(id => _entries.Remove(id));
-        }
+            _entries.Keys.Where(id => !isAssigned(id)).ToList().ForEach(id => _entries.Remove(id));
     }
 
     private TimeSpan? WaitOf(Entry entry) => entry.Failures > MaxAttempts

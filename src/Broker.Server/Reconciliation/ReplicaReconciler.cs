@@ -11,7 +11,7 @@ namespace Broker.Server.Reconciliation;
 
 /// <summary>
 /// Starts and stops local replicas to match the image, whenever topics or partitions change. Runs one pass at a time,
-/// and retries failures.
+/// and retries failures. While nothing has failed, a pass looks only at the topics that changed.
 /// </summary>
 internal sealed class ReplicaReconciler(
     BrokerId self,
@@ -36,6 +36,9 @@ internal sealed class ReplicaReconciler(
 
     /// <summary>The deleted topics whose votes have been dropped.</summary>
     private ImmutableDictionary<TopicId, long>? _forgotten;
+
+    /// <summary>The image whose replicas are exactly those that run and are on disk; null after a failure.</summary>
+    private ClusterImage? _matched;
 
     /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
@@ -67,7 +70,10 @@ internal sealed class ReplicaReconciler(
         while (true)
         {
             long seen = watch.Topology;
-            bool done = await ReconcileAsync(watch.Image, cancellation);
+            (ClusterImage image, IReadOnlySet<TopicId>? changed) = watch.TakeChanges();
+            bool needsFullPass = _matched is null || HasDamaged || Quarantine.Current().Length > 0;
+            bool done = await ReconcileAsync(image, needsFullPass ? null : changed, cancellation);
+            _matched = done ? image : null;
             replicas.CompleteStartup();
             if (done)
                 _settled.TrySetResult();
@@ -81,12 +87,14 @@ internal sealed class ReplicaReconciler(
         }
     }
 
-    private async Task<bool> ReconcileAsync(ClusterImage image, CancellationToken cancellation)
+    /// <param name="topics">Null for all.</param>
+    private async Task<bool> ReconcileAsync(
+        ClusterImage image, IReadOnlySet<TopicId>? topics, CancellationToken cancellation)
     {
-        bool closed = await CloseForReopeningAsync(image);
-        IReadOnlySet<PartitionId> running = partitions.Ids();
-        ReplicaPlan plan = ReplicaPlan.Make(
-            image, self, defaults(image), running, replicas.OnDisk().Concat(running));
+        bool closed = topics is not null || await CloseForReopeningAsync(image);
+        IReadOnlySet<PartitionId> running = topics?.SelectMany(RunningOf).ToHashSet() ?? partitions.Ids();
+        IEnumerable<PartitionId> here = topics is null ? replicas.OnDisk().Concat(running) : running;
+        ReplicaPlan plan = ReplicaPlan.Make(image, self, defaults(image), running, here, topics);
         foreach (ReplicaAssignment kept in plan.Keep)
             partitions.Update(kept.Id, kept.Settings);
 
@@ -97,10 +105,14 @@ internal sealed class ReplicaReconciler(
             _forgotten = image.DeletedTopics;
         }
 
-        Quarantine.Retain(plan.Keep.Concat(plan.Start).Select(each => each.Id));
+        Quarantine.Retain(id => image.FindPartition(id)?.Replicas.Contains(self) == true);
         ReplicaAssignment[] due = [.. plan.Start.Where(each => Quarantine.TryBeginOpening(each.Id))];
         return await StartAsync(due, cancellation) && done;
     }
+
+    private IEnumerable<PartitionId> RunningOf(TopicId topic) =>
+        Enumerable.Range(0, _matched!.FindTopic(topic)?.Partitions.Count ?? 0)
+            .Select(index => new PartitionId(topic, index)).Where(id => partitions.Find(id) is not null);
 
     // A closed replica is assigned but not running, so the same pass starts it again.
     private async Task<bool> CloseForReopeningAsync(ClusterImage image)

@@ -35,6 +35,19 @@ public sealed class TopicConfigTests
     });
 
     [Fact]
+    public void The_reconciler_gets_all_topics_once_and_then_only_the_changed_ones() => OneThread.Run(async () =>
+    {
+        await CreateAsync("unchanged");
+        TopicImage topic = await CreateAsync("t");
+        MetadataWatch watch = Bench.WatchOf(new BrokerId(1));
+        Assert.Null(watch.TakeChanges().Topics);
+
+        await AlterAsync(1, validateOnly: false, Wish(topic, "retention.ms", "5"));
+        Assert.Equal(topic.Id, Assert.Single(watch.TakeChanges().Topics!));
+        Assert.Empty(watch.TakeChanges().Topics!);
+    });
+
+    [Fact]
     public void A_wish_that_is_only_to_be_judged_changes_nothing() => OneThread.Run(async () =>
     {
         TopicImage topic = await CreateAsync("t");

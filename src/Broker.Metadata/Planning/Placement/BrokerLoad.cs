@@ -37,11 +37,11 @@ internal sealed class BrokerLoad(BrokerRegistration broker, RackLoad rack, bool 
     /// <summary>The same over all topics.</summary>
     public int LeadsInAll { get; set; }
 
-    public void CountFollowers(IEnumerable<BrokerLoad> replicas)
+    public void CountFollowers(IEnumerable<BrokerLoad> replicas, int partitions = 1)
     {
         foreach (BrokerLoad follower in replicas.Where(replica => replica != this))
         {
-            Followers[follower.Index]++;
+            Followers[follower.Index] += partitions;
         }
     }
 }

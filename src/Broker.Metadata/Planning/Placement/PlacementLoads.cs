@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Model;
 
 namespace Broker.Metadata;
@@ -27,9 +28,14 @@ internal sealed class PlacementLoads
         }
 
         _brokers = [.. _byId.Values];
-        foreach (TopicImage existing in image.Topics.Values)
+        foreach ((ImmutableArray<BrokerId> replicas, int partitions) in image.Totals.Placements)
         {
-            Count(existing, existing.Id == topic?.Id);
+            Count(replicas, partitions);
+        }
+
+        if (topic is not null)
+        {
+            CountOwn(topic);
         }
     }
 
@@ -61,12 +67,12 @@ internal sealed class PlacementLoads
         return [.. taken];
     }
 
-    private static void Share(BrokerLoad next, List<BrokerLoad> replicas)
+    private static void Share(BrokerLoad next, List<BrokerLoad> replicas, int partitions = 1)
     {
         foreach (BrokerLoad other in replicas)
         {
-            next.Shared[other.Index]++;
-            other.Shared[next.Index]++;
+            next.Shared[other.Index] += partitions;
+            other.Shared[next.Index] += partitions;
         }
 
         replicas.Add(next);
@@ -88,38 +94,36 @@ internal sealed class PlacementLoads
     // Fractions compared without division: a/b < c/d as a*d < c*b.
     private static long PerBroker(BrokerLoad mine, BrokerLoad other) => (long)mine.Rack.InTopic * other.Rack.Brokers;
 
-    private void Count(TopicImage topic, bool same)
+    private void Count(ImmutableArray<BrokerId> placement, int partitions)
     {
         List<BrokerLoad> replicas = [];
-        foreach (PartitionImage partition in topic.Partitions)
+        foreach (BrokerId id in placement)
         {
-            replicas.Clear();
-            for (int i = 0; i < partition.Replicas.Length; i++)
+            if (_byId.TryGetValue(id, out BrokerLoad? broker))
             {
-                if (_byId.TryGetValue(partition.Replicas[i], out BrokerLoad? broker))
-                {
-                    Add(broker, same, leads: i == 0);
-                    Share(broker, replicas);
-                }
+                broker.InAll += partitions;
+                broker.LeadsInAll += id == placement[0] ? partitions : 0;
+                Share(broker, replicas, partitions);
             }
+        }
 
-            if (replicas is [var first, var second, ..])
-            {
-                first.Seconds[second.Index]++;
-                first.CountFollowers(replicas);
-            }
+        if (replicas is [var first, var second, ..])
+        {
+            first.Seconds[second.Index] += partitions;
+            first.CountFollowers(replicas, partitions);
         }
     }
 
-    private static void Add(BrokerLoad broker, bool same, bool leads)
+    private void CountOwn(TopicImage topic)
     {
-        broker.InAll++;
-        broker.LeadsInAll += leads ? 1 : 0;
-        if (same)
+        foreach (PartitionImage partition in topic.Partitions)
         {
-            broker.InTopic++;
-            broker.Rack.InTopic++;
-            broker.LeadsInTopic += leads ? 1 : 0;
+            foreach (BrokerLoad broker in partition.Replicas.Where(_byId.ContainsKey).Select(id => _byId[id]))
+            {
+                broker.InTopic++;
+                broker.Rack.InTopic++;
+                broker.LeadsInTopic += broker.Id == partition.Replicas[0] ? 1 : 0;
+            }
         }
     }
 }

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using Broker.Model;
+
+namespace Broker.Metadata;
+
+/// <summary>
+/// Sums over all topics and groups. Each record updates them, so that a decision costs what it changes and not what
+/// the cluster contains. They are derived, and never stored. Immutable.
+/// </summary>
+public sealed record ImageTotals
+{
+    private static readonly ImageTotals Zero = new();
+
+    private ImageTotals()
+    {
+    }
+
+    /// <summary>The number of partitions with each replica list. For sums only: its order is a hash's.</summary>
+    public ImmutableDictionary<ImmutableArray<BrokerId>, int> Placements { get; private init; } =
+        ImmutableDictionary.Create<ImmutableArray<BrokerId>, int>(EqualityComparer<ImmutableArray<BrokerId>>.Create(
+            (left, right) => left.SequenceEqual(right), list => list.Aggregate(0, HashCode.Combine)));
+
+    /// <summary>The partitions that are being reassigned.</summary>
+    public int Reassignments { get; private init; }
+
+    /// <summary>The <see cref="ImageSizes"/> of all topics, partitions and group configs.</summary>
+    public long Bytes { get; private init; }
+
+    /// <summary>The topic names, compared as metric names are.</summary>
+    internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
+
+    internal static ImageTotals Of(ClusterImage image) => image.Topics.Values
+        .Aggregate(Zero, (totals, topic) => totals.Add(topic, 1))
+        .AddBytes(image.GroupConfigs.Sum(group => ImageSizes.OfGroup(group.Key, group.Value)));
+
+    /// <summary>The totals after a record. These must be the totals of <paramref name="before"/>.</summary>
+    internal ImageTotals Apply(MetadataRecord record, ClusterImage before, ClusterImage after)
+    {
+        return record switch
+        {
+            TopicCreated created => Add(after.Topics[created.Name], 1),
+            TopicDeleted deleted => Add(before.FindTopic(deleted.Topic)!, -1),
+            PartitionsAdded added => Add(after.FindTopic(added.Topic)!.Partitions.Skip(added.First), 1),
+            PartitionsReassigned moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
+            ReassignmentsFinished moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
+            TopicConfigsChanged changed when before.FindTopic(changed.Topic) is { Name: var name } topic =>
+                AddBytes(ImageSizes.OfTopic(name, changed.Configs) - ImageSizes.OfTopic(name, topic.Configs)),
+            GroupConfigsChanged { Group: var id } changed =>
+                AddBytes(ImageSizes.OfGroup(id, changed.Configs) - ImageSizes.OfGroup(id, before.ConfigsOfGroup(id))),
+            LeadershipReported or PartitionsPinned => this,
+            _ => before.Topics == after.Topics && before.GroupConfigs == after.GroupConfigs ? this : Of(after),
+        };
+
+        ImageTotals Replace(IEnumerable<(TopicId Topic, int Index)> moved)
+        {
+            PartitionId[] ids = [.. moved.Distinct().Select(each => new PartitionId(each.Topic, each.Index))];
+            return Add(ids.Select(before.FindPartition).OfType<PartitionImage>(), -1)
+                .Add(ids.Select(after.FindPartition).OfType<PartitionImage>(), 1);
+        }
+    }
+
+    private ImageTotals AddBytes(long bytes) => this with { Bytes = Bytes + bytes };
+
+    private ImageTotals Add(TopicImage topic, int sign) =>
+        Add(topic.Partitions, sign).AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs)) with
+        {
+            Names = sign > 0 ? Names.Add(topic.Name) : Names.Remove(topic.Name),
+        };
+
+    private ImageTotals Add(IEnumerable<PartitionImage> partitions, int sign)
+    {
+        var placements = Placements.ToBuilder();
+        (int reassignments, long bytes) = (Reassignments, Bytes);
+        foreach (PartitionImage partition in partitions)
+        {
+            if ((placements[partition.Replicas] = placements.GetValueOrDefault(partition.Replicas) + sign) == 0)
+                placements.Remove(partition.Replicas);
+            reassignments += partition.Reassignment is null ? 0 : sign;
+            bytes += sign * ImageSizes.Entry;
+        }
+
+        return this with { Placements = placements.ToImmutable(), Reassignments = reassignments, Bytes = bytes };
+    }
+}

@@ -1,0 +1,42 @@
+using FsCheck.Xunit;
+using Xunit;
+
+namespace Broker.Metadata.Tests;
+
+public sealed class ImageTotalsTests
+{
+    [Property(MaxTest = 100)]
+    public void Updated_totals_equal_a_recount((byte, byte, byte)[] script)
+    {
+        ClusterImage image = Cluster.OfSize(0);
+        foreach ((long Index, byte[] Bytes) entry in ScriptedCluster.Run(script).Entries)
+            AssertRecounted(image = ScriptedCluster.Replay(image, [entry]));
+    }
+
+    [Fact]
+    public void Configs_count_until_they_are_removed_and_a_modified_copy_is_recounted()
+    {
+        ClusterImage image = Cluster.OfSize(3);
+        image = image.Then(Cluster.Create(image, Cluster.Wish("a.b", 5)));
+        var large = image.ConfigsOfGroup("g").Add("key", new string('x', 2000));
+        foreach (var configs in new[] { large, large.Clear() })
+        {
+            image = image.Then(
+                new TopicConfigsChanged(Cluster.Topic(1), configs), new GroupConfigsChanged("g", configs));
+            AssertRecounted(image);
+        }
+
+        Assert.Equal(1536 + (5 * 256), image.Totals.Bytes);
+        Assert.Empty((image with { Topics = image.Topics.Clear() }).Totals.Placements);
+    }
+
+    private static void AssertRecounted(ClusterImage image)
+    {
+        Assert.Same(image.Totals, image.Totals);
+        Assert.Equal(Describe(ImageTotals.Of(image)), Describe(image.Totals));
+    }
+
+    private static IEnumerable<string> Describe(ImageTotals totals) => totals.Placements
+        .Select(each => $"{string.Join(',', each.Key)}: {each.Value}").Concat(totals.Names)
+        .Append($"{totals.Bytes} bytes, {totals.Reassignments} moves").Order(StringComparer.Ordinal);
+}
