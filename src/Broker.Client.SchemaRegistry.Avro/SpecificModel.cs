@@ -11,7 +11,7 @@ namespace Broker.Client.SchemaRegistry.Avro;
 internal sealed class SpecificModel(Schema root, Type rootType) : AvroModel
 {
     private readonly ConcurrentDictionary<Schema, Type> _classes = new(ReferenceEqualityComparer.Instance);
-    private readonly SpecificDefaultWriter _writer = new(root);
+    private readonly WholeRecordWriter _writer = new(root);
 
     public override DefaultWriter WriterFor(Schema schema) => _writer;
 

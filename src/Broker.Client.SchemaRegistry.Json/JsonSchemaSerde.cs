@@ -18,12 +18,13 @@ internal sealed class JsonSchemaSerde<T>(
     public async ValueTask SerializeAsync(
         T value, IBufferWriter<byte> output, SerdeContext context, CancellationToken token)
     {
-        byte[] payload = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        ArrayBufferWriter<byte> payload = new();
+        _json.Serialize(value, payload);
         var target = await _schemas.ForWritingAsync(context, _local, token).ConfigureAwait(false);
-        if (target.Parsed!.Validate(payload) is { } error)
-            throw new InvalidDataException($"the {typeof(T).Name} does not match schema {target.Id}: {error}");
+        if (target.Parsed!.Validate(payload.WrittenSpan) is { } error)
+            throw new InvalidDataException($"the {value?.GetType().Name} does not match schema {target.Id}: {error}");
         SchemaIdPrefix.Write(target.Id, output);
-        output.Write(payload);
+        output.Write(payload.WrittenSpan);
     }
 
     public ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, SerdeContext context, CancellationToken token)

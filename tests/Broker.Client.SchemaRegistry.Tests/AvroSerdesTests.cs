@@ -22,6 +22,32 @@ public sealed class AvroSerdesTests : SerdeTest
         """;
 
     [Fact]
+    public async Task A_subclass_is_refused_if_the_schema_lacks_its_data()
+    {
+        var serde = AvroSerdes.Specific<Crate>(Registry);
+        Assert.Equal(await WriteAsync(serde, new Crate()), await WriteAsync(serde, new PlainCrate()));
+
+        foreach (Crate crate in (Crate[])[new ColdCrate(), new() { Parts = { ["a"] = new ColdCrate() } }])
+        {
+            Exception error = await Assert.ThrowsAnyAsync<Exception>(() => WriteAsync(serde, crate));
+            Assert.Contains("would lose 'Degrees'", error.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_nested_generic_record_is_refused_if_it_has_more_fields_than_declared()
+    {
+        const string Inner = """{"type":"record","name":"In","fields":[]}""";
+        GenericRecord wider = new((RecordSchema)Schema.Parse(Inner.Replace("[]", """[{"name":"a","type":"int"}]""")));
+        GenericRecord outer = new((RecordSchema)Schema.Parse(
+            $$"""{"type":"record","name":"Out","fields":[{"name":"in","type":{{Inner}} }]}"""));
+        wider.Add("a", 1);
+        outer.Add("in", wider);
+
+        await Assert.ThrowsAnyAsync<AvroException>(() => WriteAsync(AvroSerdes.Generic(Registry), outer));
+    }
+
+    [Fact]
     public async Task Every_type_has_the_bytes_of_Apache_Avro_and_is_read_back()
     {
         GenericRecord record = Sample();
@@ -250,8 +276,15 @@ public sealed class AvroSerdesTests : SerdeTest
         _ => $"{value.GetType().Name} {value}",
     };
 
+    private sealed class PlainCrate : Crate;
+
+    private sealed class ColdCrate : Crate
+    {
+        public int Degrees { get; set; }
+    }
+
     /// <summary>As <c>avrogen</c> writes a class.</summary>
-    private sealed class Crate : ISpecificRecord
+    private class Crate : ISpecificRecord
     {
         private static readonly Schema Definition = Schema.Parse("""
             {"type":"record","name":"Crate","namespace":"Broker.Client.SchemaRegistry.Tests","fields":[

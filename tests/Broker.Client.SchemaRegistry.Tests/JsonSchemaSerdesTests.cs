@@ -53,7 +53,20 @@ public sealed class JsonSchemaSerdesTests : SerdeTest
         await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(serde, [.. "[1,2,3]"u8]));
     }
 
-    private sealed record Order(string Id, int Count);
+    [Fact]
+    public async Task A_subclass_is_sent_whole_if_the_schema_allows_its_members()
+    {
+        Rush rush = new("a", 1, 2);
+        byte[] sent = await WriteAsync(JsonSchemaSerdes.For<Order>(Registry, new(SchemaType.Json, "{}")), rush);
+
+        Assert.Equal(rush, await ReadAsync(JsonSchemaSerdes.For<Rush>(Registry), sent));
+        await Assert.ThrowsAsync<InvalidDataException>(
+            () => WriteAsync(JsonSchemaSerdes.For<Order>(Registry), rush, isKey: true));
+    }
+
+    private record Order(string Id, int Count);
+
+    private sealed record Rush(string Id, int Count, int Hours) : Order(Id, Count);
 
     private sealed record OrderWithNote(string Id, int Count, string? Note = null);
 }

@@ -85,12 +85,7 @@ public static class Serdes
 
     /// <summary>Lenient JSON with source-generated metadata, which works under Native AOT.</summary>
     public static ISerde<T> Json<T>(JsonTypeInfo<T> type) => Create<T>(
-        (value, output) =>
-        {
-            JsonWriterOptions format = new() { Encoder = type.Options.Encoder, Indented = type.Options.WriteIndented };
-            using Utf8JsonWriter writer = new(output, format);
-            JsonSerializer.Serialize(writer, value, type);
-        },
+        new WholeJsonWriter<T>(type).Write,
         data => JsonSerializer.Deserialize(data.StartsWith(Encoding.UTF8.Preamble) ? data[3..] : data, type)!);
 
     /// <summary>Lenient JSON by reflection. The default options are <see cref="JsonSerializerOptions.Web"/>.</summary>
@@ -109,8 +104,9 @@ public static class Serdes
         // Records come from other programs; this limits their nesting depth.
         if (options.Security == MessagePackSecurity.TrustedData)
             options = options.WithSecurity(MessagePackSecurity.UntrustedData);
+        MessagePackSerializerOptions writing = options.WithResolver(new WholeValueResolver(options.Resolver));
         return Create<T>(
-            (value, output) => MessagePackSerializer.Serialize(output, value, options),
+            (value, output) => MessagePackSerializer.Serialize(output, value, writing),
             data => MessagePackSerializer.Deserialize<T>(data.ToArray(), options));
     }
 

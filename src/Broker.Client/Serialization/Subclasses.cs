@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
+using MessagePack;
+
+namespace Broker.Client.Serialization;
+
+/// <summary>Finds the classes that lose data if they are serialized as their declared type. Thread-safe.</summary>
+internal sealed class Subclasses(Func<MemberInfo, bool> isSerialized)
+{
+    private const BindingFlags Own =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private readonly ConcurrentDictionary<(Type Declared, Type Actual), bool> _known = [];
+
+    public static Subclasses ForJson() => new(member =>
+        (IsPublic(member) || member.IsDefined(typeof(JsonIncludeAttribute)))
+        && member.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always });
+
+    public static Subclasses ForMessagePack() => new(member =>
+        (IsPublic(member) || member.IsDefined(typeof(KeyAttribute)) || member.IsDefined(typeof(DataMemberAttribute)))
+        && !member.IsDefined(typeof(IgnoreMemberAttribute)) && !member.IsDefined(typeof(IgnoreDataMemberAttribute)));
+
+    /// <summary>Native AOT may have removed the evidence, so there every subclass counts as adding data.</summary>
+    public bool AddsData(Type declared, Type actual) => declared != actual
+        && (!RuntimeFeature.IsDynamicCodeSupported
+            || _known.GetOrAdd((declared, actual), static (key, self) => self.Inspect(key.Declared, key.Actual), this));
+
+    private static bool IsPublic(MemberInfo member) =>
+        member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true };
+
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that was trimmed holds no data.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed holds no data.")]
+    private bool Inspect(Type declared, Type actual)
+    {
+        Type[] contracts = declared.IsInterface ? [declared, .. declared.GetInterfaces()] : [declared];
+        HashSet<string> written = [.. contracts.SelectMany(type => type.GetProperties()).Select(each => each.Name)];
+        List<MemberInfo> added = [];
+        for (Type? type = actual; type is not null && type != declared; type = type.BaseType)
+        {
+            // The members of a generated proxy, such as Entity Framework's, are not the application's data.
+            if (!type.Assembly.IsDynamic)
+                added.AddRange([.. type.GetFields(Own), .. type.GetProperties(Own)]);
+        }
+
+        return added.Exists(member => member is FieldInfo)
+            && added.Exists(member => isSerialized(member) && !written.Contains(member.Name));
+    }
+}

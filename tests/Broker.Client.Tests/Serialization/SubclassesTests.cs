@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using MessagePack;
+using MessagePack.Resolvers;
+using Xunit;
+
+namespace Broker.Client.Tests.Serialization;
+
+public sealed partial class SubclassesTests
+{
+    private const string Whole = "{'hours':2,'id':1}";
+
+    private static readonly Rush Urgent = new(1, 2);
+
+    [Union(0, typeof(Order))]
+    public interface IEvent;
+
+    public interface IHidden
+    {
+        int Code { get; }
+    }
+
+    [Fact]
+    public void Json_has_the_members_of_the_run_time_class_at_any_depth()
+    {
+        Check<Order>(Urgent, Whole);
+        Check<IEvent>(Urgent, Whole);
+        Check<object>(Urgent, Whole);
+        Check<Order>(new Marked(1), "{'id':1}");
+        Check<Order[]>([new(0), Urgent, new Gift(3, "x")], $"[{{'id':0}},{Whole},{{'note':'x','id':3}}]");
+        Check<object>(new Box<Order>(Urgent), $"{{'data':{Whole}}}");
+        Check(new Dictionary<string, Box<IEvent>> { ["k"] = new(Urgent) }, $"{{'k':{{'data':{Whole}}}}}");
+        Check<Shape>(new Circle(Urgent), $"{{'$type':'circle','order':{Whole}}}");
+        Assert.Equal(Whole, Json(Serdes.StrictJson(OrderJson.Default.Order), Urgent));
+        Assert.Equal("{'id':1}", Json(Serdes.Json(OrderJson.Default.Order), new Marked(1)));
+        Assert.Equal("{'Id':1}", Json(Serdes.Json(WriteOnly.Default.Order), new(1)));
+
+        static void Check<T>(T value, string expected) => Assert.All(
+            [Serdes.Json<T>(), Serdes.StrictJson<T>()],
+            serde => Assert.Equal((expected, expected), (Json(serde, value), Json(serde, value))));
+    }
+
+    [Fact]
+    public void Json_fails_if_it_cannot_write_the_whole_value_for_a_reader_of_the_declared_type()
+    {
+        JsonSerializerOptions closed = new() { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+        AssertRefused(Serdes.Json(OrderJson.Default.Order), new Gift(1, "x"));
+        AssertRefused(Serdes.StrictJson(OrderJson.Default.OrderArray), [new Gift(1, "x")]);
+        AssertRefused(Serdes.Json(WriteOnly.Default.Order), Urgent);
+        AssertRefused(Serdes.Json<Order>(closed), Urgent);
+        AssertRefused(Serdes.Json<IHidden>(), new Gift(1, "x"));
+    }
+
+    [Fact]
+    public void MessagePack_fails_only_where_it_would_lose_data()
+    {
+        MessagePackSerializerOptions options = ContractlessStandardResolver.Options;
+        AssertRefused(Serdes.MessagePack<Order>(options), Urgent);
+        AssertRefused(Serdes.MessagePack<Order>(ContractlessStandardResolverAllowPrivate.Options), Urgent);
+        AssertRefused(Serdes.MessagePack<Box<List<Order>>>(options), new([Urgent]));
+        AssertRefused(Serdes.MessagePack<IEvent>(options), new Marked(1));
+        AssertUnchanged<Order>(new Marked(1), options);
+        AssertUnchanged<IEvent>(new Order(1), options);
+        AssertUnchanged<object>(Urgent, options);
+        AssertUnchanged<IList<Order>>([new(1)], options);
+        AssertUnchanged<IHidden>(new Gift(1, "x"), TypelessContractlessStandardResolver.Options);
+
+        static void AssertUnchanged<T>(T value, MessagePackSerializerOptions options) => Assert.Equal(
+            MessagePackSerializer.Serialize(value, options, TestContext.Current.CancellationToken),
+            Bytes(Serdes.MessagePack<T>(options), value));
+    }
+
+    private static void AssertRefused<T>(ISerde<T> serde, T value) => Assert.Contains(
+        "would lose data", Assert.ThrowsAny<Exception>(() => Bytes(serde, value)).ToString(), StringComparison.Ordinal);
+
+    private static string Json<T>(ISerde<T> serde, T value) =>
+        Encoding.UTF8.GetString(Bytes(serde, value)).Replace('"', '\'');
+
+    private static byte[] Bytes<T>(ISerde<T> serde, T value)
+    {
+        ArrayBufferWriter<byte> output = new();
+        serde.Serialize(value, output);
+        return output.WrittenSpan.ToArray();
+    }
+
+    public record Order(int Id) : IEvent;
+
+    public sealed record Rush(int Id, int Hours) : Order(Id);
+
+    public sealed record Marked(int Id) : Order(Id);
+
+    public sealed record Gift(int Id, string Note) : Order(Id), IHidden
+    {
+        int IHidden.Code => Id;
+    }
+
+    public sealed record Box<T>(T Data);
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    public abstract record Shape;
+
+    public sealed record Circle(Order Order) : Shape;
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(Order[]))]
+    [JsonSerializable(typeof(Rush))]
+    internal sealed partial class OrderJson : JsonSerializerContext;
+
+    [JsonSerializable(typeof(Order), GenerationMode = JsonSourceGenerationMode.Serialization)]
+    internal sealed partial class WriteOnly : JsonSerializerContext;
+}
