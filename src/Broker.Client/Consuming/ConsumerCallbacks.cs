@@ -45,8 +45,8 @@ public static class ConsumerCallbacks
         RunAsync(consumer, consumer.ReadBatchesAsync, handle, batch => batch.FirstPositions(), retry, token);
 
     /// <summary>
-    /// Waits for one batch, calls <paramref name="handle"/> once, and commits if it returns. If it throws, the next
-    /// read starts with the same records. The consumer needs a group id.
+    /// Waits for one batch, calls <paramref name="handle"/> once, and commits if it returns. If it throws or is
+    /// cancelled, the next read starts with the same records. The consumer needs a group id.
     /// </summary>
     /// <returns>The number of records; 0 only if the consumer was disposed meanwhile.</returns>
     /// <exception cref="RequestException">A partition can't be read, or the commit failed.</exception>
@@ -63,6 +63,7 @@ public static class ConsumerCallbacks
             try
             {
                 await handle(batch, token).ConfigureAwait(false);
+                token.ThrowIfCancellationRequested();
             }
             catch
             {
@@ -105,6 +106,8 @@ public static class ConsumerCallbacks
                 try
                 {
                     await handle(item, token).ConfigureAwait(false);
+                    if (retry.RedeliverCancelled)
+                        token.ThrowIfCancellationRequested();
                 }
                 catch (Exception e)
                 {

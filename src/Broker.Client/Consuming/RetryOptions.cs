@@ -18,6 +18,12 @@ public sealed record RetryOptions
     /// <summary>Return false to throw an exception without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
+    /// <summary>
+    /// Whether a callback that returns after its token was cancelled leaves its records unprocessed. Set it if the
+    /// callback catches the cancellation. Default false: returning always marks them as processed.
+    /// </summary>
+    public bool RedeliverCancelled { get; init; }
+
     internal TimeSpan PauseAfter(int attempt) => TimeSpan.FromSeconds(Math.Min(
         RetryBackoff.TotalSeconds * Math.Pow(2, attempt - 1) * (1 + (Random.Shared.NextDouble() / 5)),
         Math.Max(RetryBackoff.TotalSeconds, RetryBackoffMax.TotalSeconds)));

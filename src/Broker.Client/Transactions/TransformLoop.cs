@@ -56,6 +56,9 @@ internal sealed class TransformLoop<TKey, TValue>(
             TimeSpan timeout = Min(
                 TransactionSession.TimeoutOf(transaction), _control?.Settings.MaxProcessingTime ?? TimeSpan.MaxValue);
             await TransformAsync(batch, group, timeout, token).ConfigureAwait(false);
+
+            // The last call may have caught the cancellation, and returned with its work unfinished.
+            token.ThrowIfCancellationRequested();
             await transaction.CommitAsync(token).ConfigureAwait(false);
         }
         catch (RequestException e)

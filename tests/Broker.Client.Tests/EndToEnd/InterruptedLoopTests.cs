@@ -193,6 +193,31 @@ public sealed class InterruptedLoopTests(SharedCluster shared) : ClusterTest(sha
         Assert.Equal(Numbers(0, 2), await TakeAsync(consumer, 2));
     }
 
+    [Theory]
+    [InlineData("default", 1)]
+    [InlineData("record", 0)]
+    [InlineData("batches", 0)]
+    [InlineData("next batch", 0)]
+    [InlineData("transform", 0)]
+    public async Task A_callback_that_returns_after_its_cancellation_can_leave_its_record(string kind, int next)
+    {
+        await using var consumer = await SubscribeAsync(InGroup with { AutoCommit = false, MaxBatchRecords = 1 });
+        await using var producer = Client.CreateProducer<string, int>(new() { TransactionalId = Topic });
+        using CancellationTokenSource stop = new();
+        RetryOptions retry = new() { RedeliverCancelled = true };
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => kind switch
+        {
+            "default" => consumer.ConsumeAsync((_, _) => stop.CancelAsync(), stop.Token),
+            "record" => consumer.ConsumeAsync((_, _) => stop.CancelAsync(), retry, stop.Token),
+            "batches" => consumer.ConsumeBatchesAsync((_, _) => stop.CancelAsync(), retry, stop.Token),
+            "next batch" => consumer.ConsumeNextBatchAsync((_, _) => stop.CancelAsync(), stop.Token),
+            _ => consumer.TransformAsync(producer, (_, _) => new(stop.CancelAsync()), stop.Token),
+        });
+
+        Assert.Equal(Numbers(next, 1), await TakeAsync(consumer, 1));
+    }
+
     private async Task<IBrokerConsumer<string, int>> SubscribeAsync(ConsumerOptions options)
     {
         await FillAsync(1, 20);
