@@ -40,6 +40,9 @@ public sealed partial record HandlerOptions
     /// <summary>Return false to fail the record without retrying. Default: retry all.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
+    /// <summary>Pauses the handler while all of its calls fail, instead of failing records. Default: none.</summary>
+    public CircuitBreakerOptions? CircuitBreaker { get; init; }
+
     /// <summary>
     /// The topic that receives failed records; not one that the handler reads. Without it, a failed record blocks its
     /// key and its partition's commits, and is retried indefinitely if its error is retriable.
@@ -102,6 +105,7 @@ public sealed partial record HandlerOptions
         Require(StuckAfter is { Ticks: > 0, Days: 0 }, "StuckAfter must be a positive hh:mm:ss below a day");
         Require(CallTimeout is null or { Ticks: > 0, Days: 0 }, "CallTimeout must be a positive hh:mm:ss below a day");
         Require(StalledAfter is null or { Ticks: > 0 }, "StalledAfter must be a positive hh:mm:ss");
+        CircuitBreaker?.Validate(Require);
         Require((uint)(ReservedConcurrency ?? 0) < MaxConcurrency, "ReservedConcurrency must be 0 to MaxConcurrency-1");
         Require(topics.Length > 0, "name at least one topic");
         Require(!topics.Contains(DeadLetterTopic), "DeadLetterTopic must not be a topic that the handler reads");

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Broker.Client.Hosting.Processing;
+using Broker.Client.Telemetry;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Broker.Client.Hosting;
@@ -10,6 +11,7 @@ public sealed class HandlerRoutes<TKey>
     private readonly BrokerBuilder _broker;
     private readonly Dictionary<string, Func<IServiceProvider, IHandlerBinding>> _routes = [];
     private readonly List<Type> _handlers = [];
+    private readonly List<string> _classes = [];
     private readonly string _group;
     private string _header = MessageTypes.Header;
     private bool _ignoresOthers;
@@ -26,7 +28,12 @@ public sealed class HandlerRoutes<TKey>
         string? messageType = null)
         where THandler : class, IRecordHandler<TKey, TValue>
     {
-        messageType ??= typeof(TValue).Name;
+        if (messageType is null)
+        {
+            messageType = MessageClasses.NameOf(typeof(TValue));
+            _classes.Add(messageType);
+        }
+
         if (!_routes.TryAdd(messageType, provider => _broker.BindRecords<TKey, TValue, THandler>(provider, _group)))
             throw new ArgumentException($"handler '{_group}': '{messageType}' has a handler; use another group");
         _broker.Services.TryAddScoped<THandler>();
@@ -42,13 +49,24 @@ public sealed class HandlerRoutes<TKey>
         return this;
     }
 
-    /// <summary>Skips records of other types, which otherwise fail. A record without a type always fails.</summary>
+    /// <summary>
+    /// Skips records of other types, which otherwise fail. They are counted, and each type is logged once. A record
+    /// without a type always fails.
+    /// </summary>
     public HandlerRoutes<TKey> IgnoreOthers()
     {
         _ignoresOthers = true;
         return this;
     }
 
-    internal IHandlerBinding Bind(IServiceProvider provider) => new RoutedBinding(
-        _header, _routes.ToDictionary(each => each.Key, each => each.Value(provider)), _ignoresOthers);
+    internal IHandlerBinding Bind(IServiceProvider provider)
+    {
+        var loggers = provider.Get<ClientOptions>(_broker.Name).LoggerFactory;
+        SkippedTypes? skipped =
+            _ignoresOthers ? new(_group, GuardedLogger.Create(loggers, HandlerTelemetry.LogCategory)) : null;
+        return new RoutedBinding(_header, _routes.ToDictionary(each => each.Key, each => each.Value(provider)), skipped)
+        {
+            ByClassName = _classes.Distinct().ToLookup(MessageClasses.WithoutArguments),
+        };
+    }
 }

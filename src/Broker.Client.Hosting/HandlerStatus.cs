@@ -31,6 +31,9 @@ internal sealed class HandlerStatus(string group, string[] topics)
     /// <summary>Describes the calls that stop all progress, or returns null.</summary>
     public Func<string?>? Stall { get; set; }
 
+    /// <summary>Describes an open circuit or a high rate of failed calls, or returns null.</summary>
+    public Func<string?>? Outage { get; set; }
+
     /// <summary>Descriptions of current failures, by the record or service that has them.</summary>
     public ConcurrentDictionary<object, string> Failures { get; } = [];
 
@@ -61,9 +64,10 @@ internal sealed class HandlerStatus(string group, string[] topics)
     {
         IEnumerable<string> stuck = Stuck.Where(each => !Failures.ContainsKey(each.Key)).Select(each => each.Value)
             .Order(StringComparer.Ordinal).Take(MaxStuckRecordsShown);
+        IEnumerable<string> warnings = Outage?.Invoke() is { } outage ? stuck.Prepend(outage) : stuck;
         return (Consumer as ConsumerControl)?.OutOfRangeWithin(ResetReportTime) is { } reset
-            ? stuck.Append($"{reset.Partition} offset {reset.Offset} was not in the log, so unread records may have "
+            ? warnings.Append($"{reset.Partition} offset {reset.Offset} was not in the log, so unread records may have "
                 + "been deleted; raise the topic's retention or add instances")
-            : stuck;
+            : warnings;
     }
 }

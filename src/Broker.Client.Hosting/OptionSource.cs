@@ -42,6 +42,7 @@ internal sealed record OptionSource(
     [DynamicDependency(Bound, typeof(ConsumerOptions))]
     [DynamicDependency(Bound, typeof(HandlerOptions))]
     [DynamicDependency(Bound, typeof(QueueHandlerOptions))]
+    [DynamicDependency(Bound, typeof(CircuitBreakerOptions))]
     [DynamicDependency(Bound, typeof(QueueConsumerOptions))]
     public static OptionSource From(IConfiguration section)
     {
@@ -58,7 +59,7 @@ internal sealed record OptionSource(
                     extensions.Add((name, defaults.GetType()));
                 return Bind(section.GetSection(name), defaults);
             },
-            Queue = group => Bind<QueueHandlerOptions>(section.GetSection($"Queues:{group}"), new()),
+            Queue = BindQueue,
         };
 
         void Check(ILogger log)
@@ -105,7 +106,7 @@ internal sealed record OptionSource(
             ClientOptions options = Bind<ClientOptions>(own, new() { BootstrapServers = [] }, PathOf(section));
 
             // The binder ignores an empty object, but "Tls": {} must not connect in plaintext.
-            if (section.GetChildren().Any(child => child.Key.Equals("Tls", StringComparison.OrdinalIgnoreCase)))
+            if (HasKey(section, "Tls"))
                 options = options with { Tls = options.Tls ?? new() };
             return options.BootstrapServers is { Count: > 0 } ? options : throw new InvalidOperationException(
                 $"{section.GetSection(Servers).Path} is not configured; set it to a list of host:port");
@@ -115,9 +116,24 @@ internal sealed record OptionSource(
         {
             ConsumerOptions shared = Bind<ConsumerOptions>(section.GetSection("Consumer"), new());
             HandlerOptions defaults = new() { Consumer = shared with { GroupId = group } };
-            return Bind(section.GetSection($"Handlers:{group}"), defaults);
+            IConfiguration own = section.GetSection($"Handlers:{group}");
+            HandlerOptions options = Bind(own, defaults);
+            return options with { CircuitBreaker = options.CircuitBreaker ?? EmptyBreakerIn(own) };
+        }
+
+        QueueHandlerOptions BindQueue(string group)
+        {
+            IConfiguration own = section.GetSection($"Queues:{group}");
+            QueueHandlerOptions options = Bind<QueueHandlerOptions>(own, new());
+            return options with { CircuitBreaker = options.CircuitBreaker ?? EmptyBreakerIn(own) };
         }
     }
+
+    private static CircuitBreakerOptions? EmptyBreakerIn(IConfiguration handler) =>
+        HasKey(handler, nameof(HandlerOptions.CircuitBreaker)) ? new() : null;
+
+    private static bool HasKey(IConfiguration section, string key) =>
+        section.GetChildren().Any(child => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase));
 
     private static string AddressOf(IConfigurationSection entry) => entry.Value
         ?? (entry["Host"] is { } host && host.Contains(':') ? $"[{host}]" : entry["Host"]) + $":{entry["Port"]}";

@@ -12,6 +12,9 @@ public sealed record QueueHandlerOptions
     /// <summary>Return false to reject the record after an exception. Default: every exception releases it.</summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
+    /// <summary>Pauses the handler while all of its calls fail, instead of failing records. Default: none.</summary>
+    public CircuitBreakerOptions? CircuitBreaker { get; init; }
+
     /// <summary>
     /// How long a record's lock is renewed while its handler runs. At least 1 ms and below 24 days; default 1 h.
     /// </summary>
@@ -64,6 +67,7 @@ public sealed record QueueHandlerOptions
         Require(DrainTimeout is { Ticks: >= 0, Days: 0 }, "DrainTimeout must be an hh:mm:ss below a day");
         Require(CallTimeout is null or { Ticks: > 0, Days: 0 }, "CallTimeout must be a positive hh:mm:ss below a day");
         Require(StalledAfter is null or { Ticks: > 0 }, "StalledAfter must be a positive hh:mm:ss");
+        CircuitBreaker?.Validate(Require);
         return this with
         {
             StalledAfter = StalledAfter ?? MaxProcessingTime,

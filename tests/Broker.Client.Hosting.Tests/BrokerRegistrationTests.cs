@@ -31,6 +31,20 @@ public sealed class BrokerRegistrationTests
     }
 
     [Fact]
+    public void An_empty_section_enables_a_circuit_breaker()
+    {
+        OptionSource source = OptionSource.From(new ConfigurationBuilder().AddJsonStream(new MemoryStream([.. """
+            {"Handlers": {"a": {"CircuitBreaker": {}}},
+             "Queues": {"a": {"CircuitBreaker": {}}, "b": {"CircuitBreaker": {"FailureThreshold": 2}}}}
+            """u8])).Build());
+
+        Assert.Equal(new(), source.Handler("a").CircuitBreaker);
+        Assert.Equal(new(), source.Queue("a").CircuitBreaker);
+        Assert.Equal(new() { FailureThreshold = 2 }, source.Queue("b").CircuitBreaker);
+        Assert.Null(source.Handler("b").CircuitBreaker);
+    }
+
+    [Fact]
     public void Security_options_bind_and_an_empty_tls_section_enables_tls()
     {
         ClientOptions secure = OptionSource.From(Section(
@@ -56,6 +70,7 @@ public sealed class BrokerRegistrationTests
         await CheckAsync("Producer:Linger=5", "'Broker:Producer:Linger' is '5', which means 5 days");
         await CheckAsync("Handlers:pay:Concurrency=2", "'Concurrency'");
         await CheckAsync("Handlers:pay:MaxConcurrency=0", "MaxConcurrency must");
+        await CheckAsync("Handlers:pay:CircuitBreaker:BreakDuration=5", "CircuitBreaker.BreakDuration must");
         await CheckAsync("Handlers:pay:RateLimit=NaN", "RateLimit must");
         await CheckAsync("Handlers:pay:RetryBackoff=200", "hh:mm:ss");
         await CheckAsync("Handlers:pay:DeadLetterTopic=in", "DeadLetterTopic must not");

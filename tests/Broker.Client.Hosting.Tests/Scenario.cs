@@ -12,7 +12,7 @@ internal delegate Task Handle(ConsumedRecord<string, int> record, CancellationTo
 /// <summary>A cluster with the topics "in" and "dead", and hosts that read "in" as the group "workers".</summary>
 internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
 {
-    private readonly List<IHost> _hosts = [];
+    private readonly ConcurrentQueue<IHost> _hosts = [];
 
     public static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -58,6 +58,17 @@ internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
     public static ProducerRecord<string, int> Output(int value, bool isValid) =>
         new("dead", "k", value) { Headers = isValid ? [] : [new("broker-delay-ms", [.. "soon"u8])] };
 
+    public static HandlerOptions Quick(HandlerOptions options)
+    {
+        TimeSpan quick = TimeSpan.FromMilliseconds(20);
+        return options with
+        {
+            RetryBackoff = quick / 4,
+            RetryBackoffMax = quick,
+            Consumer = options.Consumer with { AutoCommitInterval = quick, HeartbeatInterval = quick * 5 },
+        };
+    }
+
     public async Task SendAsync(int first, int count, int keys = int.MaxValue, int? partition = null)
     {
         await using var producer = Client.CreateProducer<string, int>();
@@ -70,19 +81,17 @@ internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped(_ => new Handler(this, handle));
         builder.Services.AddHealthChecks().AddBroker(timeout: TimeSpan.FromSeconds(1));
-        TimeSpan quick = TimeSpan.FromMilliseconds(20);
-        builder.Services.AddBroker(cluster.BootstrapServers).AddHandler<string, int, Handler>(
-            "in",
-            "workers",
-            _ => options with
-            {
-                RetryBackoff = quick / 4,
-                RetryBackoffMax = quick,
-                Consumer = options.Consumer with { AutoCommitInterval = quick, HeartbeatInterval = quick * 5 },
-            });
-        _hosts.Add(builder.Build());
-        await _hosts[^1].StartAsync(Token);
-        return _hosts[^1];
+        builder.Services.AddBroker(cluster.BootstrapServers)
+            .AddHandler<string, int, Handler>("in", "workers", _ => Quick(options));
+        return await StartHostAsync(builder);
+    }
+
+    public async Task<IHost> StartHostAsync(HostApplicationBuilder builder)
+    {
+        IHost host = builder.Build();
+        _hosts.Enqueue(host);
+        await host.StartAsync(Token);
+        return host;
     }
 
     public async Task<long> CommittedAsync()
@@ -107,8 +116,7 @@ internal sealed class Scenario(TestCluster cluster) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (IHost host in _hosts)
-            await ((IAsyncDisposable)host).DisposeAsync();
+        await Task.WhenAll(_hosts.Select(host => ((IAsyncDisposable)host).DisposeAsync().AsTask()));
         await Client.DisposeAsync();
         await cluster.DisposeAsync();
     }

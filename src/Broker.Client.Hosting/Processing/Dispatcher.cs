@@ -21,6 +21,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
     private readonly HashSet<PartitionWindow> _parked = [];
     private long _sequence;
 
+    public CircuitBreaker? Breaker { get; init; }
+
     private CallSlots Calls => field ??= new(options, _windows.Values, clock);
 
     public string? DescribeStall()
@@ -72,6 +74,7 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         while (true)
         {
             await _ready.Reader.WaitToReadAsync(token).ConfigureAwait(false);
+            CallPermit permit = Breaker is null ? default : await Breaker.EnterAsync(null, token).ConfigureAwait(false);
             await _slots.WaitAsync(token).ConfigureAwait(false);
 
             // A record that must wait does not use up the rate.
@@ -79,9 +82,13 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
             if (isReady)
                 await processor.Rate.WaitAsync(token).ConfigureAwait(false);
             if (isReady && StartNext() is { } record)
-                _ = Task.Run(() => ProcessAsync(processor, record), CancellationToken.None);
-            else
-                _slots.Release();
+            {
+                _ = Task.Run(() => ProcessAsync(processor, record, permit), CancellationToken.None);
+                continue;
+            }
+
+            _slots.Release();
+            Breaker?.Return(permit);
         }
     }
 
@@ -95,6 +102,8 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
             _failing.Add(record.Window);
             record.HasFailed = record.IsSuspended = true;
             Change(record.Window, -1);
+            if (Breaker is { IsOpen: true })
+                RequeueDeferred(_failing);
         }
 
         _slots.Release();
@@ -239,9 +248,9 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
         _parked.RemoveWhere(static each => each.Parked.Count == 0);
     }
 
-    private async Task ProcessAsync(RecordProcessor processor, PendingRecord record)
+    private async Task ProcessAsync(RecordProcessor processor, PendingRecord record, CallPermit permit)
     {
-        Task<int> processing = processor.ProcessAsync(BatchFrom(record, processor.MaxBatchRecords), this);
+        Task<int> processing = processor.ProcessAsync(BatchFrom(record, processor.MaxBatchRecords), permit, this);
         await ((Task)processing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         int processed = processing.IsCompletedSuccessfully ? await processing.ConfigureAwait(false) : 0;
         lock (_lock)
@@ -261,15 +270,22 @@ internal sealed class Dispatcher(ConsumerControl consumer, HandlerOptions option
 
     /// <summary>
     /// Limits failing records, so that an outage of the handler's database does not use up the attempts of the whole
-    /// buffer. A partition without failures is never throttled.
+    /// buffer. A partition without failures is never throttled. An open circuit takes over this job, and needs
+    /// untried records for its probes.
     /// </summary>
-    private bool IsThrottled(PartitionWindow window) => window.Failing * _failing.Count >= options.MaxConcurrency;
+    private bool IsThrottled(PartitionWindow window) =>
+        Breaker is not { IsOpen: true } && window.Failing * _failing.Count >= options.MaxConcurrency;
 
     private void EndFailure(PartitionWindow window)
     {
         if (--window.Failing == 0)
             _failing.Remove(window);
-        foreach (PartitionWindow freed in _failing.Append(window).Where(each => !IsThrottled(each)))
+        RequeueDeferred(_failing.Append(window));
+    }
+
+    private void RequeueDeferred(IEnumerable<PartitionWindow> windows)
+    {
+        foreach (PartitionWindow freed in windows.Where(each => !IsThrottled(each)))
         {
             freed.Deferred.ForEach(record => _ready.Writer.TryWrite(record));
             freed.Deferred.Clear();

@@ -74,6 +74,7 @@ internal sealed class HandlerService(
             CloseTimeout = TimeSpan.Zero,
         });
         RecordProcessor processor = new(options, binding, scopes, deadLetters, status, _clock, _log);
+        status.Outage = processor.DescribeOutage;
         try
         {
             // A fenced static member stops the host: joining again would fence its replacement.
@@ -94,7 +95,7 @@ internal sealed class HandlerService(
         var consumer = client.CreateConsumer<byte[], byte[]>(options.Consumer);
         var control = (ConsumerControl)consumer;
         control.SkipCompleted();
-        Dispatcher dispatcher = new(control, options, _clock);
+        Dispatcher dispatcher = new(control, options, _clock) { Breaker = processor.Breaker };
         consumer.Rebalance = new()
         {
             OnAssigned = (partitions, _) => dispatcher.AssignAsync(partitions),

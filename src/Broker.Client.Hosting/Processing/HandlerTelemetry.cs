@@ -20,6 +20,9 @@ internal static partial class HandlerTelemetry
     public static Counter<long> DeadLetters { get; } =
         Meter.CreateCounter<long>("broker.client.dead_letters", "{message}", "Records written to a dead-letter topic");
 
+    public static Counter<long> Skipped { get; } =
+        Meter.CreateCounter<long>("broker.client.skipped", "{message}", "Records whose message type has no handler");
+
     public static TagList Tags(string group, PendingRecord record, Exception? error) =>
         Tags(group, record.Raw.Partition.Topic, error);
 
@@ -68,6 +71,15 @@ internal static partial class HandlerTelemetry
 
     [LoggerMessage(22, LogLevel.Information, "Group {Group}: safe defaults were not applied: {Reason}")]
     public static partial void GroupNotConfigured(this ILogger log, string group, string reason);
+
+    [LoggerMessage(40, LogLevel.Error, "Group {Group}: circuit breaker opened; calls pause until a probe succeeds")]
+    public static partial void CircuitOpened(this ILogger log, Exception error, string group);
+
+    [LoggerMessage(41, LogLevel.Information, "Group {Group}: circuit breaker closed; calls resume")]
+    public static partial void CircuitClosed(this ILogger log, string group);
+
+    [LoggerMessage(42, LogLevel.Warning, "Group {Group}: skipping type '{Type}', which has no handler, from {Record}")]
+    public static partial void TypeSkipped(this ILogger log, string group, string type, string record);
 
     [LoggerMessage(7, LogLevel.Error, "Group {Group}: rejecting {Partition} offset {Offset}")]
     public static partial void Rejected(

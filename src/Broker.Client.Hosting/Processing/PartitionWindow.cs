@@ -172,6 +172,8 @@ internal sealed class PendingRecord(ConsumedRecord<byte[], byte[]> raw, Partitio
 {
     public ConsumedRecord<byte[], byte[]> Raw { get; } = raw;
 
+    public RecordId Id => new(Raw.Partition, Raw.Offset);
+
     public PartitionWindow Window => window;
 
     /// <summary>The order of reading, across partitions.</summary>

@@ -30,6 +30,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private readonly TimeProvider _clock = clientOptions.Clock;
     private readonly TimedCalls _calls = new(options.CallTimeout, clientOptions.Clock);
     private readonly ILogger _log = GuardedLogger.Create(clientOptions.LoggerFactory, HandlerTelemetry.LogCategory);
+    private readonly RecentCalls _recent = new(clientOptions.Clock);
+    private JobGate? _gate;
     private CancellationToken _hostStopping;
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
@@ -54,6 +56,9 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         status.IsQueueMember = () => consumer.IsMember;
         status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
         status.Stall = DescribeStall;
+        if (options.CircuitBreaker is { } breaker)
+            _gate = new(new(breaker, Group, _clock, _log), options.MaxConcurrency, _clock);
+        status.Outage = () => _gate?.Breaker.Describe() ?? _recent.Describe();
         await base.StartAsync(token).ConfigureAwait(false);
     }
 
@@ -87,7 +92,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         Task first = await Task.WhenAny([.. loops, Task.Delay(Timeout.Infinite, stopping)]).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
 
-        Task drained = Task.WhenAll(loops);
+        Task drained = DrainAsync(loops);
         await drained.WaitAsync(options.DrainTimeout, _clock, _abort.Token).ConfigureAwait(Quietly);
         if (!drained.IsCompleted)
             _log.DrainIncomplete(Group);
@@ -95,6 +100,12 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         await consumer.DisposeAsync().ConfigureAwait(false);
         if (first.IsFaulted)
             await first.ConfigureAwait(false);
+    }
+
+    private async Task DrainAsync(Task[] loops)
+    {
+        await Task.WhenAll(loops).ConfigureAwait(Quietly);
+        await (_gate?.WhenDetachedEndAsync() ?? Task.CompletedTask).ConfigureAwait(Quietly);
     }
 
     private async Task ConfigureGroupAsync(CancellationToken stopping)
@@ -155,7 +166,31 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
     }
 
-    private async Task ProcessAsync(QueueRecord<TKey, TValue> record, CancellationToken stopping)
+    private Task ProcessAsync(QueueRecord<TKey, TValue> record, CancellationToken stopping) =>
+        _gate?.RunAsync(detach => ProcessAsync(record, _gate, detach, stopping)) ?? RunAsync(record, default, stopping);
+
+    private async Task ProcessAsync(
+        QueueRecord<TKey, TValue> record, JobGate gate, TaskCompletionSource detach, CancellationToken stopping)
+    {
+        var job = (RecordLock)record.Lock;
+        bool isReleaseFree = consumer.HasDeadLetterTopic is not null;
+        while (await gate.EnterAsync(IdOf(record), job, isReleaseFree, detach, stopping).ConfigureAwait(false)
+            is { } permit)
+        {
+            try
+            {
+                if (!await RunAsync(record, permit, stopping).ConfigureAwait(false))
+                    return;
+            }
+            finally
+            {
+                gate.Exit(permit);
+            }
+        }
+    }
+
+    /// <summary>Returns true if the record is still locked, and must wait for the circuit breaker.</summary>
+    private async Task<bool> RunAsync(QueueRecord<TKey, TValue> record, CallPermit permit, CancellationToken stopping)
     {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(record.Lock.Lost, _abort.Token);
         ITimer watchdog =
@@ -165,8 +200,10 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             // A handler that ignores its token would otherwise occupy its loop unnoticed.
             using var lost = record.Lock.Lost.Register(
                 () => status.Stuck[record] = $"{NameOf(record)} is still running after its lock ended");
-            while (await AttemptAsync(record, cancel.Token).ConfigureAwait(false) is { } kept)
+            while (await AttemptAsync(record, permit, cancel.Token).ConfigureAwait(false) is var (kept, isExcused))
             {
+                if (isExcused)
+                    return true;
                 string reason = SerdeUnavailableException.IsCauseOf(kept)
                     ? "a serde is unavailable"
                     : "its group has no dead-letter topic";
@@ -176,6 +213,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 if (stopping.IsCancellationRequested || cancel.IsCancellationRequested)
                     break;
             }
+
+            return false;
         }
         finally
         {
@@ -196,10 +235,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         _log.Stuck(Group, NameOf(record), options.StuckAfter);
     }
 
+    private static RecordId IdOf(QueueRecord<TKey, TValue> record) => new(record.Partition, record.Offset);
+
     private static string NameOf(QueueRecord<TKey, TValue> record) => $"{record.Partition} offset {record.Offset}";
 
     /// <summary>Returns the error if the record stays locked: the group would discard it, or it is blameless.</summary>
-    private async Task<Exception?> AttemptAsync(QueueRecord<TKey, TValue> record, CancellationToken token)
+    private async Task<(Exception Error, bool IsExcused)?> AttemptAsync(
+        QueueRecord<TKey, TValue> record, CallPermit permit, CancellationToken token)
     {
         long started = _clock.GetTimestamp();
         Exception? error = record.Error ?? await CallAsync(record, token).ConfigureAwait(false);
@@ -216,6 +258,14 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             bool isOutage = SerdeUnavailableException.IsCauseOf(error);
             bool retries =
                 isOutage || (record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error)));
+            if (!isOutage && !token.IsCancellationRequested)
+            {
+                _recent.Add(IdOf(record), error);
+                bool isExcused = retries && _gate?.Breaker.Failed(permit, IdOf(record), error) == true;
+                if (isExcused && !record.Lock.IsAcknowledged)
+                    return (error, true);
+            }
+
             bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)
                 && !record.Lock.IsAcknowledged;
             outcome = retries ? AckType.Release : AckType.Reject;
@@ -224,8 +274,14 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             else
                 _log.Rejected(error, Group, record.Partition, record.Offset);
             if (keeps)
-                return error;
+                return (error, false);
             record.Lock.SetError($"{error.GetType().FullName}: {error.Message}");
+        }
+        else if (record.Lock is not RecordLock { Type: AckType.Release or AckType.Reject })
+        {
+            _recent.Add(IdOf(record), null);
+            if (!record.Record.IsTombstone)
+                _gate?.Breaker.Succeeded(permit, IdOf(record));
         }
 
         try

@@ -20,6 +20,10 @@ internal sealed class RecordProcessor(
     private const int MaxHeaderLength = 1000;
 
     private readonly TimedCalls _calls = new(options.CallTimeout, clock);
+    private readonly RecentCalls _recent = new(clock);
+
+    public CircuitBreaker? Breaker { get; } =
+        options.CircuitBreaker is { } breaker ? new(breaker, options.Consumer.GroupId!, clock, log) : null;
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
@@ -27,11 +31,13 @@ internal sealed class RecordProcessor(
 
     private string Group => options.Consumer.GroupId!;
 
+    public string? DescribeOutage() => Breaker?.Describe() ?? _recent.Describe();
+
     /// <summary>
     /// Returns how many records may be committed: all, or only the first if they failed together. Throws when their
     /// partition or the host goes away.
     /// </summary>
-    public async Task<int> ProcessAsync(PendingRecord[] batch, Dispatcher dispatcher)
+    public async Task<int> ProcessAsync(PendingRecord[] batch, CallPermit permit, Dispatcher dispatcher)
     {
         PendingRecord record = batch[0];
         ITimer watchdog =
@@ -39,10 +45,18 @@ internal sealed class RecordProcessor(
         try
         {
             int attempt = 0, outages = 0;
-            while (await AttemptAsync(batch).ConfigureAwait(false) is { } failure)
+            while (await AttemptAsync(batch, permit).ConfigureAwait(false) is { } failure)
             {
                 CancellationToken token = record.Window.Closed;
                 token.ThrowIfCancellationRequested();
+                if (failure.IsExcused)
+                {
+                    batch = [record];
+                    dispatcher.Suspend(record);
+                    await ResumeAsync(record.Window.Draining).ConfigureAwait(false);
+                    continue;
+                }
+
                 if (batch.Length > 1)
                 {
                     log.BatchFailed(failure.Error, Group, batch.Length, record.ToString());
@@ -78,17 +92,26 @@ internal sealed class RecordProcessor(
 
                 TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
                 await Task.Delay(pause, clock, token).ConfigureAwait(false);
-                await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
-                await Rate.WaitAsync(token).ConfigureAwait(false);
+                await ResumeAsync(token).ConfigureAwait(false);
             }
 
             return batch.Length;
         }
         finally
         {
+            Breaker?.Return(permit);
             await watchdog.DisposeAsync().ConfigureAwait(false);
             status.Stuck.TryRemove(record, out _);
             status.Failures.TryRemove(record, out _);
+        }
+
+        // A drain does not wait for an open circuit.
+        async Task ResumeAsync(CancellationToken token)
+        {
+            if (Breaker is not null)
+                permit = await Breaker.EnterAsync(record.Id, record.Window.Draining).ConfigureAwait(false);
+            await dispatcher.ResumeAsync(record, token).ConfigureAwait(false);
+            await Rate.WaitAsync(token).ConfigureAwait(false);
         }
     }
 
@@ -101,7 +124,7 @@ internal sealed class RecordProcessor(
             ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
             : header;
 
-    private async Task<Failure?> AttemptAsync(PendingRecord[] batch)
+    private async Task<Failure?> AttemptAsync(PendingRecord[] batch, CallPermit permit)
     {
         PendingRecord record = batch[0];
 
@@ -126,7 +149,25 @@ internal sealed class RecordProcessor(
 
         HandlerTelemetry.Duration.Record(
             clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record, failure?.Error));
+        if (handle != RoutedBinding.Skip && !record.Window.Closed.IsCancellationRequested)
+            failure = Report(batch, permit, failure);
+        Breaker?.Return(permit);
         return failure;
+    }
+
+    private Failure? Report(PendingRecord[] batch, CallPermit permit, Failure? failure)
+    {
+        PendingRecord record = batch[0];
+        if (SerdeUnavailableException.IsCauseOf(failure?.Error))
+            return failure;
+        _recent.Add(record.Id, failure?.Error);
+
+        // Many handlers ignore tombstones, so those do not show that an outage has ended.
+        if (failure is null && Array.Exists(batch, each => !each.Raw.IsTombstone))
+            Breaker?.Succeeded(permit, record.Id);
+        return failure is { IsRetriable: true } && Breaker?.Failed(permit, record.Id, failure.Error) == true
+            ? failure with { IsExcused = true }
+            : failure;
     }
 
     private Failure Classify(Exception error)
@@ -196,5 +237,6 @@ internal sealed class RecordProcessor(
         return TimeSpan.FromSeconds(Math.Max(first, Math.Min(jittered, options.RetryBackoffMax.TotalSeconds)));
     }
 
-    private sealed record Failure(Exception Error, bool IsRetriable);
+    /// <param name="IsExcused">The circuit breaker attributes it to an outage, so it is not an attempt.</param>
+    private sealed record Failure(Exception Error, bool IsRetriable, bool IsExcused = false);
 }

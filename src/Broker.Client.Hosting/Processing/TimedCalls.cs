@@ -26,6 +26,9 @@ internal sealed class TimedCalls(TimeSpan? timeout, TimeProvider clock)
         {
             await using var disposal = scope.ConfigureAwait(false);
             await PostedRecords.RunAsync(() => handle(scope.ServiceProvider, cancel), cancel).ConfigureAwait(false);
+
+            // The handler may have caught the cancellation, and returned with its work unfinished.
+            cancel.ThrowIfCancellationRequested();
         }
     }
 

@@ -8,6 +8,7 @@ public sealed class GuideTests
 {
     [Theory]
     [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(HandlerOptions))]
+    [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(CircuitBreakerOptions))]
     [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(TestClusterOptions))]
     [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(FaultScheduleOptions))]
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueConsumerOptions))]

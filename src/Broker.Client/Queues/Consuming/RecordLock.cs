@@ -31,6 +31,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>The raw record, until an asynchronous serde has read it. The lock is renewed meanwhile.</summary>
     public ConsumedRecord? Undecoded { get; set; }
 
+    /// <summary>Whether it waits for a handler's circuit breaker. The lock is renewed meanwhile.</summary>
+    public bool IsPaused { get; private set; }
+
     public int Bytes { get; init; }
 
     public int DeliveryCount { get; init; }
@@ -195,6 +198,13 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
             return;
         IsRead = false;
         Enqueue(AckType.Release);
+    }
+
+    /// <summary>Also restarts the processing time, of which a pause is no part. Takes the state's lock.</summary>
+    public void SetPaused(bool isPaused)
+    {
+        lock (partition.State.Lock)
+            (IsPaused, Since) = (isPaused, partition.State.Options.Clock.GetTimestamp());
     }
 
     public void CompleteRenewal(AckResult result)

@@ -129,14 +129,14 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
         long renewFor = Deadlines.Ticks(state.Options, state.Settings.AutoRenewFor);
         foreach (RecordLock record in _held.Values.Where(record => !record.IsAcknowledged))
         {
-            bool waitsForSerde = record is { IsRead: true, Undecoded: not null };
+            bool isWaiting = record is { IsRead: true, Undecoded: not null } or { IsPaused: true };
             bool isRenewable = record is { IsRead: true, IsRenewalRefused: false }
-                && (waitsForSerde || now - record.Since < renewFor);
+                && (isWaiting || now - record.Since < renewFor);
             if (now >= record.ExpiresAt)
                 End(record, AckResult.LockLost);
             else if (isRenewable && record.ExpiresAt - now < margin)
                 record.Enqueue(AckType.Renew);
-            else if (waitsForSerde && record.IsRenewalRefused)
+            else if (isWaiting && record.IsRenewalRefused)
                 record.ReleaseUnseen();
         }
     }
