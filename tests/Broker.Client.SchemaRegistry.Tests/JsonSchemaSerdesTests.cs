@@ -57,7 +57,8 @@ public sealed class JsonSchemaSerdesTests : SerdeTest
     public async Task A_subclass_is_sent_whole_if_the_schema_allows_its_members()
     {
         Rush rush = new("a", 1, 2);
-        byte[] sent = await WriteAsync(JsonSchemaSerdes.For<Order>(Registry, new(SchemaType.Json, "{}")), rush);
+        SchemaDefinition open = new(SchemaType.Json, "{}");
+        byte[] sent = await WriteAsync(JsonSchemaSerdes.For<Order>(Registry, open), rush);
 
         Assert.Equal(rush, await ReadAsync(JsonSchemaSerdes.For<Rush>(Registry), sent));
         await Assert.ThrowsAsync<InvalidDataException>(
