@@ -111,7 +111,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             ? [new(only, timestamp)]
             : [.. Enumerable.Range(0, found.Partitions.Count).Select(index => new ReadPosition(index, timestamp))];
         var call = new ListOffsetsCall(access.Authorized, topic.Id, wanted, readCommitted);
-        PartResult[] parts = await Leaders.RetryAsync(call);
+        OffsetResult[] parts = [.. (await Leaders.RetryAsync(call)).Cast<OffsetResult>()];
         return Array.Find(parts, static part => part.Error != ErrorCode.None) is not { } failed
                 ? new Routed<ReadPosition[]>([.. parts.Select(part => new ReadPosition(part.Index, part.Offset))], null)
             : failed.IsRetriable && Image.FindTopic(topic.Id) is not null
@@ -253,8 +253,9 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private RecordDecoder NewPage(FetchOptions options) =>
         new(options, router.Options.Own.Resources, router.Decompression);
 
-    private async Task<FetchResult> PollAsync<TCall>(LeaderPoll<TCall> poll, CancellationToken stop)
+    private async Task<FetchResult> PollAsync<TCall, TResult>(LeaderPoll<TCall, TResult> poll, CancellationToken stop)
         where TCall : PollCall
+        where TResult : PollResult
     {
         if (!_calls.TryEnter())
             return new FetchResult([], Closed);

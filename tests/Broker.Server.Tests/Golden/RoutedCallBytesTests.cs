@@ -41,6 +41,33 @@ public sealed class RoutedCallBytesTests : IDisposable
     }
 
     [Fact]
+    public void Every_result_writes_and_reads_its_golden_bytes()
+    {
+        const ErrorCode Ok = ErrorCode.None;
+        AbortedTransaction aborted = new(new(4), new(5), new(6), default);
+        (CallKind Kind, PartResult Result)[] samples =
+        [
+            (CallKind.Produce, new AppendResult(7, Ok) { BaseOffset = 2 }),
+            (CallKind.ListOffsets, new OffsetResult(7, Ok) { Offset = 2 }),
+            (CallKind.Read, new LogReadResult(7, Ok) { Start = 2, End = 3, Aborted = [aborted], IsDownloading = true }),
+            (CallKind.Receive, new ReceiveResult(7, Ok) { Ranges = [new(2, 2, 4)], IsIsolated = true }),
+            (CallKind.Subscribe, new ReceiveResult(7, Ok) { LockDurationMs = 9 }),
+            (CallKind.Acknowledge, new PartResult(7, ErrorCode.RequestTimedOut, "m")),
+            (CallKind.EndTransaction, new TransactionResult(7, Ok) { Next = Claim }),
+            (CallKind.DescribeGroup, new DescribeGroupResult(7, Ok) { Topics = ["t"], Members = 3 }),
+        ];
+        Assert.All(samples, sample =>
+        {
+            byte[] golden = Bodies[$"{sample.Kind}Result"].Single();
+            RoutedResult read = CallCodec.ReadResult(sample.Kind, golden);
+            using ProtocolWriter written = CallCodec.Write(new([sample.Result])), rewritten = CallCodec.Write(read);
+            Assert.IsType(sample.Result.GetType(), read.Parts[0]);
+            Assert.Equal(golden, written.ToArray());
+            Assert.Equal(golden, rewritten.ToArray());
+        });
+    }
+
+    [Fact]
     public void A_selector_or_a_workers_error_follows_the_golden_bytes()
     {
         byte[] receive = [.. Bodies["Receive"].Single(), 2, (byte)'x'];

@@ -123,56 +123,58 @@ internal static class CallCodec
         writer.WriteInt32(result.Parts.Length);
         foreach (PartResult part in result.Parts)
         {
+            var fields = ResultFields.Of(part);
             writer.WriteInt32(part.Index);
             writer.WriteInt16((short)part.Error);
             writer.WriteNullableString(part.Message, flexible: true);
-            writer.WriteInt64(part.Offset);
-            writer.WriteInt64(part.End);
-            writer.WriteInt32(part.Ranges.Count);
-            foreach (AcquiredRange range in part.Ranges)
+            writer.WriteInt64(fields.Offset);
+            writer.WriteInt64(fields.End);
+            writer.WriteInt32(fields.Ranges.Count);
+            foreach (AcquiredRange range in fields.Ranges)
             {
                 writer.WriteInt64(range.First);
                 writer.WriteInt64(range.Last);
                 writer.WriteInt16(range.DeliveryCount);
             }
 
-            writer.WriteInt32(part.Aborted.Count);
-            foreach (AbortedTransaction aborted in part.Aborted)
+            writer.WriteInt32(fields.Aborted.Count);
+            foreach (AbortedTransaction aborted in fields.Aborted)
             {
                 writer.WriteInt64(aborted.Producer.Value);
                 writer.WriteInt64(aborted.First.Value);
                 writer.WriteInt64(aborted.Last.Value);
             }
 
-            writer.WriteBoolean(part.IsDownloading);
-            writer.WriteInt32(part.LockDurationMs);
-            WriteTransaction(writer, part.Transaction);
-            WriteTexts(writer, part.Topics);
-            writer.WriteNullableRecords(part.Records, flexible: true);
+            writer.WriteBoolean(fields.IsDownloading);
+            writer.WriteInt32(fields.LockDurationMs);
+            WriteTransaction(writer, fields.Transaction);
+            WriteTexts(writer, fields.Topics);
+            writer.WriteNullableRecords(fields.Records, flexible: true);
         }
 
         return writer;
     }
 
     /// <summary>The result's records refer to the payload.</summary>
-    public static RoutedResult ReadResult(ReadOnlyMemory<byte> payload)
+    public static RoutedResult ReadResult(CallKind kind, ReadOnlyMemory<byte> payload)
     {
         var reader = new ProtocolReader(payload);
         var parts = new PartResult[ReadCount(ref reader)];
         for (int i = 0; i < parts.Length; i++)
         {
-            parts[i] = new(reader.ReadInt32(), (ErrorCode)reader.ReadInt16(), reader.ReadNullableString(flexible: true))
-            {
-                Offset = reader.ReadInt64(),
-                End = reader.ReadInt64(),
-                Ranges = ReadRanges(ref reader),
-                Aborted = ReadAborted(ref reader),
-                IsDownloading = reader.ReadBoolean(),
-                LockDurationMs = reader.ReadInt32(),
-                Transaction = ReadTransaction(ref reader),
-                Topics = ReadTexts(ref reader),
-                Records = reader.ReadNullableRecords(flexible: true),
-            };
+            (int index, var error) = (reader.ReadInt32(), (ErrorCode)reader.ReadInt16());
+            string? message = reader.ReadNullableString(flexible: true);
+            var fields = new ResultFields(
+                Offset: reader.ReadInt64(),
+                End: reader.ReadInt64(),
+                Ranges: ReadRanges(ref reader),
+                Aborted: ReadAborted(ref reader),
+                IsDownloading: reader.ReadBoolean(),
+                LockDurationMs: reader.ReadInt32(),
+                Transaction: ReadTransaction(ref reader),
+                Topics: ReadTexts(ref reader),
+                Records: reader.ReadNullableRecords(flexible: true));
+            parts[i] = fields.ToResult(kind, index, error, message);
         }
 
         reader.ExpectEnd();

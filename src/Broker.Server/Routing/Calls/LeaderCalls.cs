@@ -110,7 +110,7 @@ internal sealed class LeaderCalls(
             }
 
             if (!await PauseAsync(attempt, deadline))
-                return new PartResult(-1, ErrorCode.CoordinatorNotAvailable, reason);
+                return ResultFields.None.ToResult(call.Kind, -1, ErrorCode.CoordinatorNotAvailable, reason);
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed partial class LocalCalls(
         return new([]);
     }
 
-    private async ValueTask<PartResult> ProduceAsync(ProduceCall call)
+    private async ValueTask<AppendResult> ProduceAsync(ProduceCall call)
     {
         string? id = call.Transaction?.Id;
         ProduceService.Target target = produces.Open(call.Caller, new TopicRef(null, call.Topic), call.Partition, id);
@@ -85,7 +85,7 @@ internal sealed partial class LocalCalls(
         string? message = outcome.RecordErrors is [var only] ? only.Message : outcome.Message;
         return new(call.Partition, FaultCode.OfProduce(outcome.Fault), message)
         {
-            Offset = outcome.BaseOffset.Value,
+            BaseOffset = outcome.BaseOffset.Value,
         };
     }
 
@@ -95,27 +95,27 @@ internal sealed partial class LocalCalls(
         return new(call.Partition, FaultCode.OfProduce(fault), DeadLetterSender.Explain(fault));
     }
 
-    private async ValueTask<PartResult> InitTransactionAsync(InitTransactionCall call)
+    private async ValueTask<TransactionResult> InitTransactionAsync(InitTransactionCall call)
     {
         (ErrorCode error, ProducerId producer, short epoch) = await transactions.InitAsync(
             call.Caller, call.Claim.Id, (int)call.TransactionTimeout.TotalMilliseconds, ProducerId.None, -1);
-        return new(call.Partition, error) { Transaction = call.Claim with { Producer = producer, Epoch = epoch } };
+        return new(call.Partition, error) { Next = call.Claim with { Producer = producer, Epoch = epoch } };
     }
 
-    private async ValueTask<PartResult> EndTransactionAsync(EndTransactionCall call)
+    private async ValueTask<TransactionResult> EndTransactionAsync(EndTransactionCall call)
     {
         (ErrorCode error, ProducerId producer, short epoch) =
             await transactions.EndAsync(call.Caller, call.Claim, call.Commits, bumpEpoch: true);
-        return new(call.Partition, error) { Transaction = call.Claim with { Producer = producer, Epoch = epoch } };
+        return new(call.Partition, error) { Next = call.Claim with { Producer = producer, Epoch = epoch } };
     }
 
-    private PartResult DescribeGroup(DescribeGroupCall call)
+    private DescribeGroupResult DescribeGroup(DescribeGroupCall call)
     {
         ShareResult found = shareGroups.Describe(call.Caller, call.Group);
         return new(call.Partition, found.Error, found.Message)
         {
             Topics = [.. found.Group.Topics],
-            End = found.Group.Members.Count,
+            Members = found.Group.Members.Count,
         };
     }
 

@@ -79,9 +79,9 @@ internal sealed class LocalQueues(QueueService queues)
         return error;
     }
 
-    private static PartResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
+    private static ReceiveResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
     {
-        Offset = part.Delivery.Acquisition.IsIsolated ? part.Delivery.Ranges[0].First : -1,
+        IsIsolated = part.Delivery.Acquisition.IsIsolated,
         Ranges = part.Delivery.Ranges,
         IsDownloading = part.Delivery.Download is not null,
         Records = part.Delivery.Bytes > 0 ? new RecordBytes(part.Delivery.Batches) : default,

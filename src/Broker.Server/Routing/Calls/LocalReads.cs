@@ -22,7 +22,7 @@ internal sealed class LocalReads(
         if (cluster.Image.FindTopic(call.Topic) is not { } topic)
             return RoutedResult.Of(call, ErrorCode.UnknownTopicId);
 
-        Task<PartResult>[] lookups = Array.ConvertAll(call.Partitions, each => LookUpAsync(call, topic, each));
+        Task<OffsetResult>[] lookups = Array.ConvertAll(call.Partitions, each => LookUpAsync(call, topic, each));
         var parts = new PartResult[lookups.Length];
         for (int i = 0; i < parts.Length; i++)
             parts[i] = await lookups[i];
@@ -55,7 +55,7 @@ internal sealed class LocalReads(
         }
     }
 
-    private async Task<PartResult> LookUpAsync(ListOffsetsCall call, TopicImage topic, ReadPosition wanted)
+    private async Task<OffsetResult> LookUpAsync(ListOffsetsCall call, TopicImage topic, ReadPosition wanted)
     {
         (ErrorCode error, OffsetOutcome found) = await partitions.ListOffsetAsync(
             call.Caller, new(topic.Name, wanted.Partition), wanted.Offset, AnyEpoch, call.ReadCommitted);
@@ -64,12 +64,12 @@ internal sealed class LocalReads(
 
     private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
 
-    private PartResult ResultOf(LogReadCall call, FetchPart part)
+    private LogReadResult ResultOf(LogReadCall call, FetchPart part)
     {
-        var result = new PartResult(part.Index, part.Code, part.Outcome.Message)
+        var result = new LogReadResult(part.Index, part.Code, part.Outcome.Message)
         {
             IsDownloading = part.Outcome.Download is not null,
-            Offset = part.Outcome.LogStart.Value,
+            Start = part.Outcome.LogStart.Value,
             End = (call.ReadCommitted ? part.Outcome.LastStable : part.Outcome.HighWatermark).Value,
             Aborted = part.Outcome.Aborted ?? [],
             Records = part.Slices.Bytes > 0 ? new RecordBytes(part.Slices.Pieces) : default,
@@ -77,7 +77,7 @@ internal sealed class LocalReads(
         return call is BrowseCall browse && part.Code == ErrorCode.None ? Unfinished(browse, part, result) : result;
     }
 
-    private PartResult Unfinished(BrowseCall call, FetchPart part, PartResult read)
+    private LogReadResult Unfinished(BrowseCall call, FetchPart part, LogReadResult read)
     {
         SharePartition? share = null;
         if (Replica(call, part.Index)?.Find(call.Group, create: false, out share) != ErrorCode.None)
@@ -86,7 +86,7 @@ internal sealed class LocalReads(
         long first = part.Position.Offset.Value, end = part.Slices.Bytes > 0 ? part.Slices.NextOffset.Value : first;
         List<AcquiredRange> ranges = first < end ? [new(first, end - 1, 0)] : [];
         if (share is null)
-            return read with { Offset = first, Ranges = ranges };
+            return read with { Start = first, Ranges = ranges };
 
         using (share.Enter(out DeliveryMachine? machine))
         {
@@ -105,6 +105,6 @@ internal sealed class LocalReads(
             }
         }
 
-        return read with { Offset = first, Ranges = ranges };
+        return read with { Start = first, Ranges = ranges };
     }
 }

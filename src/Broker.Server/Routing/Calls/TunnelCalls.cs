@@ -122,7 +122,8 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
 
         // From version 12 on, a transactional write adds its partition to the transaction.
         var result = (await tunnels.SendAsync(broker, call.Caller, request, 12)).Responses[0].PartitionResponses[0];
-        return new([new(result.Index, result.ErrorCode, result.ErrorMessage) { Offset = result.BaseOffset }]);
+        return new(
+            [new AppendResult(result.Index, result.ErrorCode, result.ErrorMessage) { BaseOffset = result.BaseOffset }]);
     }
 
     private async Task<RoutedResult> InitTransactionAsync(BrokerRegistration broker, InitTransactionCall call)
@@ -134,7 +135,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         };
         InitProducerIdResponse response = await tunnels.SendAsync(broker, call.Caller, request, 5);
         var claim = call.Claim with { Producer = response.ProducerId, Epoch = response.ProducerEpoch };
-        return new([new(call.Partition, response.ErrorCode) { Transaction = claim }]);
+        return new([new TransactionResult(call.Partition, response.ErrorCode) { Next = claim }]);
     }
 
     private async Task<RoutedResult> EndTransactionAsync(BrokerRegistration broker, EndTransactionCall call)
@@ -148,7 +149,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         };
         EndTxnResponse response = await tunnels.SendAsync(broker, call.Caller, request, 5);
         var claim = call.Claim with { Producer = response.ProducerId, Epoch = response.ProducerEpoch };
-        return new([new(call.Partition, response.ErrorCode) { Transaction = claim }]);
+        return new([new TransactionResult(call.Partition, response.ErrorCode) { Next = claim }]);
     }
 
     private async Task<RoutedResult> ListOffsetsAsync(BrokerRegistration broker, ListOffsetsCall call, string topic)
@@ -159,7 +160,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
             request.Topics[0].Partitions.Add(new() { PartitionIndex = index, Timestamp = timestamp });
         var found = (await tunnels.SendAsync(broker, call.Caller, request, 7)).Topics[0].Partitions;
         return new(
-            [.. found.Select(each => new PartResult(each.PartitionIndex, each.ErrorCode) { Offset = each.Offset })]);
+            [.. found.Select(each => new OffsetResult(each.PartitionIndex, each.ErrorCode) { Offset = each.Offset })]);
     }
 
     private async Task<RoutedResult> ReadAsync(BrokerRegistration broker, ReadCall call)
@@ -177,9 +178,9 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         return response.ErrorCode != ErrorCode.None ? RoutedResult.Of(call, response.ErrorCode) : new(
         [
             .. response.Responses.SelectMany(topic => topic.Partitions).Select(data =>
-                new PartResult(data.PartitionIndex, data.ErrorCode)
+                new LogReadResult(data.PartitionIndex, data.ErrorCode)
                 {
-                    Offset = data.LogStartOffset,
+                    Start = data.LogStartOffset,
                     End = call.ReadCommitted ? data.LastStableOffset : data.HighWatermark,
                     Aborted = AbortedIn(data),
                     Records = data.Records,
@@ -209,7 +210,7 @@ internal sealed class TunnelCalls(IClusterView cluster, TunnelPool tunnels, Peer
         return new(
         [
             .. response.Responses.SelectMany(topic => topic.Partitions).Select(data =>
-                new PartResult(data.PartitionIndex, data.ErrorCode, data.ErrorMessage)
+                new ReceiveResult(data.PartitionIndex, data.ErrorCode, data.ErrorMessage)
                 {
                     Ranges = data.AcquiredRecords
                         .Select(each => new AcquiredRange(each.FirstOffset, each.LastOffset, each.DeliveryCount))

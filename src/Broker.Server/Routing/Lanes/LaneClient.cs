@@ -80,8 +80,8 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
 
     async ValueTask ILaneEnd.ReceivedAsync(long call, ReceivedFrame frame)
     {
-        RoutedResult result = CallCodec.ReadResult(frame.Payload);
-        if (Array.Exists(result.Parts, static part => part.Records.Length > 0))
+        RoutedResult result = CallCodec.ReadResult(KindOf(call), frame.Payload);
+        if (Array.Exists(result.Parts, static part => part is PollResult { Records.Length: > 0 }))
             result.Owner = new HeldFrame(this, frame);
         else
             frame.Release();
@@ -128,6 +128,13 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
     {
         _requestBytes += pending.Bytes;
         _lane.Send(PeerFrameKind.Request, pending.Id, request);
+    }
+
+    /// <summary>The call stays pending, so that it fails with the lane if its response is malformed.</summary>
+    private CallKind KindOf(long id)
+    {
+        lock (_gate)
+            return _pending.GetValueOrDefault(id)?.Call.Kind ?? default;
     }
 
     private Pending? Complete(long id)

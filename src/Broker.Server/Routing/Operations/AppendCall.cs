@@ -1,6 +1,8 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Operations;
@@ -24,4 +26,11 @@ internal sealed record AppendSchemasCall(
     : AppendCall(CallKind.AppendSchemas, Caller, Topic, Partitions, Batch)
 {
     public Offset ExpectedEnd => new(Partitions[0].Offset);
+}
+
+/// <summary>The result of a <see cref="ProduceCall"/>.</summary>
+internal sealed record AppendResult(int Index, ErrorCode Error, string? Message = null)
+    : PartResult(Index, Error, Message)
+{
+    public long BaseOffset { get; init; } = -1;
 }

@@ -1,4 +1,6 @@
+using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Operations;
@@ -21,3 +23,21 @@ internal sealed record DescribeGroupCall(CallContext Caller, string Group)
 
 internal sealed record DeleteGroupCall(CallContext Caller, string Group)
     : CoordinatorCall(CallKind.DeleteGroup, Caller, Group);
+
+/// <summary>The result of an <see cref="InitTransactionCall"/> or <see cref="EndTransactionCall"/>.</summary>
+internal sealed record TransactionResult(int Index, ErrorCode Error, string? Message = null)
+    : PartResult(Index, Error, Message)
+{
+    /// <summary>The producer id and epoch of the next transaction.</summary>
+    public TransactionClaim? Next { get; init; }
+}
+
+/// <summary>The result of a <see cref="DescribeGroupCall"/>.</summary>
+internal sealed record DescribeGroupResult(int Index, ErrorCode Error, string? Message = null)
+    : PartResult(Index, Error, Message)
+{
+    public string[] Topics { get; init; } = [];
+
+    /// <summary>The number of Kafka members, or -1 if it is unknown.</summary>
+    public long Members { get; init; } = -1;
+}

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
@@ -41,3 +42,13 @@ internal sealed record ClaimLocksCall(
 /// <summary>Releases the holder's session locks in all partitions of one broker.</summary>
 internal sealed record ReleaseLocksCall(CallContext Caller, Guid Holder)
     : RoutedCall(CallKind.ReleaseLocks, Caller, default, []);
+
+/// <summary>The result of a <see cref="ReceiveCall"/> or <see cref="SubscribeCall"/>.</summary>
+internal sealed record ReceiveResult(int Index, ErrorCode Error, string? Message = null)
+    : PollResult(Index, Error, Message)
+{
+    /// <summary>Its one record may have crashed a consumer, so the session must hold no other.</summary>
+    public bool IsIsolated { get; init; }
+
+    public int LockDurationMs { get; init; }
+}

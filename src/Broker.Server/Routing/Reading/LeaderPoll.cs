@@ -12,8 +12,9 @@ namespace Broker.Server.Routing.Reading;
 /// it long-polls all of them, takes the first response and cancels the rest. It holds no response while it waits for
 /// another, so the lanes' flow control cannot deadlock.
 /// </summary>
-internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
+internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOptions options, RecordDecoder page)
     where TCall : PollCall
+    where TResult : PollResult
 {
     private const int MaxFetchBytes = 16 << 20;
     private const int MaxPauseMs = 500;
@@ -94,7 +95,7 @@ internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions opti
     protected abstract TCall Plan(TopicImage topic);
 
     /// <summary>Adds a partition's records to the page, or notes its error, which is not retriable.</summary>
-    protected abstract ValueTask TakeAsync(BrokerId leader, TCall call, PartResult part);
+    protected abstract ValueTask TakeAsync(BrokerId leader, TCall call, TResult part);
 
     protected abstract FetchResult Complete(FetchResult result);
 
@@ -202,7 +203,7 @@ internal abstract class LeaderPoll<TCall>(LeaderCalls leaders, FetchOptions opti
 
         using (result)
         {
-            foreach (PartResult part in result.Parts)
+            foreach (TResult part in result.Parts.Cast<TResult>())
             {
                 _isDownloading |= part.IsDownloading;
                 if (part is { Error: ErrorCode.KafkaStorageError, Message: not null })

@@ -13,7 +13,8 @@ namespace Broker.Server.Routing.Reading;
 /// <summary>One receive. It unlocks the records that it acquired and does not return.</summary>
 internal sealed class QueuePoll(
     LeaderCalls leaders, CallerAccess access, Destination destination, string group, LockHolder holder,
-    ReceiveLines lines, FetchOptions options, RecordDecoder page) : LeaderPoll<ReceiveCall>(leaders, options, page)
+    ReceiveLines lines, FetchOptions options, RecordDecoder page)
+    : LeaderPoll<ReceiveCall, ReceiveResult>(leaders, options, page)
 {
     private static readonly TimeSpan MaxIdleWait = TimeSpan.FromSeconds(1);
 
@@ -71,7 +72,7 @@ internal sealed class QueuePoll(
 
     protected override void Abandoned(BrokerId leader, Task discarded) => holder.AddDiscard(leader, discarded);
 
-    protected override async ValueTask TakeAsync(BrokerId leader, ReceiveCall call, PartResult part)
+    protected override async ValueTask TakeAsync(BrokerId leader, ReceiveCall call, ReceiveResult part)
     {
         if (part.Error != ErrorCode.None)
         {
@@ -84,10 +85,9 @@ internal sealed class QueuePoll(
             return;
 
         // Only this broker knows what the session holds in other partitions.
-        bool isIsolated = part.Offset >= 0;
-        if (holder.IsIsolating || (isIsolated && holder.HasRecords))
+        if (holder.IsIsolating || (part.IsIsolated && holder.HasRecords))
         {
-            holder.AwaitedPartition = isIsolated ? part.Index : holder.AwaitedPartition;
+            holder.AwaitedPartition = part.IsIsolated ? part.Index : holder.AwaitedPartition;
             Unlock(leader, call, part, 0, hasFailed: false);
             return;
         }
@@ -95,14 +95,14 @@ internal sealed class QueuePoll(
         int before = Page.Records.Count;
         (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
         holder.Received(group, new(call.Topic, part.Index), leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
-        holder.IsIsolating = isIsolated && Page.Records.Count > before;
+        holder.IsIsolating = part.IsIsolated && Page.Records.Count > before;
         Unlock(leader, call, part, next, hasFailed: failure is not null);
     }
 
     protected override void Discard(BrokerId leader, ReceiveCall call, RoutedResult result)
     {
         using (result)
-            Array.ForEach(result.Parts, part => Unlock(leader, call, part, 0, hasFailed: false));
+            Array.ForEach(result.Parts, part => Unlock(leader, call, (ReceiveResult)part, 0, hasFailed: false));
     }
 
     protected override FetchResult Complete(FetchResult result) =>
@@ -112,7 +112,7 @@ internal sealed class QueuePoll(
     /// <param name="hasFailed">
     /// The first record is unreadable. Its delivery counts, so it eventually reaches the limit.
     /// </param>
-    private void Unlock(BrokerId leader, ReceiveCall call, PartResult part, long from, bool hasFailed)
+    private void Unlock(BrokerId leader, ReceiveCall call, ReceiveResult part, long from, bool hasFailed)
     {
         List<Acknowledgement> unlocked = [];
         foreach (AcquiredRange range in part.Ranges)

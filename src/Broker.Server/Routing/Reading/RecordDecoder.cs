@@ -5,7 +5,6 @@ using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
-using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing.Reading;
@@ -33,15 +32,15 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
 
     /// <summary>Adds the records from an offset on. Of a receive or browse, it adds only those in its ranges.</summary>
     /// <returns>The first offset that was not examined, and the reason if that record is unreadable.</returns>
-    public ValueTask<(long Next, string? Failure)> AddAsync(PollCall call, PartResult part, long from) =>
+    public ValueTask<(long Next, string? Failure)> AddAsync(PollCall call, PollResult part, long from) =>
         BatchesOf(part).Any(static batch => RecordBatchHeader.Read(batch.Span).Attributes.Compression != default)
             ? new(decompression.RunAsync(() => Add(call, part, from)))
             : new(Add(call, part, from));
 
-    private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PartResult part) =>
+    private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PollResult part) =>
         Enumerable.Range(0, part.Records.PieceCount).SelectMany(index => StoredBatches.In(part.Records.Piece(index)));
 
-    private (long Next, string? Failure) Add(PollCall call, PartResult part, long next)
+    private (long Next, string? Failure) Add(PollCall call, PollResult part, long next)
     {
         // Checked here and not earlier: one batch can queue thousands of readers at the decompression loop.
         _wasThrottled = LacksMemory;
@@ -55,7 +54,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             {
                 RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
                 if (header.NextOffset.Value > next && header.RecordCount > 0
-                    && StoredBatches.IsDeliverable(header, part.Aborted)
+                    && StoredBatches.IsDeliverable(header, (part as LogReadResult)?.Aborted ?? [])
                     && !TryAddBatch(call, part, batch, ref next, ref range))
                 {
                     break;
@@ -73,7 +72,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
     }
 
     /// <summary>False if the page became full first.</summary>
-    private bool TryAddBatch(PollCall call, PartResult part, ReadOnlyMemory<byte> batch, ref long next, ref int range)
+    private bool TryAddBatch(PollCall call, PollResult part, ReadOnlyMemory<byte> batch, ref long next, ref int range)
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         next = Math.Max(next, header.BaseOffset.Value);

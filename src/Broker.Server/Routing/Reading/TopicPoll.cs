@@ -10,7 +10,7 @@ namespace Broker.Server.Routing.Reading;
 /// <summary>One read, or one browse if it has a group. It advances the caller's positions.</summary>
 internal sealed class TopicPoll(
     LeaderCalls leaders, CallerAccess access, Destination destination, string? group, ReadPosition[] positions,
-    FetchOptions options, RecordDecoder page) : LeaderPoll<LogReadCall>(leaders, options, page)
+    FetchOptions options, RecordDecoder page) : LeaderPoll<LogReadCall, LogReadResult>(leaders, options, page)
 {
     // By partition: its place in the positions, and the end of its log once a leader has reported it.
     private readonly Dictionary<int, (int At, long? End)> _known = Enumerable.Range(0, positions.Length)
@@ -31,12 +31,12 @@ internal sealed class TopicPoll(
         ? new ReadCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted)
         : new BrowseCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted, group);
 
-    protected override async ValueTask TakeAsync(BrokerId leader, LogReadCall call, PartResult part)
+    protected override async ValueTask TakeAsync(BrokerId leader, LogReadCall call, LogReadResult part)
     {
         int at = _known[part.Index].At;
         long before = positions[at].Offset;
         bool skips = Options.SkipsDeleted || group is not null;
-        long next = skips ? Math.Max(before, part.Offset) : before;
+        long next = skips ? Math.Max(before, part.Start) : before;
         if (part.Error == ErrorCode.None)
         {
             (next, string? failure) = await Page.AddAsync(call, part, next);
@@ -50,7 +50,7 @@ internal sealed class TopicPoll(
         }
         else if (next == before)
         {
-            string range = part.Offset < 0 ? "" : $", whose range is {part.Offset} to {part.End}";
+            string range = part.Start < 0 ? "" : $", whose range is {part.Start} to {part.End}";
             Error ??= new(part.Error, $"Offset {before} is outside {NameOf(part)}{range}.");
             return;
         }

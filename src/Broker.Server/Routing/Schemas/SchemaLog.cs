@@ -40,7 +40,7 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
             return (0, null);
 
         var call = new ListOffsetsCall(Self, topic.Id, [new(0, ReadPosition.Latest)], ReadCommitted: false);
-        PartResult end = (await router.Leaders.CallAsync(call)).Parts[0];
+        var end = (OffsetResult)(await router.Leaders.CallAsync(call)).Parts[0];
         return (end.Offset, end.Failure);
     }
 

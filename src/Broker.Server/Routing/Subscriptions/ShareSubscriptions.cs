@@ -42,7 +42,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
 
     public async Task<Routed<string[]>> FindAsync(CallContext caller, string group)
     {
-        PartResult found = await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
+        var found = (DescribeGroupResult)await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
         return found.Failure is { } error ? error : new Routed<string[]>(found.Topics, null);
     }
 
@@ -50,8 +50,8 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
     public async Task<(string[] Topics, bool HasMembers, RouteError? Error)> DescribeAsync(
         CallContext caller, string group)
     {
-        PartResult found = await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
-        return (found.Topics, found.End > 0, found.Failure);
+        var found = (DescribeGroupResult)await leaders.CoordinateAsync(groupLog, new DescribeGroupCall(caller, group));
+        return (found.Topics, found.Members > 0, found.Failure);
     }
 
     /// <summary>Also removes the configs that creation set, unless the group has others.</summary>

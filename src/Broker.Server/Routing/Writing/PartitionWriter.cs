@@ -85,7 +85,7 @@ internal sealed class PartitionWriter(
                 _inFlight.RemoveAt(0);
                 (stream.ConfirmedAt, _attempts, _lastError) = (leaders.Deadlines.Now, 0, null);
                 _maxRecords = (int)Math.Min(2L * _maxRecords, int.MaxValue);
-                Complete(stored.Records, stored.Result!.Offset, null);
+                Complete(stored.Records, stored.Result!.BaseOffset, null);
             }
 
             if (_inFlight is [{ Result.Error: not ErrorCode.None }, ..])
@@ -183,7 +183,7 @@ internal sealed class PartitionWriter(
         bytes.CopyTo(buffer.Memory[EntryFrame.HeaderSize..]);
         var records = new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.Length, Exclusive: true);
         var call = new ProduceCall(caller, partition.Topic, [new(partition.Index, 0)], records, producers.Transaction);
-        PartResult result = (await leaders.CallAsync(call)).Parts[0];
+        var result = (AppendResult)(await leaders.CallAsync(call)).Parts[0];
         buffer.Release();
         batch.IsUncertain |= result.IsUncertain;
         batch.Result = result;
@@ -230,7 +230,7 @@ internal sealed class PartitionWriter(
         foreach (Batch batch in _inFlight)
         {
             if (batch.Result!.Error == ErrorCode.None)
-                Complete(batch.Records, batch.Result.Offset, null);
+                Complete(batch.Records, batch.Result.BaseOffset, null);
             else if (mayBeWritten &= batch.IsUncertain)
                 Complete(batch.Records, -1, error with { MayHaveSucceeded = true });
             else if (isTransactional || (batch == first && !splits && !isOfProducer))
@@ -274,7 +274,7 @@ internal sealed class PartitionWriter(
         public bool IsUncertain { get; set; }
 
         /// <summary>Null while an attempt is in flight.</summary>
-        public PartResult? Result
+        public AppendResult? Result
         {
             get => Volatile.Read(ref field);
             set => Volatile.Write(ref field, value);

@@ -42,7 +42,7 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
         var unused = new Lease(new TransactionClaim(id, ProducerId.None, -1, Joins: true), TimeSpan.Zero, name is null);
         PartResult result = await leaders.CoordinateAsync(log, new InitTransactionCall(caller, unused.Claim, timeout));
         if (result.Failure is not { } error)
-            return new(unused with { Claim = result.Transaction!.Value, Timeout = timeout }, null);
+            return new(unused with { Claim = ((TransactionResult)result).Next!.Value, Timeout = timeout }, null);
         Return(unused);
         return error;
     }
@@ -53,7 +53,7 @@ internal sealed class TransactionalIds(LeaderCalls leaders, InternalTopic log, L
         PartResult result = await leaders.CoordinateAsync(log, new EndTransactionCall(caller, lease.Claim, commit));
         if (result.Failure is not { } error)
         {
-            Return(lease with { Claim = result.Transaction!.Value });
+            Return(lease with { Claim = ((TransactionResult)result).Next!.Value });
             return null;
         }
 
