@@ -27,11 +27,14 @@ internal sealed class Acquisition(string member)
 
     public LockKind Kind { get; set; }
 
-    /// <summary>
-    /// Its locks end when the member acknowledges them or leaves. Such a member handles its records one after another,
-    /// so it may hold several of an ordered group.
-    /// </summary>
+    /// <summary>Its locks end only when the member acknowledges them or leaves.</summary>
     public bool NeverExpires => Kind == LockKind.Session;
+
+    /// <summary>The member handles its records one after another, so it may hold several of an ordered group.</summary>
+    public bool IsSequential => Kind == LockKind.Session;
+
+    /// <summary>The member's broker can make it hold a record alone; see <see cref="IsIsolated"/>.</summary>
+    public bool CanIsolate => Kind == LockKind.Session;
 
     public Selector? Selector { get; set; }
 

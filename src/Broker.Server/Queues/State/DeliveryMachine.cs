@@ -13,7 +13,9 @@ internal sealed class DeliveryMachine
     private const int MaxErrors = 4_096;
 
     private readonly LockTable _locks = new();
-    private readonly Dictionary<ProducerId, long> _heldSince = [];
+    private readonly RetryPolicy _retries = new();
+    private readonly FailedRecords _failures;
+    private readonly TransactionHolds _holds;
     private readonly ReadySet _ready;
     private readonly ReturnWatch _returns;
     private readonly DeliveryCounts _counts;
@@ -30,15 +32,14 @@ internal sealed class DeliveryMachine
     // Unexamined offsets below the frontier: records that fetches passed over, or could not download.
     private readonly RangeMap<bool> _passed = new();
 
-    // Records with one delivery left whose session was lost. After a failover, one more loss finds them again.
-    private readonly RangeMap<bool> _suspects = new();
-
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
     public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.Start);
         _ready = new ReadySet(ledger, _locks);
         _returns = new ReturnWatch(ledger);
+        _failures = new FailedRecords(ledger, counts);
+        _holds = new TransactionHolds(ledger, _locks, _ready, _retries, _failures, counts, NoteFinished);
         Searches = new SelectorSearches(maxEntries / 16);
         Repeats = new RepeatMarks(ledger);
         Succession = new LockSuccession(ledger, _locks, _ready, Repeats);
@@ -50,7 +51,7 @@ internal sealed class DeliveryMachine
         }
     }
 
-    public ShareGroupConfig Config { get; private set; } = new();
+    public ShareGroupConfig Config => _retries.Config;
 
     /// <summary>Null unless the group is a queue's own, or its config reorders records.</summary>
     public BacklogIndex? Index { get; private set; }
@@ -67,8 +68,7 @@ internal sealed class DeliveryMachine
     /// <summary>The changes to the ledger since the caller last cleared this map.</summary>
     public RangeMap<RecordState> Changes { get; } = new();
 
-    /// <summary>The records that must be copied to the dead-letter topic before they finish.</summary>
-    public RangeMap<RecordState> DeadLetters { get; } = new();
+    public RangeMap<RecordState> DeadLetters => _failures.DeadLetters;
 
     public long InFlight => _locks.Runs.Length;
 
@@ -90,11 +90,9 @@ internal sealed class DeliveryMachine
 
     public bool HasLoopingRecord => _returns.IsLooping(_uptime);
 
-    /// <summary>The uptime at which a record was last discarded or removed.</summary>
-    public long? LastLoss { get; private set; }
+    public long? LastLoss => _failures.LastLoss;
 
-    /// <summary>The uptime of the oldest open transaction's first hold; 0 if it is from an earlier leader.</summary>
-    public long? OldestHold => Ledger.Holds.Keys.Min(producer => (long?)_heldSince.GetValueOrDefault(producer));
+    public long? OldestHold => _holds.Oldest;
 
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 
@@ -105,8 +103,6 @@ internal sealed class DeliveryMachine
         ? Math.Min(_frontier, Ledger.Start + Config.MaxRecordLocks)
         : _frontier;
 
-    private int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
-
     private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
 
     /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
@@ -114,7 +110,7 @@ internal sealed class DeliveryMachine
     {
         bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted)
             == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted);
-        (Config, _isQueue, _isExtended) = (config, isQueue, isExtended);
+        (_retries.Config, _isQueue, _isExtended) = (config, isQueue, isExtended);
         if (!isExtended || !(isQueue || config.Reorders))
             Index = null;
         else if (Index is null || !keepsIndex)
@@ -172,15 +168,7 @@ internal sealed class DeliveryMachine
         _ready.EndBackoffs(_now);
     }
 
-    public void CountLoss(DeliveryEvent kind, long records)
-    {
-        _counts.Add(kind, records);
-        LastLoss = records > 0 ? _uptime : LastLoss;
-
-        // The ledger cannot distinguish a discarded dead letter from an accepted one, so all count again.
-        if (kind == DeliveryEvent.Discarded && records > 0)
-            Ledger.TakesDeadLetters = false;
-    }
+    public void CountLoss(DeliveryEvent kind, long records) => _failures.CountLoss(kind, records, _uptime);
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
     public bool TryFindReady(long from, long limit, out OffsetRun<bool> run)
@@ -255,7 +243,8 @@ internal sealed class DeliveryMachine
 
         into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, _locks, _ready, Index)
         {
-            KeepsOrder = IsSequential(into.Kind) && members == 1 && into.Selector is null,
+            KeepsOrder = Config.Ordering != ShareOrdering.None && into.IsSequential
+                && members == 1 && into.Selector is null,
         };
         into.Picker?.Select(Searches, _uptime);
         into.Picker?.ShareGroups(rivals > 0 ? members : 1);
@@ -397,24 +386,9 @@ internal sealed class DeliveryMachine
         if (Validate(member, acknowledgements, ignoreBelow: 0) is { } error)
             return error;
 
-        _heldSince.TryAdd(producer, _uptime);
         foreach (Acknowledgement each in acknowledgements)
         {
-            foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(each.First, each.Last + 1))
-            {
-                RecordState released = Released(run.Value, backsOff: true);
-                RecordState committed = each.Type switch
-                {
-                    AcknowledgeType.Accept => RecordState.Finished,
-                    AcknowledgeType.Reject => new RecordState(RecordStatus.Rejected, run.Value.Deliveries),
-                    _ => released,
-                };
-                var hold = new Hold(committed, released, Discards: Config.DeadLetterTopic is null);
-                _locks.Remove(run);
-                Ledger.AddHold(producer, run.First, run.End, hold);
-                added.Set(run.First, run.End, hold);
-            }
-
+            _holds.Add(producer, each, added, _now, _uptime);
             KeepError(each);
         }
 
@@ -424,35 +398,9 @@ internal sealed class DeliveryMachine
     /// <summary>Applies a marker. Returns whether records became available or dead letters.</summary>
     public bool EndTransaction(ProducerId producer, bool isCommit)
     {
-        if (!Ledger.Holds.TryGetValue(producer, out RangeMap<Hold>? holds))
-            return false;
-
-        bool hasWork = Index is { Groups: > 0 };
-        foreach (OffsetRun<Hold> run in holds.Within(Ledger.Start, long.MaxValue))
-        {
-            (RecordState outcome, RecordState stored) = (run.Value.Outcome(isCommit), run.Value.Stored(isCommit));
-            hasWork |= stored != RecordState.Finished;
-            if (outcome == RecordState.Finished)
-                _counts.Add(DeliveryEvent.Accepted, run.Length);
-            else if (!outcome.IsDeadLetter)
-                _ready.Add(run.First, run.End, outcome.NotBefore);
-            else
-                NoteFailure(run.First, run.End, outcome.Status, stored);
-
-            // The marker implies this change. Writing it too makes the copy wait until the marker is committed.
-            if (stored.IsDeadLetter)
-                Changes.Set(run.First, run.End, stored);
-        }
-
-        _heldSince.Remove(producer);
-        Ledger.EndTransaction(producer, isCommit);
-        foreach (OffsetRun<Hold> run in holds)
-        {
-            if (run.Value.Stored(isCommit) == RecordState.Finished)
-                NoteFinished(run.First, run.End);
-        }
-
-        return hasWork;
+        // A record that finishes may unblock the next of its group.
+        bool hasGroups = Index is { Groups: > 0 };
+        return Ledger.Holds.ContainsKey(producer) && (_holds.End(producer, isCommit, Changes, _uptime) || hasGroups);
     }
 
     /// <summary>Releases the records of a member that has left.</summary>
@@ -460,17 +408,8 @@ internal sealed class DeliveryMachine
     {
         foreach (OffsetRun<RecordLock> run in _locks.Runs)
         {
-            if (run.Value.Member != member)
-                continue;
-
-            // Any record that a session held may have crashed it, so only one that it held alone is given up.
-            int spared = DeliveryLimit - 1;
-            bool isSpared = _isExtended && run.Value.Kind is LockKind.Session or LockKind.Unclaimed
-                && spared > 0 && run.Value.Deliveries >= spared
-                && !(_suspects.TryFind(run.First, out var suspect) && suspect.First == run.First);
-            if (isSpared)
-                _suspects.Set(run.First, run.End, true);
-            Release(isSpared ? run with { Value = run.Value with { Deliveries = spared } } : run, backsOff: false);
+            if (run.Value.Member == member)
+                Release(_isExtended ? _retries.Spare(run) : run, backsOff: false);
         }
     }
 
@@ -506,9 +445,6 @@ internal sealed class DeliveryMachine
         end = Math.Min(end, run.First == first ? run.End : run.First);
         return run.First == first;
     }
-
-    private bool IsSequential(LockKind kind) =>
-        Config.Ordering != ShareOrdering.None && kind is LockKind.Session or LockKind.Unclaimed;
 
     private bool TryFindOffered(long from, long end, Acquisition fetch, out OffsetRun<bool> run) =>
         fetch.Picker is { } picker
@@ -546,7 +482,7 @@ internal sealed class DeliveryMachine
         (long first, long end, int deliveries) = (run.First, Math.Min(run.End, known.End), known.Value.Deliveries);
         if (run.Window.ExpiresAt <= _now || into.Expires)
             Abandon(first, end, RecordStatus.Expired, deliveries);
-        else if (deliveries >= DeliveryLimit)
+        else if (deliveries >= _retries.DeliveryLimit)
             Abandon(first, end, RecordStatus.Exhausted, deliveries);
         else if (deliveries == 0 && run.Window.DeliverAt > _now)
             _ready.Delay(first, end, Math.Min(run.Window.DeliverAt, run.Window.ExpiresAt), batch, _now);
@@ -556,22 +492,10 @@ internal sealed class DeliveryMachine
         return end;
     }
 
-    /// <param name="neighbours">How many records were probably delivered together with these.</param>
     private long Acquire(long first, long end, int deliveries, long neighbours, Acquisition into)
     {
-        // A record that crashes its consumer must not use up its neighbours' attempts. As in Kafka, each delivery in
-        // the second half of the limit halves the batch, and the last one is made alone.
-        int halvings = deliveries + 1 - Math.Max(2, (DeliveryLimit + 1) / 2);
-        if (halvings > 0 && !into.IsThrottled)
-        {
-            long size = Math.Min(into.Target, neighbours) >> Math.Min(halvings, 31);
-            into.Target = into.Ceiling = (int)Math.Max(1, size);
-            into.IsThrottled = true;
-        }
-
-        bool isSuspect = into.NeverExpires && StartsIn(_suspects, first, ref end);
-        if (isSuspect || (deliveries >= 2 && deliveries == DeliveryLimit - 1))
-            into.Target = into.Ceiling = 1;
+        bool isSuspect = into.CanIsolate && StartsIn(_retries.Suspects, first, ref end);
+        _retries.Throttle(into, deliveries, neighbours, isSuspect);
         if (into.IsFull)
             return first;
 
@@ -652,7 +576,7 @@ internal sealed class DeliveryMachine
     private void Release(in OffsetRun<RecordLock> run, bool backsOff)
     {
         _locks.Remove(run);
-        RecordState state = Released(run.Value, backsOff);
+        RecordState state = _retries.AfterFailure(run.Value, backsOff, _now);
         if (state.IsDeadLetter)
         {
             Abandon(run.First, run.End, state.Status, state.Deliveries);
@@ -663,43 +587,11 @@ internal sealed class DeliveryMachine
         _ready.Add(run.First, run.End, state.NotBefore);
     }
 
-    private RecordState Released(in RecordLock held, bool backsOff)
-    {
-        // A session's first retry is immediate: JMS applications expect that of a rollback.
-        int deliveries = held.Deliveries;
-        backsOff &= deliveries > 1 || !IsSequential(held.Kind);
-        if (deliveries >= DeliveryLimit)
-            return new RecordState(RecordStatus.Exhausted, deliveries);
-
-        long backoff = (long)Math.Min(
-            Math.ScaleB(Config.RetryBackoff.TotalMilliseconds, deliveries - 1),
-            Config.MaxRetryBackoff.TotalMilliseconds);
-
-        // The clock is rounded down to a millisecond, so one is added.
-        long notBefore = backsOff && backoff > 0 ? _now + backoff + 1 : 0;
-        return new RecordState(RecordStatus.Available, deliveries, notBefore);
-    }
-
     private void Abandon(long first, long end, RecordStatus reason, int deliveries)
     {
         RecordState state = Config.DeadLetterTopic is null ? RecordState.Finished : new(reason, deliveries);
         Store(first, end, state);
-        NoteFailure(first, end, reason, state);
-    }
-
-    private void NoteFailure(long first, long end, RecordStatus reason, RecordState state)
-    {
-        DeliveryEvent kind = reason switch
-        {
-            RecordStatus.Rejected => DeliveryEvent.Rejected,
-            RecordStatus.Exhausted => DeliveryEvent.Exhausted,
-            _ => DeliveryEvent.Expired,
-        };
-        _counts.Add(kind, end - first);
-        if (state.IsDeadLetter)
-            DeadLetters.Set(first, end, state);
-        else
-            CountLoss(DeliveryEvent.Discarded, end - first);
+        _failures.Add(first, end, reason, state, _uptime);
     }
 
     private void TakeReady(long first, long end)
@@ -722,7 +614,7 @@ internal sealed class DeliveryMachine
 
     private void NoteFinished(long first, long end)
     {
-        _suspects.Remove(first, end);
+        _retries.Suspects.Remove(first, end);
         Skip(end, Index?.Finish(first, end) ?? end);
     }
 }

@@ -17,7 +17,10 @@ internal enum LockKind : byte
 }
 
 /// <param name="Expiry">In milliseconds of the monotonic clock.</param>
-internal readonly record struct RecordLock(string Member, int Deliveries, long Expiry, LockKind Kind);
+internal readonly record struct RecordLock(string Member, int Deliveries, long Expiry, LockKind Kind)
+{
+    public bool IsOfSession => Kind is LockKind.Session or LockKind.Unclaimed;
+}
 
 /// <summary>The acquisition locks of a share-partition, and how many each member holds.</summary>
 internal sealed class LockTable

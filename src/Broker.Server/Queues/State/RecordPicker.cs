@@ -45,7 +45,7 @@ internal sealed class RecordPicker(
     /// <summary>Limits the member to its share of the groups. Those that it holds beyond that drain and move.</summary>
     public void ShareGroups(int members)
     {
-        if (index is not { Groups: > 0 } || (members == 1 && !fetch.NeverExpires))
+        if (index is not { Groups: > 0 } || (members == 1 && !fetch.IsSequential))
             return;
 
         int share = (index.Groups + members - 1) / members;
@@ -57,7 +57,7 @@ internal sealed class RecordPicker(
             {
                 if ((index.MarkOf(at) & (Grouped | Blocked)) != Grouped)
                     _newGroups++;
-                else if (fetch.NeverExpires)
+                else if (fetch.IsSequential)
                     next.Add(FirstNotHeldAfter(at));
             }
         }
@@ -126,7 +126,7 @@ internal sealed class RecordPicker(
         fetch.HasGroups = true;
         _newGroups -= (mark & Blocked) == 0 ? end - first : 0;
         _successors.Remove(first, end);
-        for (long offset = first; offset < end && fetch.NeverExpires; offset++)
+        for (long offset = first; offset < end && fetch.IsSequential; offset++)
         {
             index.MarkPipelined(offset);
             AddSuccessor(FirstNotHeldAfter(offset));

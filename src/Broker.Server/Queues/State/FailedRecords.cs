@@ -1,0 +1,37 @@
+namespace Broker.Server.Queues.State;
+
+/// <summary>Accounts for the records that a group has given up: dead letters and losses. Not thread-safe.</summary>
+internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
+{
+    /// <summary>The records that must be copied to the dead-letter topic before they finish.</summary>
+    public RangeMap<RecordState> DeadLetters { get; } = new();
+
+    /// <summary>The uptime at which a record was last discarded or removed.</summary>
+    public long? LastLoss { get; private set; }
+
+    /// <param name="stored">Their state in the ledger, which is finished if they are discarded.</param>
+    public void Add(long first, long end, RecordStatus reason, RecordState stored, long uptime)
+    {
+        DeliveryEvent kind = reason switch
+        {
+            RecordStatus.Rejected => DeliveryEvent.Rejected,
+            RecordStatus.Exhausted => DeliveryEvent.Exhausted,
+            _ => DeliveryEvent.Expired,
+        };
+        counts.Add(kind, end - first);
+        if (stored.IsDeadLetter)
+            DeadLetters.Set(first, end, stored);
+        else
+            CountLoss(DeliveryEvent.Discarded, end - first, uptime);
+    }
+
+    public void CountLoss(DeliveryEvent kind, long records, long uptime)
+    {
+        counts.Add(kind, records);
+        LastLoss = records > 0 ? uptime : LastLoss;
+
+        // The ledger cannot distinguish a discarded dead letter from an accepted one, so all count again.
+        if (kind == DeliveryEvent.Discarded && records > 0)
+            ledger.TakesDeadLetters = false;
+    }
+}
