@@ -11,7 +11,7 @@ internal sealed class AmqpExtension(IClientListener listener) : IBrokerExtension
 
     public void Start(ExtensionHost host)
     {
-        var amqp = new AmqpListener(listener, host, new Random(host.Context.Random.Next()));
+        var amqp = new AmqpListener(listener, host);
         host.Run(async stopping =>
         {
             using CancellationTokenRegistration registration = stopping.Register(_stop.Cancel);

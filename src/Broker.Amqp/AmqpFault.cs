@@ -48,6 +48,7 @@ internal sealed class AmqpFault(string condition, string description) : Exceptio
             ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => MessageSizeExceeded,
             ErrorCode.InvalidRecord or ErrorCode.InvalidRequest or ErrorCode.InvalidTopicException
                 or ErrorCode.InvalidGroupId or ErrorCode.InvalidConfig => InvalidField,
+            ErrorCode.InconsistentTopicId => PreconditionFailed,
             ErrorCode.NonEmptyGroup => ResourceLocked,
             ErrorCode.UnsupportedVersion => NotImplemented,
             _ => InternalError,

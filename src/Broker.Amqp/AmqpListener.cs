@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Broker.Amqp.Connections;
-using Broker.Amqp.Subscriptions;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
@@ -12,7 +11,7 @@ using Broker.Storage;
 namespace Broker.Amqp;
 
 /// <summary>Accepts AMQP clients within the connection limits and quotas that they share with Kafka clients.</summary>
-internal sealed class AmqpListener(IClientListener listener, ExtensionHost host, Random random)
+internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(3);
@@ -48,11 +47,8 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host,
 
     private AmqpServices CreateServices()
     {
-        var peers = new PeerClaims(host.Mesh, host.Cluster);
-        var claims = new SubscriptionClaims(peers.AskAsync, _clients.Time, random);
-        peers.Serve(claims);
         int budget = _clients.Options.Resources.Share(24, 256 << 20);
-        return new AmqpServices(host.Router, claims, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
+        return new(host.Router, host.Consumers, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
         {
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
             MaxMessageBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxMessageBytes),

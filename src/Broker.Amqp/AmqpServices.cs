@@ -1,4 +1,4 @@
-using Broker.Amqp.Subscriptions;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Storage;
@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Amqp;
 
 /// <summary>What the AMQP connections of a broker share. Thread-safe.</summary>
-internal sealed record AmqpServices(IRouter Router, SubscriptionClaims Claims, TimeProvider Time, ILogger Logger)
+internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, TimeProvider Time, ILogger Logger)
 {
     /// <summary>Null without TLS and SASL.</summary>
     public ListenerSecurity? Security { get; init; }

@@ -129,7 +129,7 @@ public sealed class ApiCall
     }
 
     internal ICallerSession OpenSession(TimeSpan timeout) =>
-        Services.Router.Open(Context with { Timeout = timeout }, LockLifetime.Timed);
+        Services.Router.Open(Context with { Timeout = timeout });
 
     internal async ValueTask<Destination> ResolveAsync(string topic, AclOperation operation)
     {

@@ -10,6 +10,7 @@ using Broker.Server.Extensions;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
+using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
@@ -421,10 +422,11 @@ public sealed class BrokerNode
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
+        ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
-        AdminTable.Start(services, control, router, parts.Extensions, Reports, work);
+        AdminTable.Start(services, control, router, consumers, parts.Extensions, Reports, work);
         Services = services;
-        Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, tunnels, Reports);
+        Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, consumers, tunnels, Reports);
         parts.Extensions.Start(Host);
     }
 

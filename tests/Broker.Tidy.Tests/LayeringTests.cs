@@ -19,7 +19,7 @@ public sealed class LayeringTests
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",
-        "Network", "Handlers", "Routing", Admin,
+        "Network", "Handlers", "Routing", "Messaging", Admin,
         "Extensions", "Environment", "Recovery", "Node", "Http",
     ];
 
@@ -38,6 +38,9 @@ public sealed class LayeringTests
     };
 
     private static readonly SourceFile[] Files = [.. Repository.Sources.Where(file => file.Project == Root)];
+
+    private static readonly SourceFile[] Adapters =
+        [.. Repository.Sources.Where(file => file.Project is "Broker.Amqp" or "Broker.HttpApi")];
 
     [Fact]
     public void Every_file_has_a_layer() => Report.None(
@@ -59,7 +62,8 @@ public sealed class LayeringTests
     [Fact]
     public void Services_do_not_know_Kafka_messages() => Report.None(
         from file in Files
-        where (LayerOf(file) is "Services" or Admin) && Imports(file).Contains("Broker.Protocol.Messages")
+        where (LayerOf(file) is "Services" or "Messaging" or Admin)
+            && Imports(file).Contains("Broker.Protocol.Messages")
         select file.Path,
         "services are protocol-neutral");
 
@@ -70,6 +74,26 @@ public sealed class LayeringTests
             ["IController", "IPartitions", "IElections", "GroupCoordinators", "TransactionCoordinators"])
         select $"{file.Path} uses {type}",
         "services authorize every access");
+
+    [Fact]
+    public void Adapters_do_not_know_delivery_state() => Report.None(
+        from file in Adapters
+        from name in Imports(file).Concat(file.Identifiers).Intersect(
+        [
+            $"{Root}.Queues.State", $"{Root}.Messaging.Sources", $"{Root}.Routing.Calls", $"{Root}.Routing.Reading",
+            "IHeldRecords", "UnsettledMessages", "BeginTransactionAsync", "OnSubmitted", "OnTransactionEnded",
+        ])
+        select $"{file.Path} uses {name}",
+        "an adapter only translates; delivery rules belong in Messaging");
+
+    [Fact]
+    public void Adapters_receive_and_settle_only_through_messaging() => Report.None(
+        from file in Adapters
+        from call in file.Unit.DescendantNodes().OfType<InvocationExpressionSyntax>()
+        let method = (call.Expression as MemberAccessExpressionSyntax)?.Name.Identifier.ValueText
+        where (method, call.ArgumentList.Arguments.Count) is ("ReceiveAsync", 4) or ("AcknowledgeAsync", 3)
+        select $"{file.At(call)} calls ICallerSession.{method}",
+        "use a Consumer or PullConsumer");
 
     /// <summary>Names that refer to a property of the file, not to a type of the same name.</summary>
     private static IEnumerable<string> PropertyNames(SourceFile file) =>

@@ -4,8 +4,8 @@ using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Messaging;
 using Broker.Server.Network;
-using Broker.Server.Routing;
 using Broker.Server.Security;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -88,6 +88,17 @@ internal sealed class Connection
 
     public Transactions Transactions { get; } = new();
 
+    /// <summary>Available once the connection is open.</summary>
+    public ClientContext Client => field ??= new(Caller, "amqp", Services.Router, Services.Consumers, Services.Time)
+    {
+        State = State,
+        Transit = Services.Transit,
+        Guard = work => _ = GuardAsync(work),
+    };
+
+    private CallContext Caller =>
+        new(_handshake.Principal, Address, ContainerId, AmqpSettings.Listener, default) { Timeout = RouteTimeout };
+
     public void Start() => _serial.Post(() => _ = RunAsync());
 
     public void Shutdown() => Post(() => BeginClose(
@@ -95,13 +106,6 @@ internal sealed class Connection
         new AmqpFault(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.")));
 
     public void Abort() => _transport.Abort();
-
-    public ICallerSession OpenCaller() => Services.Router.Open(
-        new CallContext(_handshake.Principal, Address, ContainerId, AmqpSettings.Listener, default)
-        {
-            Timeout = RouteTimeout,
-        },
-        LockLifetime.Session);
 
     public void Send(ushort channel, Performative command)
     {
@@ -136,7 +140,7 @@ internal sealed class Connection
     public void Forget(Session session)
     {
         if (_byChannel.Remove(session.Channel))
-            session.Writer.Release();
+            session.Publisher.Release();
     }
 
     /// <summary>Any thread. An exception closes this connection, where it would otherwise end the process.</summary>
@@ -178,7 +182,8 @@ internal sealed class Connection
     {
         await _handshake.RunAsync();
         _hasHeader = true;
-        _memory.Take(Cost);
+        if (!_memory.TryTake(Cost))
+            throw AmqpFault.OutOfMemory();
         Action expel = () => Post(() => Expel("the user was deleted"));
         if (_handshake.Login is { } login)
             Services.Security!.Sessions.Track(login, expel, _ended.Token);

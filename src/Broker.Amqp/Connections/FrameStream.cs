@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Numerics;
 using Broker.Amqp.Wire;
+using Broker.Server.Messaging;
 using Broker.Server.Network;
 using Microsoft.Azure.Amqp.Framing;
 

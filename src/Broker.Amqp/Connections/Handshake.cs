@@ -1,5 +1,6 @@
 using Broker.Amqp.Wire;
 using Broker.Protocol;
+using Broker.Server.Messaging;
 using Broker.Server.Network;
 using Broker.Server.Network.Secure;
 using Broker.Server.Security;

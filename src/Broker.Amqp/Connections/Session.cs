@@ -1,5 +1,6 @@
 using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
+using Broker.Server.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 
@@ -16,7 +17,7 @@ internal sealed class Session
     /// <summary>By the client's handle. Null once the broker has detached, until the client does.</summary>
     private readonly Dictionary<uint, Link?> _links = [];
     private readonly HashSet<uint> _handles = [];
-    private readonly Dictionary<uint, Delivery> _unsettled = [];
+    private readonly Dictionary<uint, (OutgoingLink Link, Delivery Delivery)> _unsettled = [];
     private uint _nextIncoming;
     private uint _nextOutgoing;
     private uint _nextDelivery;
@@ -24,7 +25,7 @@ internal sealed class Session
 
     public Session(Connection connection, ushort channel, ushort remoteChannel, Begin begin)
     {
-        (Connection, Channel, Writer) = (connection, channel, new SessionWriter(connection));
+        (Connection, Channel, Publisher) = (connection, channel, new Publisher(connection.Client));
         (_nextIncoming, _remoteWindow) = (begin.NextOutgoingId ?? 0, begin.IncomingWindow ?? 0);
         Send(new Begin
         {
@@ -40,7 +41,7 @@ internal sealed class Session
 
     public ushort Channel { get; }
 
-    public SessionWriter Writer { get; }
+    public Publisher Publisher { get; }
 
     /// <summary>Whether it has attached a coordinator, as a transacted JMS session does at its start.</summary>
     public bool IsTransacted { get; private set; }
@@ -107,21 +108,26 @@ internal sealed class Session
         Send(new Disposition { Role = asReceiver, First = first, Last = last, Settled = true, State = state });
 
     /// <summary>Numbers a delivery whose first frame is sent next. One that is not settled awaits an outcome.</summary>
-    public void Number(Delivery delivery)
+    public void Number(OutgoingLink link, Delivery delivery)
     {
-        delivery.Id = _nextDelivery++;
-        if (!delivery.IsSettled)
-            _unsettled[delivery.Id] = delivery;
+        delivery.Tag = _nextDelivery++;
+        if (delivery.NeedsConfirmation)
+            _unsettled[(uint)delivery.Tag] = (link, delivery);
     }
 
-    public void Forget(Delivery delivery) => _unsettled.Remove(delivery.Id);
+    public void Forget(Delivery delivery)
+    {
+        // One that the link refused has no number.
+        if (_unsettled.GetValueOrDefault((uint)delivery.Tag).Delivery == delivery)
+            _unsettled.Remove((uint)delivery.Tag);
+    }
 
     /// <summary>Sends as much of a message as fits one frame, and returns that length.</summary>
-    public int SendTransfer(uint handle, Delivery delivery, bool isSettled, ReadOnlySpan<byte> rest)
+    public int SendTransfer(uint handle, uint id, bool isSettled, ReadOnlySpan<byte> rest)
     {
         int length = Math.Min(rest.Length, Connection.MaxFrameBytes - Frames.TransferOverhead);
         Frames.WriteTransfer(
-            Connection.Stream.Output, Channel, handle, delivery.Id, isSettled, length < rest.Length, rest[..length]);
+            Connection.Stream.Output, Channel, handle, id, isSettled, length < rest.Length, rest[..length]);
         Connection.Stream.Flush();
         (_nextOutgoing, _remoteWindow) = (_nextOutgoing + 1, _remoteWindow - 1);
         return length;
@@ -175,15 +181,15 @@ internal sealed class Session
 
         if (distance > _unsettled.Count)
         {
-            foreach (Delivery delivery in _unsettled.Values.Where(each => each.Id - first <= distance).ToArray())
-                delivery.Link.OnDisposition(delivery, disposition);
+            foreach (var (_, (link, delivery)) in _unsettled.Where(each => each.Key - first <= distance).ToArray())
+                link.OnDisposition(delivery, disposition);
             return;
         }
 
         for (uint i = 0; i <= distance; i++)
         {
-            if (_unsettled.TryGetValue(first + i, out Delivery? delivery))
-                delivery.Link.OnDisposition(delivery, disposition);
+            if (_unsettled.TryGetValue(first + i, out var sent))
+                sent.Link.OnDisposition(sent.Delivery, disposition);
         }
     }
 }

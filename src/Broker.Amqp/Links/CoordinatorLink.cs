@@ -1,6 +1,7 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
 using Broker.Amqp.Wire;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
@@ -56,7 +57,7 @@ internal sealed class CoordinatorLink(Session session, Attach request)
         Transactions open = Connection.Transactions;
         Transaction transaction = open.Find(discharge.TxnId);
         if (Connection.Links.Exists(link => link is ReceivingLink each && open.Of(each.PartialState) == transaction))
-            transaction.Failure ??= Transactions.LostWork;
+            transaction.Work.Fail(Transactions.LostWork.Message);
         return open.Remove(discharge.TxnId);
     }
 
@@ -72,12 +73,14 @@ internal sealed class CoordinatorLink(Session session, Attach request)
                     Reply(arrival, new Declared { TxnId = id });
                     break;
                 case Discharge discharge:
-                    Transaction transaction = Take(discharge);
+                    LocalTransaction transaction = Take(discharge).Work;
                     await previous;
                     if (discharge.Fail == true)
                         transaction.RollBack();
                     else if (await transaction.CommitAsync() is { } error)
                         throw FailureOf(error);
+                    else
+                        Interlocked.Add(ref Services.Counts.Accepted, transaction.SendCount);
                     Reply(arrival, new Accepted());
                     break;
                 default:

@@ -2,15 +2,16 @@ using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 
 namespace Broker.Amqp.Links;
 
-/// <summary>Writes a client's messages to a queue or topic, in order, and accepts each once it is committed.</summary>
+/// <summary>Passes a client's messages to the session's publisher, and accepts each once it is committed.</summary>
 internal sealed class IncomingLink(Session session, Attach request)
-    : ReceivingLink(session, request, Window, session.Connection.Services.MaxMessageBytes)
+    : ReceivingLink(session, request, Window, session.Connection.Services.MaxMessageBytes), IPublishSink
 {
     public const int Window = 2000;
 
@@ -19,29 +20,19 @@ internal sealed class IncomingLink(Session session, Attach request)
     /// <summary>Null on an anonymous link, where each message names its destination.</summary>
     private Destination? _destination;
 
-    /// <exception cref="AmqpFault">The message's address is unusable.</exception>
-    public ValueTask<Destination> DestinationOfAsync(MessageRecord message) => _destination is { } destination
-        ? new(destination)
-        : ResolveAsync(NodeAddress.Parse(message.Address!, message.IsForQueue), AclOperation.Write);
+    Task<Routed<Destination>> IPublishSink.ResolveAsync(DestinationName? address) => address is { } named
+        ? FindAsync(named, AclOperation.Write)
+        : Task.FromResult(new Routed<Destination>(_destination, null));
 
-    public Task ThrottleAsync() => ThrottleAsync(ClientQuota.ProducerByteRate, Stopping);
-
-    /// <param name="resolved">Completed, so that the write is submitted before this method returns.</param>
-    public async Task WriteAsync(Task<Destination> resolved, List<PendingSend> batch)
+    void IPublishSink.Confirm(List<Publication> batch, ProduceResult[] results)
     {
         try
         {
-            Destination destination = await resolved;
-            Report(batch, await Serial.Outside(
-                () => Session.Writer.Caller.ProduceAsync(destination, batch.ConvertAll(each => each.Message.Record))));
-        }
-        catch (AmqpFault fault)
-        {
-            batch.ForEach(each => Reject(each.Arrival, fault));
+            Report(batch, results);
         }
         finally
         {
-            Connection.Inbound.Add(-batch.Sum(each => (long)each.Message.Size));
+            Connection.Inbound.Add(-batch.Sum(each => (long)each.Size));
             Connection.Stream.Progress.Set();
             Complete(batch.Count);
         }
@@ -71,15 +62,17 @@ internal sealed class IncomingLink(Session session, Attach request)
             Transaction? transaction =
                 arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
             var record = new MessageRecord(message, Connection.Origin, isRelayed: _destination is null);
+            DestinationName? address = record.Address is { } to ? NodeAddress.Parse(to, record.IsForQueue) : null;
+            Publication publication = new(this, record.Record, record.Size, arrival.Id, !arrival.IsSettled, address);
             Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
             if (transaction is null)
             {
                 Connection.Inbound.Add(record.Size);
-                Session.Writer.Add(new(this, arrival, record));
+                Session.Publisher.Publish(publication);
                 return;
             }
 
-            transaction.Add(this, record);
+            AmqpFault.ThrowIf(transaction.Work.Publish(Session.Publisher, publication));
             Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = Success });
         }
         catch (AmqpFault fault)
@@ -94,32 +87,32 @@ internal sealed class IncomingLink(Session session, Attach request)
     protected override async Task ServeAsync()
     {
         // A client that opens a link for each message must wait too.
-        await ThrottleAsync();
+        await Connection.Client.ThrottleAsync(Caller, ClientQuota.ProducerByteRate, Stopping);
         Complete(0);
         while (End is null)
             await Changed.WaitAsync();
     }
 
-    private void Report(List<PendingSend> batch, ProduceResult[] results)
+    private void Report(List<Publication> batch, ProduceResult[] results)
     {
         for (int first = 0, end = 1; first < batch.Count; first = end++)
         {
-            Arrival arrival = batch[first].Arrival;
+            Arrival arrival = new((uint)batch[first].Tag, !batch[first].NeedsConfirmation, null);
             if (results[first].Error is { } error)
             {
                 Reject(arrival, AmqpFault.Of(error));
                 continue;
             }
 
-            while (end < batch.Count && results[end].Error is null && batch[end].Arrival.IsSettled == arrival.IsSettled
-                && batch[end].Arrival.Id == batch[end - 1].Arrival.Id + 1)
+            while (end < batch.Count && results[end].Error is null && batch[end].Tag == batch[end - 1].Tag + 1
+                && batch[end].NeedsConfirmation == batch[first].NeedsConfirmation)
             {
                 end++;
             }
 
             Interlocked.Add(ref Services.Counts.Accepted, end - first);
             if (!arrival.IsSettled)
-                Session.Settle(asReceiver: true, arrival.Id, batch[end - 1].Arrival.Id, Success);
+                Session.Settle(asReceiver: true, arrival.Id, (uint)batch[end - 1].Tag, Success);
         }
     }
 }

@@ -1,6 +1,8 @@
 using Broker.Amqp.Connections;
 using Broker.Model.Acls;
+using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
@@ -48,8 +50,10 @@ internal abstract class Link(Session session, Attach request)
     /// <summary>Null while the link is in use.</summary>
     public LinkEnd? End { get; private set; }
 
-    /// <summary>Owns the link's locks, and the temporary queue that it created.</summary>
-    public ICallerSession Caller { get; } = session.Connection.OpenCaller();
+    /// <summary>Owns the temporary queue that the link created.</summary>
+    public ICallerSession Caller { get; } = session.Connection.Services.Router.Open(session.Connection.Client.Caller);
+
+    public CancellationToken Stopping => _stopping.Token;
 
     protected Attach Request => request;
 
@@ -57,8 +61,6 @@ internal abstract class Link(Session session, Attach request)
 
     /// <summary>Set when <see cref="End"/> or a subclass's state changes.</summary>
     protected Signal Changed { get; } = new();
-
-    protected CancellationToken Stopping => _stopping.Token;
 
     protected bool IsAttached { get; private set; }
 
@@ -103,11 +105,15 @@ internal abstract class Link(Session session, Attach request)
             return;
         Serial.Outside(Caller.Dispose);
         Memory.Set(0);
-        OnReleased();
     }
 
-    /// <exception cref="AmqpFault">The address is unknown, denied or of the other kind.</exception>
-    public async ValueTask<Destination> ResolveAsync(NodeAddress node, AclOperation operation)
+    protected static bool Has(Multiple<AmqpSymbol>? capabilities, string name) => capabilities?.Contains(name) == true;
+
+    protected static bool? WantsQueue(Multiple<AmqpSymbol>? capabilities) =>
+        Has(capabilities, "queue") ? true : Has(capabilities, "topic") ? false : null;
+
+    /// <summary>Fails if the address is unknown, denied or of the other kind.</summary>
+    protected async Task<Routed<Destination>> FindAsync(DestinationName node, AclOperation operation)
     {
         // Only a declared kind is created: as a topic, a mistyped queue would take messages that nobody receives.
         (string address, bool? wantsQueue) = node;
@@ -116,31 +122,25 @@ internal abstract class Link(Session session, Attach request)
             : Caller.ResolveAsync(address, operation, autoCreate: wantsQueue == false).AsTask());
         if (found is null)
         {
-            throw AmqpFault.Of(error!) is { Condition: not AmqpFault.NotFound } fault
-                ? fault
-                : new AmqpFault(AmqpFault.NotFound, $"No queue or topic is named '{address}'. Create it with "
+            return AmqpFault.Of(error!).Condition != AmqpFault.NotFound
+                ? error!
+                : new RouteError(error!.Code, $"No queue or topic is named '{address}'. Create it with "
                     + "'broker queue create' or 'broker topic create'.");
         }
 
         return wantsQueue != !found.IsQueue || (found.IsDeadLetterTopic && operation == AclOperation.Read)
-            ? found
-            : throw new AmqpFault(
-                AmqpFault.PreconditionFailed,
+            ? new Routed<Destination>(found, null)
+            : new RouteError(
+                ErrorCode.InconsistentTopicId,
                 found.IsQueue ? $"'{address}' is a queue, not a topic." : $"'{address}' is a topic, not a queue.");
     }
 
-    /// <summary>Waits until the caller is within a byte-rate quota again.</summary>
-    public Task ThrottleAsync(string quota, CancellationToken stop) =>
-        Caller.Charge(quota, 0) is var pause && pause > TimeSpan.Zero ? DelayAsync(pause, stop) : Task.CompletedTask;
-
-    protected static bool Has(Multiple<AmqpSymbol>? capabilities, string name) => capabilities?.Contains(name) == true;
-
-    protected static bool? WantsQueue(Multiple<AmqpSymbol>? capabilities) =>
-        Has(capabilities, "queue") ? true : Has(capabilities, "topic") ? false : null;
-
-    /// <summary>Returns early if the token is cancelled.</summary>
-    protected Task DelayAsync(TimeSpan time, CancellationToken stop) =>
-        Waiting.FirstAsync(Task.Delay(time, Services.Time, stop));
+    /// <exception cref="AmqpFault">The address is unusable.</exception>
+    protected async Task<Destination> ResolveAsync(DestinationName node, AclOperation operation)
+    {
+        (Destination? found, RouteError? error) = await FindAsync(node, operation);
+        return found ?? throw AmqpFault.Of(error!);
+    }
 
     protected async Task<Destination> CreateTemporaryAsync(Multiple<AmqpSymbol>? capabilities)
     {
@@ -160,10 +160,6 @@ internal abstract class Link(Session session, Attach request)
 
     /// <summary>Completes the work in flight, also of a link that was refused.</summary>
     protected abstract Task FinishAsync();
-
-    protected virtual void OnReleased()
-    {
-    }
 
     private async Task RunAsync(long cost)
     {
@@ -212,7 +208,8 @@ internal abstract class Link(Session session, Attach request)
         const int Max = Connection.MaxLinks;
         if (Connection.Links.Count > Max)
             throw new AmqpFault(AmqpFault.ResourceLimitExceeded, $"A connection has at most {Max} links.");
-        Memory.Take(cost);
+        if (!Memory.TryTake(cost))
+            throw AmqpFault.OutOfMemory();
     }
 
     private async Task TryAsync(Func<Task> step)
@@ -221,8 +218,9 @@ internal abstract class Link(Session session, Attach request)
         {
             await step();
         }
-        catch (AmqpFault fault)
+        catch (Exception failure) when (failure is AmqpFault or MessagingException)
         {
+            AmqpFault fault = failure is MessagingException refusal ? AmqpFault.Of(refusal.Error) : (AmqpFault)failure;
             Stop(LinkEnd.Failed, fault);
             _fault ??= fault;
         }

@@ -1,5 +1,6 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
+using Broker.Server.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 
@@ -79,7 +80,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
         if (Connection.Transactions.Of(arrival.State) is { } transaction)
         {
             // JMS clients do not wait for these outcomes before they commit.
-            transaction.Failure ??= fault;
+            transaction.Work.Fail(fault.Message);
             Reply(arrival, new TransactionalState { TxnId = transaction.Id, Outcome = rejected });
         }
         else if (arrival.IsSettled)

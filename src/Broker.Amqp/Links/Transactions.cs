@@ -1,7 +1,17 @@
+using Broker.Server.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 
 namespace Broker.Amqp.Links;
+
+internal sealed class Transaction(CoordinatorLink coordinator, byte[] id)
+{
+    public CoordinatorLink Coordinator => coordinator;
+
+    public byte[] Id => id;
+
+    public LocalTransaction Work { get; } = new(coordinator.Connection.Client, coordinator.Caller);
+}
 
 /// <summary>The open transactions of a connection, which all of its sessions can use.</summary>
 internal sealed class Transactions
@@ -35,7 +45,7 @@ internal sealed class Transactions
     public void Fail(DeliveryState? state, AmqpFault fault)
     {
         if (Of(state) is { } transaction)
-            transaction.Failure ??= fault;
+            transaction.Work.Fail(fault.Message);
     }
 
     public Transaction? Of(DeliveryState? state) => state is TransactionalState work ? TryFind(work.TxnId) : null;
@@ -43,7 +53,7 @@ internal sealed class Transactions
     public void RollBackAll(CoordinatorLink coordinator)
     {
         foreach (Transaction transaction in _open.Values.Where(each => each.Coordinator == coordinator).ToArray())
-            Remove(transaction.Id).RollBack();
+            Remove(transaction.Id).Work.RollBack();
     }
 
     private Transaction? TryFind(ReadOnlySpan<byte> id) =>

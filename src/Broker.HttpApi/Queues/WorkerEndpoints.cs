@@ -7,6 +7,7 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -31,7 +32,6 @@ internal static class WorkerEndpoints
         int limit = Inputs.InRange("limit", request.Limit, 1, MaxRecords);
         PayloadEncoding encoding = Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value;
         Destination topic = await call.ResolveAsync(name, AclOperation.Read);
-        call.Session.ListAsConsumer(group, "http");
 
         call.ReleaseMemory();
         if (waitMs > 0)
@@ -41,9 +41,7 @@ internal static class WorkerEndpoints
             Memory = call.Limits.Memory,
             Selector = string.IsNullOrWhiteSpace(request.Selector) ? null : request.Selector,
         };
-        FetchResult result = await call.MeterAsync(() => call.Session.ReceiveAsync(topic, group, options, call.Token));
-        if (call.Token.IsCancellationRequested)
-            await call.Session.AcknowledgeAsync(group, [.. result.Records.Select(r => r.Receipt)], Settlement.Return);
+        FetchResult result = await call.MeterAsync(() => Worker(call, group).ReceiveAsync(topic, options, call.Token));
 
         // A leader reports a group of another type only as an invalid request.
         if (result.Error is { Code: ErrorCode.InvalidRequest }
@@ -72,12 +70,15 @@ internal static class WorkerEndpoints
         Receipt[] receipts = [.. Inputs.Items("receipts", request.Receipts, MaxRecords)
             .Select(text => Receipts.Parse(text) with { Error = request.Reason })];
         RouteError?[] errors =
-            await call.MeterAsync(() => call.Session.AcknowledgeAsync(group, receipts, (Settlement)outcome));
+            await call.MeterAsync(() => Worker(call, group).SettleAsync(receipts, (Settlement)outcome));
         int first = Array.FindIndex(errors, error => error is not null);
         return first < 0 ? TypedResults.NoContent() : throw KafkaErrors.Of(
             errors[first]!.Code, $"receipts[{first}]: {errors[first]!.Message}",
             [.. receipts.Zip(errors, (receipt, error) => ItemResult.Of(receipt.Partition, receipt.Offset, error))]);
     }
+
+    private static PullConsumer Worker(ApiCall call, string group) =>
+        new(call.Session, call.Context, "http", call.Services.Consumers, group);
 
     private static bool HasOwnTopic(ApiCall call, string group) =>
         QueueEndpoints.IsQueue(call, group) || DeadLetterTopics.IsDefaultName(group);

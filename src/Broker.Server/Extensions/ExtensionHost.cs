@@ -1,3 +1,4 @@
+using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Network;
 using Broker.Server.Network.Tunnels;
@@ -16,6 +17,8 @@ internal sealed class ExtensionHost : ClusterHost
 {
     /// <summary>Produces, fetches and acknowledges as a caller, on whichever broker leads.</summary>
     public required IRouter Router { get; init; }
+
+    public required ConsumerRegistry Consumers { get; init; }
 
     public required AdminService Admin { get; init; }
 

@@ -3,6 +3,7 @@ using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Server.Controller;
+using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
@@ -20,10 +21,10 @@ namespace Broker.Server.Node;
 internal static class AdminTable
 {
     public static void Start(
-        NodeServices services, NodeControl control, Router router, NodeExtensions extensions, BrokerReports reports,
-        NodeWork work)
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
+        NodeExtensions extensions, BrokerReports reports, NodeWork work)
     {
-        QueueDeleter deleter = AddQueues(services, control, router, work);
+        QueueDeleter deleter = AddQueues(services, control, router, consumers, work);
         AddRestores(services, control, router, extensions, deleter, reports, work);
         AddChecks(services, control, router);
         AddDrains(services, control);
@@ -38,7 +39,8 @@ internal static class AdminTable
         services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
     }
 
-    private static QueueDeleter AddQueues(NodeServices services, NodeControl control, Router router, NodeWork work)
+    private static QueueDeleter AddQueues(
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
@@ -62,7 +64,7 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
-        QueueInspector inspector = new(cluster, router.Receivers, contents, services.LiveOptions, authorizer);
+        QueueInspector inspector = new(cluster, consumers, contents, services.LiveOptions, authorizer);
         services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);

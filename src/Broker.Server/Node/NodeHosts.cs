@@ -1,4 +1,5 @@
 using Broker.Server.Extensions;
+using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
@@ -31,7 +32,8 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
     };
 
     public ExtensionHost ForClients(
-        NodeServices services, Router router, ClientTunnels tunnels, BrokerReports reports) => new()
+        NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
+        BrokerReports reports) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -41,6 +43,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Meter = parts.Metrics.Meter,
             Run = work.Add,
             Router = router,
+            Consumers = consumers,
             Admin = services.Admin,
             Authorizer = services.Authorizer,
             Audit = services.Audit,

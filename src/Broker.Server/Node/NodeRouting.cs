@@ -1,4 +1,5 @@
 using Broker.Replication;
+using Broker.Server.Messaging;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
@@ -12,7 +13,7 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Node;
 
-/// <summary>Composes the routing layer, and serves its lanes.</summary>
+/// <summary>Composes the routing and messaging layers, and serves their peer calls.</summary>
 internal static class NodeRouting
 {
     public static Router Start(
@@ -56,9 +57,7 @@ internal static class NodeRouting
             TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
             ImplicitQueues =
                 new(services.Cluster, services.Admin, services.TopicService, subscriptions, services.LiveOptions),
-            Receivers = new(services.Cluster, mesh, services.Time),
         };
-        router.Receivers.Serve();
         router.Inspector.Serve();
         lanes.Serve(local);
         fallback.Serve(queues.DeadLetters);
@@ -66,5 +65,13 @@ internal static class NodeRouting
         queues.DeadLetters.CreateTopic = router.ImplicitQueues.CreateDeadLetterTopicAsync;
         work.Add(router.RunAsync);
         return router;
+    }
+
+    public static ConsumerRegistry StartConsumers(NodeServices services, PeerMesh mesh)
+    {
+        var peers = new ConsumerPeers(mesh, services.Cluster);
+        var consumers = new ConsumerRegistry(services.Cluster.Self, peers, services.Time, services.Ids);
+        peers.Serve(consumers);
+        return consumers;
     }
 }

@@ -13,12 +13,12 @@ namespace Broker.Server.Routing;
 
 /// <inheritdoc cref="ICallerSession"/>
 /// <param name="seed">Selects the partition of records without a key.</param>
-internal sealed class CallerSession(Router router, CallerAccess access, LockLifetime locks, uint seed) : ICallerSession
+internal sealed class CallerSession(Router router, CallerAccess access, IHeldRecords? held, uint seed) : ICallerSession
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
     private static readonly RouteError Closed = new(ErrorCode.InvalidRequest, "The session is closed.");
 
-    private readonly LockHolder _holder = new(router.Ids.NewGuid(), locks, router.Leaders, access);
+    private readonly RoutedMember _member = new(router.Ids.NewGuid(), held, router.Leaders, access);
     private readonly CancellationTokenSource _closing = new();
 
     /// <summary>The calls that must finish before the session's locks, transactions and queues are released.</summary>
@@ -28,7 +28,6 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private readonly List<CallerTransaction> _transactions = [];
     private readonly List<string> _temporaryQueues = [];
     private RecordWriter? _writer;
-    private IDisposable? _listing;
     private int _isDisposed;
 
     private LeaderCalls Leaders => router.Leaders;
@@ -74,9 +73,6 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     }
 
     public RouteError? AuthorizeGroup(string group) => access.AuthorizeGroup(AclOperation.Read, group);
-
-    public void ListAsConsumer(string group, string protocol) =>
-        _listing ??= router.Receivers.Add(group, protocol, access.Caller, locks);
 
     public TimeSpan Charge(string quota, long bytes) =>
         router.Quotas.IsActive ? router.Quotas.Charge(access.Caller, quota, bytes) : TimeSpan.Zero;
@@ -139,8 +135,8 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             return Task.FromResult(new FetchResult([], new(invalid.Code, invalid.Message!)));
 
         options = options with { Selector = selector?.Text };
-        var poll = new QueuePoll(Leaders, access, topic, group, _holder, router.Lines, options, NewPage(options));
-        return locks == LockLifetime.Session && LevelError is { } error
+        var poll = new QueuePoll(Leaders, access, topic, group, _member, router.Lines, options, NewPage(options));
+        return _member.HasSessionLocks && LevelError is { } error
             ? Task.FromResult(new FetchResult([], error))
             : PollAsync(poll, stop);
     }
@@ -152,15 +148,14 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
             return [.. receipts.Select(_ => Closed)];
         try
         {
-            _holder.SettleTimed(settlement == Settlement.Renew ? 0 : receipts.Count);
-            var acknowledger = new Acknowledger(Leaders, access, locks);
+            var acknowledger = new Acknowledger(Leaders, access, _member.HasSessionLocks);
             RouteError?[] errors = await acknowledger.SendAsync(group, receipts, settlement);
 
             // The caller has given up these records, and their locks would never expire.
             if (Array.Exists(errors, static error => error is not (null or { Code: ErrorCode.InvalidRecordState }
                 or { Code: ErrorCode.InvalidRequest })))
             {
-                _holder.ReleaseAll();
+                _member.ReleaseAll();
             }
 
             return errors;
@@ -278,10 +273,9 @@ internal sealed class CallerSession(Router router, CallerAccess access, LockLife
     private async Task CloseAsync()
     {
         Task idle = _calls.CloseAsync();
-        _listing?.Dispose();
         _closing.Cancel();
         await idle;
-        _holder.Close();
+        _member.Close();
         _transactions.ForEach(static transaction => _ = transaction.EndAsync(commit: false));
         foreach (string queue in _temporaryQueues)
             await router.TemporaryQueues.DeleteAsync(access.Authorized, queue);

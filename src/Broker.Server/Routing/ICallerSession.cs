@@ -8,8 +8,8 @@ namespace Broker.Server.Routing;
 /// including I/O threads, so continuations must not block. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Disposal does not wait. It ends waiting receives and reads, releases <see cref="LockLifetime.Session"/> locks after
-/// the acknowledgements already made, aborts open transactions and deletes temporary queues. Writes in flight finish.
+/// Disposal does not wait. It ends waiting receives and reads, releases session locks after the acknowledgements
+/// already made, aborts open transactions and deletes temporary queues. Writes in flight finish.
 /// </remarks>
 internal interface ICallerSession : IDisposable
 {
@@ -23,9 +23,6 @@ internal interface ICallerSession : IDisposable
 
     /// <summary>Returns why the caller may not receive from the share group, or null.</summary>
     RouteError? AuthorizeGroup(string group);
-
-    /// <summary>Shows an authorized caller among the group's consumers. Call it once, before the disposal.</summary>
-    void ListAsConsumer(string group, string protocol);
 
     /// <summary>
     /// Records usage of a byte-rate quota, and returns how long the caller must now pause. The adapter counts the bytes

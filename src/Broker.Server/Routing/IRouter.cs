@@ -12,19 +12,11 @@ internal interface IRouter
     /// <param name="caller">
     /// Authenticated. Its timeout is how long a call retries while it finds no leader, and its cancellation is unused.
     /// </param>
-    ICallerSession Open(in CallContext caller, LockLifetime locks);
-}
-
-/// <summary>How long the records that a session receives stay locked, unless they are acknowledged.</summary>
-internal enum LockLifetime
-{
-    /// <summary>For the group's lock duration, even after the session. Any session can acknowledge them.</summary>
-    Timed,
-
-    /// <summary>
-    /// Until the session is disposed, or the leader loses contact with its broker. They are then released without a
-    /// backoff, and the delivery counts. The session holds at most a quarter of the locks that other consumers leave
-    /// free in a partition, so a large prefetch cannot take them all. Needs feature level 9.
-    /// </summary>
-    Session,
+    /// <param name="held">
+    /// Null gives timed locks: they last for the group's lock duration, and any session can acknowledge them.
+    /// Otherwise the session receives from one group and topic, with session locks, which need feature level 9. They
+    /// last until it is disposed or the leader loses contact with this broker; the delivery then counts, without a
+    /// backoff.
+    /// </param>
+    ICallerSession Open(in CallContext caller, IHeldRecords? held = null);
 }

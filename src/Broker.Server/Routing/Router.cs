@@ -59,15 +59,13 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 
     public required ImplicitQueues ImplicitQueues { get; init; }
 
-    public required ReceiverDirectory Receivers { get; init; }
-
     /// <summary>The writes in flight, which a stopping broker lets finish.</summary>
     public ActiveCalls Writes { get; } = new();
 
-    public ICallerSession Open(in CallContext caller, LockLifetime locks) => new CallerSession(
+    public ICallerSession Open(in CallContext caller, IHeldRecords? held = null) => new CallerSession(
         this,
         new CallerAccess(caller with { Cancellation = default }, Leaders.Cluster, Authorizer),
-        locks,
+        held,
         NextSeed());
 
     /// <summary>Begins a transaction under an id that the caller is authorized for. The caller must end it.</summary>
@@ -105,7 +103,6 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             {
                 await Task.Delay(SweepInterval, time, stop);
                 Producers.Expire(Leaders.Cluster.Image);
-                Receivers.Expire();
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);
             }

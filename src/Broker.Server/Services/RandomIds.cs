@@ -19,9 +19,11 @@ internal sealed class RandomIds(Random random)
             return RandomGuid.Next(random);
     }
 
-    public int NewSessionId()
+    public int NewSessionId() => Next(1, int.MaxValue);
+
+    public int Next(int min, int end)
     {
         lock (_gate)
-            return random.Next(1, int.MaxValue);
+            return random.Next(min, end);
     }
 }

@@ -1,6 +1,7 @@
 using Broker.Amqp.Links;
 using Broker.Amqp.Messages;
 using Broker.Protocol;
+using Broker.Server.Messaging.Sources;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Tests.Links;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Broker.Amqp.Messages;
-using Broker.Amqp.Subscriptions;
+using Broker.Amqp.Selectors;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;

@@ -1,4 +1,5 @@
-using Broker.Amqp.Subscriptions;
+using Broker.Server.Messaging;
+using Broker.Server.Messaging.Sources;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -36,7 +37,7 @@ public sealed class SubscriptionTests
         rig.Router.Add("news", Sample.Text("a"));
         rig.Run();
 
-        for (int failures = 0; failures < TopicFeed.DeliveryLimit; failures++)
+        for (int failures = 0; failures < TailSource.DeliveryLimit; failures++)
         {
             (uint id, byte[] message) = Assert.Single(peer.Deliveries());
             Assert.Equal(failures, Sample.FailuresOf(message));

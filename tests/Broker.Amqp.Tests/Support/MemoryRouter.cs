@@ -1,7 +1,7 @@
-using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 
@@ -49,7 +49,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
     /// <summary>As a new leader does.</summary>
     public void LoseLocks() => Unlock(_ => true, failures: 0);
 
-    public ICallerSession Open(in CallContext caller, LockLifetime locks) =>
+    public ICallerSession Open(in CallContext caller, IHeldRecords? held) =>
         new Caller(this, new Guid(++_opened, 0, 0, new byte[8]), time);
 
     private void Append(string topic, IEnumerable<OutgoingRecord> records)
@@ -121,8 +121,6 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             ResolveAsync(name, operation, autoCreate: false);
 
         public RouteError? AuthorizeGroup(string group) => null;
-
-        public void ListAsConsumer(string group, string protocol) => Assert.Contains(group, _router.Groups);
 
         public TimeSpan Charge(string quota, long bytes) => _router.Pause;
 

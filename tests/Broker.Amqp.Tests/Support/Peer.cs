@@ -1,5 +1,6 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
+using Broker.Server.Messaging;
 using Broker.Server.Network;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;

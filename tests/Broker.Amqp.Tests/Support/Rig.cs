@@ -1,4 +1,4 @@
-using Broker.Amqp.Subscriptions;
+using Broker.Server.Messaging;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
@@ -19,8 +19,8 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     {
         SetSynchronizationContext(this);
         Router = new MemoryRouter(Time);
-        var claims = new SubscriptionClaims(_ => Task.FromResult<Claim[]?>(OtherBrokers), Time, new Random(1));
-        Services = new AmqpServices(Router, claims, Time, this)
+        var consumers = new ConsumerRegistry(new(1), new OtherRegistries(_ => OtherBrokers), Time, new(new Random(1)));
+        Services = new AmqpServices(Router, consumers, Time, this)
         {
             MaxMessageBytes = MaxMessageBytes,
             IdleTimeout = TimeSpan.FromSeconds(60),
@@ -83,6 +83,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
             Assert.All(_peers, peer => Assert.True(peer.HasEnded));
             Assert.Equal((0, 0), (Services.State.Used, Services.Transit.Used));
             Assert.Equal((0, 0, 0), (Services.Counts.Connections, Services.Counts.Links, Router.Sessions));
+            Assert.Empty(Router.Groups.SelectMany(Services.Consumers.FindLocal));
         }
         finally
         {

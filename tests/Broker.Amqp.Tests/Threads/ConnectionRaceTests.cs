@@ -1,7 +1,7 @@
 using Broker.Amqp.Connections;
-using Broker.Amqp.Subscriptions;
 using Broker.Amqp.Wire;
 using Broker.Interleaving;
+using Broker.Server.Messaging;
 using Broker.Server.Network;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
@@ -59,7 +59,7 @@ public sealed class ConnectionRaceTests
     [Fact]
     public void One_consumer_finds_a_subscription_unused() => Interleavings.Explore(seeds: 100, scenario: async run =>
     {
-        var brokers = new SubscriptionClaims[2];
+        var brokers = new ConsumerRegistry[2];
         (brokers[0], brokers[1]) = (Create(peer: 1), Create(peer: 0));
         int unused = 0;
 
@@ -67,10 +67,10 @@ public sealed class ConnectionRaceTests
 
         Assert.Equal(1, unused);
 
-        SubscriptionClaims Create(int peer) =>
-            new(group => Task.FromResult<Claim[]?>([brokers[peer].Describe(group)]), run.Time, run.Random);
+        ConsumerRegistry Create(int peer) =>
+            new(new(1), new OtherRegistries(group => [brokers[peer].Describe(group)]), run.Time, new(run.Random));
 
-        Task Join(SubscriptionClaims claims) => run.Start(() => claims.ChangeAsync("g", async others =>
+        Task Join(ConsumerRegistry claims) => run.Start(() => claims.ChangeAsync("g", async others =>
         {
             await Task.Yield();
             Interlocked.Add(ref unused, others is null ? 1 : 0);

@@ -121,7 +121,7 @@ public sealed class SchemaValidatorTests(OneBroker broker) : IClassFixture<OneBr
             Assert.Contains("$.paid", refusal.Message);
         }
 
-        using ICallerSession session = Cluster[1].Node.Host!.Router.Open(RegistryBench.Caller, LockLifetime.Timed);
+        using ICallerSession session = Cluster[1].Node.Host!.Router.Open(RegistryBench.Caller);
         ProduceResult[] results = await session.ProduceAsync(
             (await session.ResolveAsync("all", AclOperation.Write)).Value!,
             [new(null, valid), new(null, invalid), new(null, valid)]);

@@ -8,6 +8,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Groups.Share;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Health;
+using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Node;
 using Broker.Server.Partitions;
@@ -57,6 +58,7 @@ public sealed class PeerCallBytesTests
         Writes(PeerDiscovery.Call, "a:1", [new(new(2), new("b", 3)), new(new(4), new("c", 5))]);
         Writes(TunnelCalls.Call, (Partition, Raw), PartitionFault.TimedOut);
         Writes(ShareRegistrar.Call, ("jobs", "a/b"), new(ErrorCode.None) { Initial = new(Partition.Topic, 7) });
+        Writes(ConsumerPeers.ClaimCall, "gü", new(IsChanging: false, 300));
         Writes(PeerDisks.Call, new(DiskState.Hung, 300), new(DiskState.Hung, 300));
         Writes(ReplicaLookups.StateCall, new(Partition, new(300), new(2)), snapshot);
         Writes(ReplicaLookups.LogStartCall, Partition, (new LogIndex(1), new Offset(2)));

@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Testing;
@@ -68,5 +69,5 @@ public sealed class RouterTests
 
     private static ICallerSession Open(TestBroker broker, Principal user) => broker.Node.Host!.Router.Open(
         new CallContext(user, "127.0.0.1", "test", "", default) { Timeout = TimeSpan.FromMinutes(1) },
-        LockLifetime.Session);
+        new UnsettledMessages());
 }

@@ -1,6 +1,7 @@
 using Broker.Interleaving;
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Lanes;
@@ -33,6 +34,23 @@ public sealed class RoutingRaceTests
         _ = run.Start(() => lane.RunAsync(() => throw new IOException("refused")));
         using RoutedResult result = await lane.CallAsync(call, request);
         Assert.True(result.Parts[0].IsRetriable);
+    });
+
+    [Fact]
+    public void A_record_that_is_received_again_as_it_is_settled_stays_held() => Interleavings.Explore(async run =>
+    {
+        var table = new UnsettledMessages();
+        var record = new IncomingRecord(0, 7, 0);
+        Delivery first = table.GetOrAdd(record);
+
+        await run.Together(() => table.Remove(first), () => table.Add([record]), () => table.OffsetsIn(0));
+        Delivery second = Assert.Single(table.FindAll(_ => true));
+        Assert.NotSame(first, second);
+        Assert.Equal([7], table.OffsetsIn(0));
+
+        Task emptied = run.Start(table.WhenEmpty);
+        table.Remove(second);
+        await emptied;
     });
 
     [Fact]

@@ -24,7 +24,7 @@ internal sealed class LeaderCalls(
 
     public Deadlines Deadlines => deadlines;
 
-    public LockHolders Holders { get; } = new();
+    public LeaderWatch Watch { get; } = new();
 
     public CancellationToken Stopping => _stopping.Token;
 

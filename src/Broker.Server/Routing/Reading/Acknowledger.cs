@@ -11,7 +11,8 @@ using Broker.Server.Security;
 namespace Broker.Server.Routing.Reading;
 
 /// <summary>Sends a caller's acknowledgements to the leaders, as one call per partition and holder.</summary>
-internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, LockLifetime locks)
+/// <param name="retriesSingly">Whether a call that fails for a lost lock is repeated for each record.</param>
+internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, bool retriesSingly)
 {
     public static Acknowledgement Of(long first, long last, Settlement settlement) => settlement == Settlement.Return
         ? new(first, last, AcknowledgeType.Release) { IsUnread = true }
@@ -25,18 +26,8 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
         var sets = Enumerable.Range(0, errors.Length)
             .GroupBy(index => receipts[index] with { Offset = 0, Error = null });
         RouteError? denial = access.AuthorizeGroup(AclOperation.Read, group);
-        await Waiting.AllAsync(sets.Select(set => SettleAsync(set.Key, [.. set])));
+        await Waiting.AllAsync(sets.Select(set => SendSetAsync([.. set])));
         return errors;
-
-        async Task SettleAsync(Receipt key, int[] set)
-        {
-            // In a transaction, the holder is another session.
-            LockHolder? holder = settlement == Settlement.Renew ? null : leaders.Holders.Find(key.Holder);
-            IEnumerable<long> offsets = set.Select(index => receipts[index].Offset);
-            holder?.Settle(group, new(key.Topic, key.Partition), offsets, isComplete: false);
-            await SendSetAsync(set);
-            holder?.Settle(group, new(key.Topic, key.Partition), offsets, isComplete: true);
-        }
 
         async Task SendSetAsync(int[] set)
         {
@@ -45,7 +36,7 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, Loc
 
             // The leader applies all of a call or nothing. A lock that was lost must not leave the others in place.
             if (error is { Code: ErrorCode.InvalidRecordState or ErrorCode.InvalidRequest } && set.Length > 1
-                && locks == LockLifetime.Session && transaction is null && denial is null)
+                && retriesSingly && denial is null)
             {
                 await Waiting.AllAsync(set.Select(index => SendSetAsync([index])));
                 foreach (int index in set.Where(index => error.MayHaveSucceeded && errors[index] is not null))

@@ -12,7 +12,7 @@ namespace Broker.Server.Routing.Reading;
 
 /// <summary>One receive. It unlocks the records that it acquired and does not return.</summary>
 internal sealed class QueuePoll(
-    LeaderCalls leaders, CallerAccess access, Destination destination, string group, LockHolder holder,
+    LeaderCalls leaders, CallerAccess access, Destination destination, string group, RoutedMember member,
     ReceiveLines lines, FetchOptions options, RecordDecoder page)
     : LeaderPoll<ReceiveCall, ReceiveResult>(leaders, options, page)
 {
@@ -20,7 +20,7 @@ internal sealed class QueuePoll(
 
     private int _lockDurationMs;
 
-    protected override bool IsDecided => base.IsDecided || holder.IsIsolating;
+    protected override bool IsDecided => base.IsDecided || member.IsIsolating;
 
     protected override Routed<TopicImage> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
         ? denial
@@ -32,18 +32,18 @@ internal sealed class QueuePoll(
     /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
-        if ((holder.IsIsolating || holder.AwaitedPartition >= 0) && holder.WhenIdle() is { IsCompleted: false } idle)
+        if ((member.IsIsolating || member.AwaitedPartition >= 0) && member.WhenIdle() is { IsCompleted: false } idle)
         {
             TimeSpan pause = Remaining(end) is var left && left < MaxIdleWait ? left : MaxIdleWait;
             await Waiting.FirstAsync([idle, Task.Delay(pause, Leaders.Deadlines.Time, stop)]);
         }
 
-        holder.IsIsolating &= holder.HasRecords;
-        if (holder.IsIsolating)
+        member.IsIsolating &= member.HasRecords;
+        if (member.IsIsolating)
             return;
 
         TimeSpan wait = Remaining(end);
-        using IDisposable? place = wait == TimeSpan.Zero || holder.HasRecords || Options.Selector is not null
+        using IDisposable? place = wait == TimeSpan.Zero || member.HasRecords || Options.Selector is not null
             ? null
             : await lines.EnterAsync(group, destination.Id, wait, stop);
         await base.PollAsync(end, stop);
@@ -52,11 +52,11 @@ internal sealed class QueuePoll(
     protected override ReceiveCall Plan(TopicImage topic)
     {
         int count = topic.Partitions.Count;
-        uint rotation = holder.AwaitedPartition >= 0 ? (uint)holder.AwaitedPartition : lines.NextRotation();
-        holder.AwaitedPartition = -1;
+        uint rotation = member.AwaitedPartition >= 0 ? (uint)member.AwaitedPartition : lines.NextRotation();
+        member.AwaitedPartition = -1;
         ReadPosition[] all =
             [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
-        return new(access.Authorized, topic.Id, all, group, holder.Id, holder.Lifetime == LockLifetime.Session)
+        return new(access.Authorized, topic.Id, all, group, member.Id, member.HasSessionLocks)
         {
             Selector = Options.Selector,
         };
@@ -65,12 +65,12 @@ internal sealed class QueuePoll(
     protected override async Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)
     {
         // A cancelled call may have locked records. Until they are returned, this one would get those after them.
-        await holder.WhenDiscarded(leader);
-        holder.AddLeader(leader);
+        await member.WhenDiscarded(leader);
+        member.AddLeader(leader);
         return await base.CallAsync(leader, call with { Unclaimed = late => Discard(leader, call, late) });
     }
 
-    protected override void Abandoned(BrokerId leader, Task discarded) => holder.AddDiscard(leader, discarded);
+    protected override void Abandoned(BrokerId leader, Task discarded) => member.AddDiscard(leader, discarded);
 
     protected override async ValueTask TakeAsync(BrokerId leader, ReceiveCall call, ReceiveResult part)
     {
@@ -85,17 +85,17 @@ internal sealed class QueuePoll(
             return;
 
         // Only this broker knows what the session holds in other partitions.
-        if (holder.IsIsolating || (part.IsIsolated && holder.HasRecords))
+        if (member.IsIsolating || (part.IsIsolated && member.HasRecords))
         {
-            holder.AwaitedPartition = part.IsIsolated ? part.Index : holder.AwaitedPartition;
+            member.AwaitedPartition = part.IsIsolated ? part.Index : member.AwaitedPartition;
             Unlock(leader, call, part, 0, hasFailed: false);
             return;
         }
 
         int before = Page.Records.Count;
         (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
-        holder.Received(group, new(call.Topic, part.Index), leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
-        holder.IsIsolating = part.IsIsolated && Page.Records.Count > before;
+        member.Received(group, new(call.Topic, part.Index), leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
+        member.IsIsolating = part.IsIsolated && Page.Records.Count > before;
         Unlock(leader, call, part, next, hasFailed: failure is not null);
     }
 
@@ -126,7 +126,7 @@ internal sealed class QueuePoll(
 
         if (unlocked.Count == 0)
             return;
-        var back = new AcknowledgeCall(access.Authorized, call.Topic, [new(part.Index, 0)], group, holder.Id, unlocked);
+        var back = new AcknowledgeCall(access.Authorized, call.Topic, [new(part.Index, 0)], group, member.Id, unlocked);
         _ = Leaders.CallAsync(leader, back);
     }
 }

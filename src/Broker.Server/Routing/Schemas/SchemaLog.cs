@@ -47,7 +47,7 @@ internal sealed class SchemaLog(Router router, InternalTopic log) : ISchemaLog
     public async Task<(FetchResult Page, long Next)> ReadAsync(long offset, CancellationToken stop)
     {
         ReadPosition[] position = [new(0, offset)];
-        using ICallerSession session = router.Open(Self, LockLifetime.Timed);
+        using ICallerSession session = router.Open(Self);
         var topic = new Destination(InternalTopics.Schemas, Topic?.Id ?? TopicId.Empty, 1, IsQueue: false);
         return (await session.ReadAsync(topic, position, Page, stop), position[0].Offset);
     }

@@ -30,7 +30,7 @@ internal sealed class CallerTransaction : ICallerTransaction, IProducerSource
     {
         (_ids, _lease, _access) = (ids, lease, access);
         _writer = new RecordWriter(leaders, access, this, options, seed);
-        _acknowledger = new Acknowledger(leaders, access, LockLifetime.Session);
+        _acknowledger = new Acknowledger(leaders, access, retriesSingly: false);
     }
 
     public bool IsEnding => Volatile.Read(ref _isEnding) == 1;

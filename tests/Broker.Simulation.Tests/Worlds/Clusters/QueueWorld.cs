@@ -79,7 +79,7 @@ internal sealed class QueueWorld : IDisposable
     }
 
     public void Settle(ICallerSession session, Settlement settlement, params Receipt[] receipts) =>
-        Assert.All(Brokers.Run(Entry, () => session.AcknowledgeAsync(Name, receipts, settlement)), Assert.Null);
+        Assert.All(Brokers.Run(Entry, () => session.SettleAsync(Name, receipts, settlement)), Assert.Null);
 
     /// <summary>Accepts all that a new worker can get. Returns the values, with a bar between pages.</summary>
     public string Drain(string? selector = null, int seconds = 0)
@@ -100,16 +100,7 @@ internal sealed class QueueWorld : IDisposable
 
     public List<IncomingRecord> DeadLetters() => Brokers.ReadAll(Entry, Resolve($"{Name}.dlq"));
 
-    /// <summary>Stops or kills the first partition's leader, and waits for the next.</summary>
-    public void EndLeader(bool isPlanned)
-    {
-        BrokerId old = Brokers.LeaderOf(Queue);
-        if (isPlanned)
-            Brokers.World.Seat(old).Stop();
-        else
-            Brokers.World.Seat(old).Kill();
-        Brokers.Until(() => Brokers.LeaderOf(Queue) is var next && next != old && next != BrokerId.None);
-    }
+    public void EndLeader(bool isPlanned) => Brokers.EndLeader(Queue, isPlanned);
 
     public void Dispose() => Brokers.Dispose();
 

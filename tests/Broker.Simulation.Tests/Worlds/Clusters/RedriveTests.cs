@@ -85,7 +85,7 @@ public sealed class RedriveTests
         Receipt[] held = Receipts(
             brokers.Run(entry, () => session.ReceiveAsync(letters, letters.Name, new(3, Caller.Timeout), default)));
         Receipt[] done = [.. accepted.Select(index => held[index])];
-        brokers.Run(entry, () => session.AcknowledgeAsync(letters.Name, done, Settlement.Accept));
+        brokers.Run(entry, () => session.SettleAsync(letters.Name, done, Settlement.Accept));
         foreach (var seat in brokers.World.Seats)
         {
             seat.Kill();

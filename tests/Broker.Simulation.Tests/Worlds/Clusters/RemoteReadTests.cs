@@ -214,7 +214,7 @@ public sealed class RemoteReadTests : IDisposable
         Produce(entry, queue, 0, ValueAt(100));
         Receipt[] rejected = [receipts[30], receipts[80], .. Receipts(ReceivePage())];
         Assert.All(
-            _world.Run(entry, () => session.AcknowledgeAsync(queue.Name, rejected, Settlement.Reject)), Assert.Null);
+            _world.Run(entry, () => session.SettleAsync(queue.Name, rejected, Settlement.Reject)), Assert.Null);
         _world.World.RunFor(TimeSpan.FromSeconds(hangs ? 2.5 : 1));
         Assert.Equal(hangs ? [ValueAt(100)] : [ValueAt(80), ValueAt(100)], DeadLetters());
         _world.Until(() => Bucket.HealthOf(_world.LeaderOf(queue)).Any(each => each.Kind == "dead_letters_blocked"));
@@ -275,7 +275,7 @@ public sealed class RemoteReadTests : IDisposable
             FetchResult page = await session.ReceiveAsync(queue, queue.Name, Now, CancellationToken.None);
             Assert.NotEmpty(Values(page));
             jobs.AddRange(Values(page));
-            Assert.All(await session.AcknowledgeAsync(queue.Name, Receipts(page), Settlement.Accept), Assert.Null);
+            Assert.All(await session.SettleAsync(queue.Name, Receipts(page), Settlement.Accept), Assert.Null);
         }
 
         return jobs;

@@ -53,7 +53,7 @@ internal sealed class RoutedWorld : IDisposable
     public static Receipt[] Receipts(FetchResult result) => [.. result.Records.Select(record => record.Receipt)];
 
     public ICallerSession Open(BrokerId broker, LockLifetime locks = LockLifetime.Session) =>
-        World.Seat(broker).Node!.Host!.Router.Open(Caller, locks);
+        World.Seat(broker).Node!.Host!.Router.OpenWorker(Caller, locks);
 
     /// <summary>Starts code in a broker's process. Sessions of that broker must be used only there.</summary>
     public Task<T> Start<T>(BrokerId broker, Func<Task<T>> code)
@@ -127,7 +127,7 @@ internal sealed class RoutedWorld : IDisposable
         {
             using ICallerSession worker = Open(broker);
             FetchResult jobs = await worker.ReceiveAsync(queue, queue.Name, new(4, Caller.Timeout), default);
-            await worker.AcknowledgeAsync(queue.Name, Receipts(jobs), outcome);
+            await worker.SettleAsync(queue.Name, Receipts(jobs), outcome);
             await DelayAsync(broker, 6000);
             return Values(jobs);
         });
@@ -145,6 +145,47 @@ internal sealed class RoutedWorld : IDisposable
 
         return all;
     });
+
+    /// <summary>Stops or kills the first partition's leader, and waits for the next.</summary>
+    public void EndLeader(Destination topic, bool isPlanned)
+    {
+        BrokerId old = LeaderOf(topic);
+        if (isPlanned)
+            World.Seat(old).Stop();
+        else
+            World.Seat(old).Kill();
+        Until(() => LeaderOf(topic) is var next && next != old && next != BrokerId.None);
+    }
+
+    /// <summary>Starts the broker if it has ended, and waits until all are ready.</summary>
+    public void Restart(BrokerId broker) => Until(() =>
+    {
+        World.Seat(broker).Start();
+        return World.AllReady();
+    });
+
+    public void InjectFaults(BrokerId entry, BrokerId[] others, Random random)
+    {
+        for (int fault = 0; fault < 4; fault++)
+        {
+            World.RunFor(TimeSpan.FromMilliseconds(random.Next(100, 400)));
+            BrokerId victim = others[fault % 2];
+            int kind = random.Next(4);
+            if (kind == 0)
+                World.Seat(victim).Kill();
+            else if (kind == 1)
+                World.Seat(victim).Stop();
+            else if (kind == 2)
+                World.Network.Reset(entry);
+
+            // The victim still receives and appends writes, and its responses are delayed.
+            foreach (BrokerId to in others.Append(entry).Where(to => kind == 3 && to != victim))
+                World.Network.Cut(victim, to);
+            World.RunFor(TimeSpan.FromMilliseconds(kind == 2 ? 0 : random.Next(200, 2500)));
+            World.Network.MendAll();
+            Restart(victim);
+        }
+    }
 
     public void Dispose() => World.End();
 }

@@ -31,7 +31,7 @@ public sealed class RoutingTests
             ICallerSession worker = world.Open(entry);
             Task<bool> working = world.Start(entry, () => WorkAsync(worker, queue, received, accepted));
 
-            InjectFaults(world, entry, [world.LeaderOf(queue), other], new Random(seed));
+            world.InjectFaults(entry, [world.LeaderOf(queue), other], new Random(seed));
             isOver = true;
             ProduceResult[] results = world.Finish(writing);
             Assert.All(results, result => Assert.Null(result.Error));
@@ -109,9 +109,9 @@ public sealed class RoutingTests
         Assert.Equal([1000, 250, 187], held.Select(result => result.Records.Count));
 
         Receipt[] receipts = Receipts(held[0])[..3];
-        world.Run(broker, () => sessions[0].AcknowledgeAsync("jobs", [receipts[1]], Settlement.Return));
+        world.Run(broker, () => sessions[0].SettleAsync("jobs", [receipts[1]], Settlement.Return));
         RouteError?[] errors =
-            world.Run(broker, () => sessions[0].AcknowledgeAsync("jobs", receipts, Settlement.Accept));
+            world.Run(broker, () => sessions[0].SettleAsync("jobs", receipts, Settlement.Accept));
 
         Assert.Equal([null, ErrorCode.InvalidRecordState, null], errors.Select(error => error?.Code));
         FetchResult browsed =
@@ -234,33 +234,6 @@ public sealed class RoutingTests
         Assert.Empty(world.World.Metadata.Image.ConfigsOfGroup(replies.Name));
     }
 
-    private static void InjectFaults(RoutedWorld world, BrokerId entry, BrokerId[] others, Random random)
-    {
-        for (int fault = 0; fault < 4; fault++)
-        {
-            world.World.RunFor(TimeSpan.FromMilliseconds(random.Next(100, 400)));
-            BrokerId victim = others[fault % 2];
-            int kind = random.Next(4);
-            if (kind == 0)
-                world.World.Seat(victim).Kill();
-            else if (kind == 1)
-                world.World.Seat(victim).Stop();
-            else if (kind == 2)
-                world.World.Network.Reset(entry);
-
-            // The victim still receives and appends writes, and its responses are delayed.
-            foreach (BrokerId to in others.Append(entry).Where(to => kind == 3 && to != victim))
-                world.World.Network.Cut(victim, to);
-            world.World.RunFor(TimeSpan.FromMilliseconds(kind == 2 ? 0 : random.Next(200, 2500)));
-            world.World.Network.MendAll();
-            world.Until(() =>
-            {
-                world.World.Seat(victim).Start();
-                return world.World.AllReady();
-            });
-        }
-    }
-
     private static async Task<ProduceResult[]> WriteAsync(
         RoutedWorld world, BrokerId broker, Destination queue, Func<bool> isOver)
     {
@@ -294,7 +267,7 @@ public sealed class RoutingTests
                 received.Add(ValueOf(job));
             }
 
-            RouteError?[] errors = await session.AcknowledgeAsync("jobs", Receipts(jobs), Settlement.Accept);
+            RouteError?[] errors = await session.SettleAsync("jobs", Receipts(jobs), Settlement.Accept);
             accepted.UnionWith(jobs.Records.Where((_, i) => errors[i] is null).Select(ValueOf));
         }
 

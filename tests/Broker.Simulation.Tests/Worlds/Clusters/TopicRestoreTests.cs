@@ -32,7 +32,7 @@ public sealed class TopicRestoreTests
         world.Until(() => !cluster.Metadata.Image.TopicRestores.IsEmpty);
         cluster.Bucket!.ChangeFaults(faults => faults.IsDown = true);
         cluster.RunFor(TimeSpan.FromSeconds(2));
-        world.Run(entry, () => worker.AcknowledgeAsync("jobs", Receipts(job), Settlement.Reject));
+        world.Run(entry, () => worker.SettleAsync("jobs", Receipts(job), Settlement.Reject));
         cluster.RunFor(TimeSpan.FromSeconds(5));
         Assert.NotEmpty(cluster.Metadata.Image.TopicRestores);
         cluster.Bucket.Heal();

@@ -106,7 +106,7 @@ public sealed class LeakTests : IDisposable
         Receipt[] receipts = [];
         while (receipts.Length == 0)
             receipts = RoutedWorld.Receipts(await ReceiveAsync(session, queue));
-        return await session.AcknowledgeAsync(queue.Name, receipts, Settlement.Accept);
+        return await session.SettleAsync(queue.Name, receipts, Settlement.Accept);
     })));
 
     private void AssertLevel(Action round)

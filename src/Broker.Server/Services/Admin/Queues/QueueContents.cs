@@ -25,7 +25,7 @@ internal sealed class QueueContents(IClusterView cluster, IShareStates states, Q
         CallContext call, Destination topic, ReadPosition from, FetchOptions limits)
     {
         // The caller needs no ACL on the group that receives from the topic.
-        using ICallerSession session = router.Open(call with { IsAuthorized = true }, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call with { IsAuthorized = true });
         ReadPosition[] next = [from];
         FetchResult? page = await HasReceiversAsync(call, topic, from.Partition)
             ? await session.BrowseAsync(topic, topic.Name, next, limits)
@@ -101,7 +101,7 @@ internal sealed class QueueContents(IClusterView cluster, IShareStates states, Q
 
     public async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
     {
-        using ICallerSession session = router.Open(call, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call);
         Destination destination = DestinationOf(topic);
         ReadPosition[] found = (await session.FindOffsetsAsync(destination, timestamp, readCommitted: false)).OrThrow();
         return [.. found.Select(each => each.Offset)];

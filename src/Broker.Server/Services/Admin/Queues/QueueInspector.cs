@@ -2,14 +2,14 @@ using Broker.Model.Acls;
 using Broker.Protocol.Admin;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
-using Broker.Server.Routing.Inspection;
+using Broker.Server.Messaging;
 using Broker.Server.Security;
 
 namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Reports what a share group's coordinator does not know about it. Thread-safe.</summary>
 internal sealed class QueueInspector(
-    IClusterView cluster, ReceiverDirectory receivers, QueueContents contents, LiveOptions options,
+    IClusterView cluster, ConsumerRegistry registry, QueueContents contents, LiveOptions options,
     Authorizer authorizer)
 {
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
@@ -17,7 +17,7 @@ internal sealed class QueueInspector(
     public async Task<QueueUsage> DescribeAsync(CallContext call, QueueUsageRequest request)
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(request.Group)));
-        Task<QueueReceiver[]> consumers = receivers.FindAsync(request.Group);
+        Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
         long? deadLetters = await CountDeadLettersAsync(call, request.Group);
         return new(await consumers, deadLetters);
     }

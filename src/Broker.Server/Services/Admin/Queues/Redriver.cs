@@ -53,7 +53,7 @@ internal sealed class Redriver(
         if (request.TargetTopic is null)
             Require(call, AclOperation.Describe, Resource.Group(request.Group));
 
-        using ICallerSession session = router.Open(call, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call);
         Destination source =
             await FindSourceAsync(call, session, request.Group, request.DeadLetterTopic, request.TargetTopic);
         if (request.Cursor is null)
@@ -81,7 +81,7 @@ internal sealed class Redriver(
     {
         (string group, int partition, long offset) = (request.Group, request.Partition, request.Offset);
         Require(call, request.DryRun ? AclOperation.Describe : AclOperation.Read, Resource.Group(group));
-        using ICallerSession session = router.Open(call, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call);
         Destination source = await FindSourceAsync(call, session, group, request.DeadLetterTopic, request.TargetTopic);
         if ((uint)partition >= source.Partitions)
             throw new AdminException(
@@ -172,7 +172,7 @@ internal sealed class Redriver(
     private async Task<(RedriveCursor Cursor, bool IsAtLimit)> FillAsync(
         CallContext call, RedriveBatch batch, Destination source, RedriveCursor cursor, int partition, long? limit)
     {
-        using ICallerSession session = router.Open(call, LockLifetime.Timed);
+        using ICallerSession session = router.Open(call);
         (long start, long end) = (cursor.Positions[partition], cursor.Ends[partition]);
         (IReadOnlyList<IncomingRecord> page, long next) =
             await contents.ReadLettersAsync(call, source, new(partition, start), LimitsOf(BatchRecords));

@@ -3,7 +3,7 @@ using System.Text;
 using Broker.Protocol.Records;
 using Broker.Server.Routing;
 
-namespace Broker.Amqp.Messages;
+namespace Broker.Server.Messaging.Sources;
 
 /// <summary>Applies the delay and expiry headers to records that no share group delivers.</summary>
 internal static class Schedule

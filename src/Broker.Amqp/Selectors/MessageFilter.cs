@@ -1,11 +1,10 @@
-using Broker.Amqp.Selectors;
 using Broker.Server.Queues;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 
-namespace Broker.Amqp.Subscriptions;
+namespace Broker.Amqp.Selectors;
 
 /// <summary>The filters of a source: a JMS selector, and no-local. Not thread-safe.</summary>
 internal sealed class MessageFilter

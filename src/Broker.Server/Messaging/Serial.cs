@@ -1,4 +1,4 @@
-namespace Broker.Amqp.Connections;
+namespace Broker.Server.Messaging;
 
 /// <summary>
 /// Runs the async methods of one connection one at a time, on the threads of the context in which it was created. Their

@@ -1,15 +1,12 @@
-using Broker.Amqp.Connections;
-using Broker.Amqp.Links;
 using Broker.Server.Routing;
 
-namespace Broker.Amqp.Subscriptions;
+namespace Broker.Server.Messaging.Sources;
 
 /// <summary>A queue, or a durable or shared subscription. A share group has its state.</summary>
 /// <param name="selector">Records that do not match it stay for other consumers.</param>
-internal sealed class GroupFeed(ICallerSession caller, Destination topic, string group, string? selector = null) : Feed
+internal sealed class QueueSource(ICallerSession caller, Destination topic, string group, string? selector)
+    : MessageSource
 {
-    public string Group => group;
-
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
     {
         options = options with { Selector = selector };
@@ -19,8 +16,6 @@ internal sealed class GroupFeed(ICallerSession caller, Destination topic, string
 
     public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
         Serial.Outside(() => caller.AcknowledgeAsync(group, deliveries.ConvertAll(each => each.Receipt), settlement));
-
-    public override Receipt ReceiptOf(IncomingRecord record) => record.Receipt;
 
     public override int FailuresOf(IncomingRecord record) => record.DeliveryCount - 1;
 }

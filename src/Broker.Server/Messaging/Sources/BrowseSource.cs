@@ -1,12 +1,11 @@
-using Broker.Amqp.Links;
-using Broker.Amqp.Messages;
 using Broker.Replication;
 using Broker.Server.Routing;
 
-namespace Broker.Amqp.Subscriptions;
+namespace Broker.Server.Messaging.Sources;
 
 /// <summary>Shows the unfinished messages of a queue that are due, without locking them.</summary>
-internal sealed class BrowseFeed(ICallerSession caller, Destination queue, TimeProvider time) : Feed
+internal sealed class BrowseSource(ICallerSession caller, Destination queue, string group, TimeProvider time)
+    : MessageSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -18,7 +17,7 @@ internal sealed class BrowseFeed(ICallerSession caller, Destination queue, TimeP
         if (_isCaughtUp && options.Wait > TimeSpan.Zero)
             await Waiting.FirstAsync(Task.Delay(PollInterval, time, stop));
 
-        FetchResult result = await CallAsync(() => caller.BrowseAsync(queue, queue.Name, _positions, options));
+        FetchResult result = await CallAsync(() => caller.BrowseAsync(queue, group, _positions, options));
         (_positions, _isCaughtUp) = (Rotate(_positions, result.Partitions), result.IsCaughtUp);
         _isCaughtUp |= result.Records.Count == 0 && result.Unavailable.Count > 0;
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();

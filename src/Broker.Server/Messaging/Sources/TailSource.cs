@@ -1,16 +1,14 @@
-using Broker.Amqp.Connections;
-using Broker.Amqp.Links;
-using Broker.Amqp.Messages;
+using Broker.Protocol;
 using Broker.Server.Routing;
 
-namespace Broker.Amqp.Subscriptions;
+namespace Broker.Server.Messaging.Sources;
 
 /// <summary>
-/// A non-durable subscription: it reads a topic from the end that it had at the attach, and stores nothing in the
+/// A non-durable subscription: it reads a topic from the end that it had when it opened, and stores nothing in the
 /// cluster. Of delayed and released records it keeps only the offsets, and reads them again when they are due.
 /// </summary>
-internal sealed class TopicFeed(ICallerSession caller, Destination topic, ReadPosition[] positions, TimeProvider time)
-    : Feed
+internal sealed class TailSource(ICallerSession caller, Destination topic, ReadPosition[] positions, TimeProvider time)
+    : MessageSource
 {
     public const int MaxPostponed = 10_000;
     public const int DeliveryLimit = 5;
@@ -23,13 +21,15 @@ internal sealed class TopicFeed(ICallerSession caller, Destination topic, ReadPo
 
     public override int Postponed => _postponed.Count;
 
+    public override bool RedeliversLocally => true;
+
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public static async Task<Feed> OpenAsync(ICallerSession caller, Destination topic, TimeProvider time)
+    public static async Task<MessageSource> OpenAsync(ICallerSession caller, Destination topic, TimeProvider time)
     {
         (ReadPosition[]? ends, RouteError? error) =
             await Serial.Outside(() => caller.FindOffsetsAsync(topic, ReadPosition.Latest));
-        return new TopicFeed(caller, topic, ends ?? throw AmqpFault.Of(error!), time);
+        return new TailSource(caller, topic, ends ?? throw new MessagingException(error!), time);
     }
 
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
@@ -39,8 +39,8 @@ internal sealed class TopicFeed(ICallerSession caller, Destination topic, ReadPo
             return new(await ReadAgainAsync(options, now), false);
         if (_postponed.Count >= MaxPostponed)
         {
-            throw new AmqpFault(
-                AmqpFault.ResourceLimitExceeded,
+            throw new MessagingException(
+                ErrorCode.PolicyViolation,
                 $"A non-durable subscription holds at most {MaxPostponed} delayed messages. Use a durable one.");
         }
 

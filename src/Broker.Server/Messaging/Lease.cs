@@ -1,7 +1,7 @@
 using Broker.Server.Budgets;
 using Broker.Storage;
 
-namespace Broker.Amqp.Connections;
+namespace Broker.Server.Messaging;
 
 /// <summary>The part of a budget that one owner holds. Not thread-safe.</summary>
 internal sealed class Lease(MemoryBudget budget)
@@ -9,6 +9,8 @@ internal sealed class Lease(MemoryBudget budget)
     private Lease? _whole;
 
     public long Bytes { get; private set; }
+
+    public long BudgetCapacity => budget.Capacity;
 
     public bool IsBudgetFull => budget.Used >= budget.Capacity;
 
@@ -27,13 +29,7 @@ internal sealed class Lease(MemoryBudget budget)
 
     public void Add(long bytes) => Set(Bytes + bytes);
 
-    /// <exception cref="AmqpFault">The budget is full, and the whole lease has used its share.</exception>
-    public void Take(long bytes)
-    {
-        if (!TryTake(bytes))
-            throw AmqpFault.OutOfMemory();
-    }
-
+    /// <summary>False if the budget is full, and the whole lease has used its share.</summary>
     public bool TryTake(long bytes)
     {
         if (!FairShare.Allows(budget.Capacity, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))

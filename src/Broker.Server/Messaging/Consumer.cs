@@ -1,0 +1,358 @@
+using Broker.Model.Quotas;
+using Broker.Replication;
+using Broker.Server.Messaging.Sources;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing;
+
+namespace Broker.Server.Messaging;
+
+/// <summary>Why a consumer stops, which decides what happens to the messages that its client has not settled.</summary>
+internal enum ConsumerEnd
+{
+    /// <summary>The client left, and may only have prefetched them. They return uncounted.</summary>
+    Cancelled,
+
+    /// <summary>The broker cut the client off while it may be processing them. They are marked as repeats.</summary>
+    Interrupted,
+
+    /// <summary>The client may have crashed on one of them. Their delivery counts.</summary>
+    Lost,
+}
+
+/// <summary>
+/// Delivers a source's messages to a connected client within its credit, and applies the client's outcomes. Open, run,
+/// finish and dispose it, all in the connection's <see cref="Serial"/>.
+/// </summary>
+internal sealed class Consumer : IDisposable
+{
+    private const int MaxUnsettled = 10_000;
+    private const int MaxPageRecords = 1000;
+    private const int MaxPageBytes = 512 << 10;
+
+    private static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDrain = TimeSpan.FromSeconds(5);
+
+    private readonly ClientContext _client;
+    private readonly IDeliverySink _sink;
+    private readonly ICallerSession _session;
+    private readonly MessageSource _source;
+    private readonly UnsettledMessages _unsettled;
+    private readonly SettlementRounds _rounds;
+    private readonly IDisposable? _listing;
+    private readonly Lease _pageMemory;
+    private readonly Lease _tableMemory;
+    private readonly CancellationToken _stop;
+    private readonly Signal _changed = new();
+    private CancellationTokenSource? _polling;
+    private long? _drainingSince;
+
+    /// <summary>The deliveries that are sent or enlisted.</summary>
+    private int _outstanding;
+    private int _enlisted;
+    private bool _skipsMost;
+    private bool _isClosing;
+
+    private Consumer(
+        ClientContext client, ConsumerSpec spec, IDeliverySink sink, ICallerSession session, MessageSource source,
+        UnsettledMessages unsettled, CancellationToken stop)
+    {
+        (_client, Spec, _sink, _stop) = (client, spec, sink, stop);
+        (_session, _source, _unsettled) = (session, source, unsettled);
+        (_pageMemory, _tableMemory) = (new(client.Transit), client.State.NewPart());
+        _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
+        if (spec.TakesLocks)
+            _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
+    }
+
+    public ConsumerSpec Spec { get; }
+
+    /// <summary>How many more messages it may send.</summary>
+    public long Credit { get; private set; }
+
+    private bool IsStopped => _stop.IsCancellationRequested;
+
+    /// <param name="stop">Ends the deliveries. Cancel it during a turn of the serial.</param>
+    /// <exception cref="MessagingException">The caller may not use the group, or the topic is unavailable.</exception>
+    public static async Task<Consumer> OpenAsync(
+        ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop)
+    {
+        var unsettled = new UnsettledMessages();
+        ICallerSession session = client.Router.Open(client.Caller, unsettled);
+        try
+        {
+            (Destination topic, string? group) = spec;
+            MessagingException.ThrowIf(group is null ? null : session.AuthorizeGroup(group));
+            MessageSource source = group is null ? await TailSource.OpenAsync(session, topic, client.Time)
+                : spec.Browses ? new BrowseSource(session, topic, group, client.Time)
+                : new QueueSource(session, topic, group, spec.Selector);
+            return new(client, spec, sink, session, source, unsettled, stop);
+        }
+        catch
+        {
+            Serial.Outside(session.Dispose);
+            throw;
+        }
+    }
+
+    /// <param name="drains">Sends only what is available now, and then voids the rest of the credit.</param>
+    public void SetCredit(long credit, bool drains)
+    {
+        (Credit, _drainingSince) = (credit, drains ? _drainingSince ?? _client.Time.GetTimestamp() : null);
+        if (drains || credit == 0)
+            InterruptFetch();
+        _changed.Set();
+    }
+
+    /// <summary>Delivers until it is stopped.</summary>
+    /// <exception cref="MessagingException">The source has failed for good.</exception>
+    public async Task RunAsync()
+    {
+        using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
+        while (!IsStopped)
+        {
+            _tableMemory.Set(Delivery.Cost * (_outstanding + (long)_source.Postponed));
+            long allowed = Math.Min(Credit, (_tableMemory.IsBudgetFull ? 1 : MaxUnsettled) - _outstanding);
+            allowed = _rounds.Backlog < MaxUnsettled ? allowed : 0;
+            bool isDraining = _drainingSince is not null;
+            if (isDraining && (allowed <= 0 || IsDrainOverdue()))
+                CompleteDrain();
+            else if (allowed <= 0 && Credit > 0 && _tableMemory.IsBudgetFull)
+                await _client.DelayAsync(Pause, _stop); // Nothing signals that another client has freed memory.
+            else if (allowed <= 0 || (isDraining && !_rounds.IsIdle) || _rounds.HasUnsentReturns)
+                await _changed.WaitAsync();
+            else if (!_sink.IsWritable)
+                await _sink.WhenProgress();
+            else if (await DeliverPageAsync((int)Math.Min(allowed, MaxPageRecords), isDraining) && isDraining)
+                CompleteDrain();
+        }
+    }
+
+    /// <summary>False if the sink stayed full, or the consumer was stopped.</summary>
+    public async Task<bool> WaitUntilWritableAsync(TimeSpan timeout)
+    {
+        long start = _client.Time.GetTimestamp();
+        while (!IsStopped && !_sink.IsWritable && timeout - _client.Time.GetElapsedTime(start) is { Ticks: > 0 } left)
+            await _sink.WhenProgress().WithinAsync(left, _client.Time, CancellationToken.None);
+        return !IsStopped && _sink.IsWritable;
+    }
+
+    /// <summary>Whether the client or one of its transactions holds such a delivery.</summary>
+    public bool Holds(Predicate<Delivery> match) =>
+        _unsettled.Exists(each => each.Stage is DeliveryStage.Sent or DeliveryStage.Enlisted && match(each));
+
+    /// <summary>Applies the client's outcome of a delivery. A second outcome is ignored.</summary>
+    /// <param name="error">The worker's error, for the dead letter.</param>
+    /// <param name="transaction">Defers the outcome until it commits.</param>
+    public void Settle(
+        Delivery delivery, Settlement outcome, string? error = null, LocalTransaction? transaction = null)
+    {
+        if (delivery.Stage != DeliveryStage.Sent)
+            return;
+        delivery.Receipt = delivery.Receipt with { Error = WorkerError.Truncate(error) };
+        if (transaction is null)
+        {
+            Decide(delivery, outcome);
+            return;
+        }
+
+        (delivery.Stage, delivery.Outcome, _enlisted) = (DeliveryStage.Enlisted, outcome, _enlisted + 1);
+        transaction.Enlist(this, delivery);
+    }
+
+    /// <summary>For a transaction that consists of this one acknowledgement.</summary>
+    public async Task<RouteError?> AcceptAloneAsync(Delivery enlisted)
+    {
+        RouteError? error = (await _source.SettleAsync([enlisted], Settlement.Accept))[0];
+        OnSubmitted(enlisted);
+        return error;
+    }
+
+    /// <summary>The cluster has taken over an enlisted delivery's lock, and finishes or releases the record.</summary>
+    public void OnSubmitted(Delivery enlisted)
+    {
+        Retire(enlisted);
+        _unsettled.Remove(enlisted);
+    }
+
+    public void OnTransactionEnded(Delivery enlisted, bool isCommitted)
+    {
+        if (enlisted.Stage == DeliveryStage.Decided)
+            OnSettled(enlisted, isCommitted);
+        else if (isCommitted)
+            Decide(enlisted, enlisted.Outcome!.Value);
+        else if (!enlisted.NeedsConfirmation || IsStopped)
+            Decide(enlisted, Settlement.Release);
+        else
+            enlisted.Stage = DeliveryStage.Sent; // The client still has it, and may give it another outcome.
+        _enlisted--;
+        OnWorkEnded();
+    }
+
+    /// <summary>After the run, gives back what the client holds, and waits for the settlements in flight.</summary>
+    public async Task FinishAsync(ConsumerEnd end)
+    {
+        foreach (Delivery delivery in _unsettled.FindAll(static each => each.Stage == DeliveryStage.Sent))
+        {
+            delivery.NeedsConfirmation = false;
+            if (end == ConsumerEnd.Lost)
+                Retire(delivery); // The end of the session releases its lock.
+            else
+                Decide(delivery, end == ConsumerEnd.Interrupted ? Settlement.Interrupt : Settlement.Return);
+        }
+
+        while (!_rounds.IsIdle)
+            await _changed.WaitAsync();
+    }
+
+    /// <summary>Ends its remaining locks, once no transaction needs them. Call it once.</summary>
+    public void Dispose()
+    {
+        _isClosing = true;
+        OnWorkEnded();
+    }
+
+    private bool IsDrainOverdue() => _client.Time.GetElapsedTime(_drainingSince!.Value) >= MaxDrain
+        || _session.Charge(ClientQuota.ConsumerByteRate, 0) > TimeSpan.Zero;
+
+    private void CompleteDrain()
+    {
+        if (_drainingSince is null)
+            return;
+        long unused = Credit;
+        (Credit, _drainingSince) = (0, null);
+        _sink.OnDrained(unused);
+    }
+
+    private void InterruptFetch()
+    {
+        if (_polling is { } polling)
+            Serial.Outside(polling.Cancel);
+    }
+
+    /// <returns>Whether the source has nothing more for now.</returns>
+    private async Task<bool> DeliverPageAsync(int allowed, bool isDraining)
+    {
+        if (await FetchAsync(allowed, isDraining) is not { } page)
+            return false;
+        try
+        {
+            _pageMemory.Set(page.Records.Sum(each => each.Size));
+            bool isComplete = await SendAllAsync(page.Records);
+
+            // The next fetch must follow the round that returns what was not sent.
+            await Task.Yield();
+            return isComplete && page.IsExhausted;
+        }
+        finally
+        {
+            _pageMemory.Set(0);
+            _sink.OnPageEnd();
+        }
+    }
+
+    private async Task<Page?> FetchAsync(int allowed, bool isDraining)
+    {
+        using var polling = CancellationTokenSource.CreateLinkedTokenSource(_stop);
+        try
+        {
+            // A drain does not wait, and must see every partition.
+            _polling = isDraining ? null : polling;
+            await _client.ThrottleAsync(_session, ClientQuota.ConsumerByteRate, polling.Token);
+            var options = new FetchOptions(_skipsMost ? MaxPageRecords : allowed, isDraining ? default : LongPoll)
+            {
+                MaxBytes = MaxPageBytes,
+                Memory = _client.Transit,
+                SkipsDeleted = true,
+            };
+            return polling.IsCancellationRequested ? null : await _source.FetchAsync(options, polling.Token);
+        }
+        finally
+        {
+            _polling = null;
+        }
+    }
+
+    private async Task<bool> SendAllAsync(IReadOnlyList<IncomingRecord> records)
+    {
+        (long bytes, bool isBlocked) = (0, false);
+        foreach (IncomingRecord record in records)
+        {
+            Delivery delivery = _unsettled.GetOrAdd(record);
+            delivery.Failures = _source.FailuresOf(record);
+            if (_sink.Encode(record, delivery.Failures) is not { } size)
+            {
+                Decide(delivery, Settlement.Accept);
+            }
+            else if (isBlocked || !(_sink.IsWritable || await WaitUntilWritableAsync(Pause))
+                || Credit == 0 || IsStopped)
+            {
+                isBlocked = true;
+                Decide(delivery, Settlement.Return);
+            }
+            else if (await SendAsync(delivery) != SendResult.Refused)
+            {
+                bytes += size;
+            }
+        }
+
+        // With a selector that matches little, pages of the client's credit would take too long.
+        _skipsMost = records.Count > 0 && bytes == 0 && !isBlocked;
+        _session.Charge(ClientQuota.ConsumerByteRate, bytes);
+        return !isBlocked;
+    }
+
+    private async ValueTask<SendResult> SendAsync(Delivery delivery)
+    {
+        (delivery.Stage, delivery.WasSent) = (DeliveryStage.Sent, true);
+        (Credit, _outstanding) = (Credit - 1, _outstanding + 1);
+        SendResult result = await _sink.SendAsync(delivery);
+        if (result == SendResult.Refused)
+            Settle(delivery, Settlement.Release);
+        else if (result == SendResult.Sent && Spec.AutoAccepts)
+            Settle(delivery, Settlement.Accept);
+        return result;
+    }
+
+    private void Retire(Delivery delivery)
+    {
+        delivery.Stage = DeliveryStage.Decided;
+        if (!delivery.WasSent)
+            return;
+        _outstanding--;
+        _sink.Forget(delivery);
+        _changed.Set();
+    }
+
+    private void Decide(Delivery delivery, Settlement outcome)
+    {
+        Retire(delivery);
+        delivery.Outcome = outcome;
+
+        // The lock now belongs to the later delivery. Only an accept holds for both.
+        if (delivery.IsSuperseded && outcome != Settlement.Accept)
+            OnSettled(delivery, isApplied: false);
+        else
+            _rounds.Add(delivery);
+    }
+
+    private void OnSettled(Delivery delivery, bool isApplied)
+    {
+        _unsettled.Remove(delivery);
+        if (_source.RedeliversLocally && delivery.Outcome is Settlement.Release or Settlement.Return)
+            InterruptFetch();
+        if (delivery.NeedsConfirmation)
+            _sink.Confirm(delivery, isApplied);
+    }
+
+    private void OnWorkEnded()
+    {
+        _changed.Set();
+        if (!_isClosing || _enlisted > 0 || !_rounds.IsIdle)
+            return;
+        _listing?.Dispose();
+        Serial.Outside(_session.Dispose);
+        _tableMemory.Set(0);
+        _sink.OnClosed();
+    }
+}

@@ -1,0 +1,70 @@
+using System.Buffers.Binary;
+using System.Text.Json.Serialization;
+using Broker.Protocol.Admin;
+using Broker.Replication;
+using Broker.Server.Controller;
+
+namespace Broker.Server.Messaging;
+
+/// <inheritdoc cref="IConsumerPeers"/>
+internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster) : IConsumerPeers
+{
+    public static readonly PeerCall<string, QueueReceiver[]> ListCall = new(
+        PeerMethods.QueueReceivers, PeerCodec.Text, PeerCodec.Json(ReceiverJson.Default.QueueReceiverArray));
+
+    /// <summary>The response is a byte of flags (1: changing, 2: has consumers) and the definition.</summary>
+    public static readonly PeerCall<string, Claim> ClaimCall = new(
+        PeerMethods.SubscriptionClaim, PeerCodec.Text, new(Write, body => Read(body.Span)));
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public void Serve(ConsumerRegistry registry)
+    {
+        mesh.Serve(ListCall, (_, group) => registry.FindLocal(group));
+        mesh.Serve(ClaimCall, (_, group) => registry.Describe(group));
+    }
+
+    public async Task<QueueReceiver[]> FindAsync(string group)
+    {
+        List<QueueReceiver> all = [];
+        foreach (Task<PeerResult<QueueReceiver[]>> call in SendToAll(ListCall, group))
+            all.AddRange((await call).Value ?? []);
+        return [.. all];
+    }
+
+    public async Task<Claim[]?> DescribeAsync(string group)
+    {
+        List<Claim> claims = [];
+        foreach (Task<PeerResult<Claim>> call in SendToAll(ClaimCall, group))
+        {
+            // An older broker without an AMQP listener does not know the method, and has no claims.
+            PeerResult<Claim> reply = await call;
+            if (reply.IsOk)
+                claims.Add(reply.Value);
+            else if (reply.Status != PeerCallStatus.UnknownMethod)
+                return null;
+        }
+
+        return [.. claims];
+    }
+
+    private static ReadOnlyMemory<byte> Write(Claim claim)
+    {
+        byte[] response = new byte[1 + sizeof(long)];
+        response[0] = (byte)((claim.IsChanging ? 1 : 0) | (claim.Definition is null ? 0 : 2));
+        BinaryPrimitives.WriteInt64BigEndian(response.AsSpan(1), claim.Definition ?? 0);
+        return response;
+    }
+
+    private static Claim Read(ReadOnlySpan<byte> response) => new(
+        (response[0] & 1) != 0, (response[0] & 2) == 0 ? null : BinaryPrimitives.ReadInt64BigEndian(response[1..]));
+
+    private Task<PeerResult<T>>[] SendToAll<T>(PeerCall<string, T> call, string group) =>
+    [
+        .. cluster.Image.Brokers.Keys.Where(id => id != cluster.Self && cluster.IsAlive(id))
+            .Select(async id => await mesh.SendAsync(id, call, group, Timeout, CancellationToken.None)),
+    ];
+
+    [JsonSerializable(typeof(QueueReceiver[]))]
+    private sealed partial class ReceiverJson : JsonSerializerContext;
+}

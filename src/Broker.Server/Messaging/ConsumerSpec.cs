@@ -1,0 +1,19 @@
+using Broker.Server.Routing;
+
+namespace Broker.Server.Messaging;
+
+/// <summary>What a consumer receives.</summary>
+/// <param name="Group">The share group; for a queue, its name. Null reads the topic from its current end.</param>
+internal sealed record ConsumerSpec(Destination Destination, string? Group)
+{
+    /// <summary>Shows the group's unfinished messages, and takes none.</summary>
+    public bool Browses { get; init; }
+
+    /// <summary>With locks: a JMS selector. Messages that do not match it stay for other consumers.</summary>
+    public string? Selector { get; init; }
+
+    /// <summary>Accepts each message once it is sent, for a client that does not acknowledge.</summary>
+    public bool AutoAccepts { get; init; }
+
+    public bool TakesLocks => Group is not null && !Browses;
+}

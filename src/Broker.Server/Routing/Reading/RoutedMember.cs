@@ -1,0 +1,133 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Queues.State;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
+
+namespace Broker.Server.Routing.Reading;
+
+/// <summary>A session as a share group member: the leaders at which it has locks. Thread-safe.</summary>
+/// <param name="held">Null with timed locks, which can be settled through any broker.</param>
+internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls leaders, CallerAccess access)
+{
+    private readonly Lock _gate = new();
+    private readonly List<BrokerId> _leaders = [];
+    private readonly Dictionary<BrokerId, Task> _discards = [];
+
+    /// <summary>By partition, the leader that knows that the session is alive.</summary>
+    private readonly Dictionary<(string Group, PartitionId Id), (BrokerId Broker, Term Epoch)> _claimed = [];
+    private bool _isClosed;
+
+    public Guid Id => id;
+
+    public bool HasSessionLocks => held is not null;
+
+    public bool HasRecords => held is { IsEmpty: false };
+
+    /// <summary>It holds a record that may crash its consumer, and must get no other until that is settled.</summary>
+    public bool IsIsolating { get; set; }
+
+    /// <summary>A partition whose next record the session can get only while it holds no other; or -1.</summary>
+    public int AwaitedPartition { get; set; } = -1;
+
+    /// <summary>Completes when the session holds no record.</summary>
+    public Task WhenIdle() => held?.WhenEmpty() ?? Task.CompletedTask;
+
+    /// <summary>Completes when the records of the last cancelled receive at a leader have been sent back.</summary>
+    public Task WhenDiscarded(BrokerId leader)
+    {
+        lock (_gate)
+            return _discards.GetValueOrDefault(leader, Task.CompletedTask);
+    }
+
+    public void AddDiscard(BrokerId leader, Task discarded)
+    {
+        lock (_gate)
+            _discards[leader] = discarded;
+    }
+
+    public void AddLeader(BrokerId leader)
+    {
+        lock (_gate)
+        {
+            if (HasSessionLocks && !_leaders.Contains(leader))
+                _leaders.Add(leader);
+        }
+    }
+
+    public void Received(string group, PartitionId partition, BrokerId leader, ReadOnlySpan<IncomingRecord> records)
+    {
+        if (held is null)
+            return;
+        held.Add(records);
+        lock (_gate)
+        {
+            if (!_claimed.ContainsKey((group, partition)))
+                _claimed[(group, partition)] = (leader, LeaderOf(partition).Epoch);
+        }
+
+        leaders.Watch.Add(this, leaders);
+    }
+
+    /// <summary>Lists the session's records to each leader that has changed since the last call.</summary>
+    public void ClaimLocks()
+    {
+        List<(string, PartitionId, BrokerId)>? changed = null;
+        lock (_gate)
+        {
+            foreach (((string group, PartitionId at), (BrokerId, Term) known) in _claimed)
+            {
+                if (LeaderOf(at) is var leader && (leader == known || leader.Broker == BrokerId.None))
+                    continue;
+                _claimed[(group, at)] = leader;
+                AddLeader(leader.Broker);
+                (changed ??= []).Add((group, at, leader.Broker));
+            }
+        }
+
+        foreach ((string group, PartitionId at, BrokerId leader) in changed ?? [])
+            _ = ClaimAsync(group, at, leader);
+    }
+
+    /// <summary>Needs no retry: if a call is lost, so is its lane, and that releases the locks too.</summary>
+    public void ReleaseAll()
+    {
+        BrokerId[] brokers;
+        lock (_gate)
+            brokers = [.. _leaders];
+        foreach (BrokerId broker in brokers)
+            _ = leaders.CallAsync(broker, new ReleaseLocksCall(access.Authorized, id));
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+            _isClosed = true;
+        leaders.Watch.Remove(this);
+        ReleaseAll();
+    }
+
+    private (BrokerId Broker, Term Epoch) LeaderOf(PartitionId partition) =>
+        leaders.Cluster.Image.FindTopic(partition.Topic) is { } topic
+        && leaders.Cluster.LeaderOf(topic, partition.Index) is var found
+            ? (found.Leader, found.Epoch)
+            : (BrokerId.None, default);
+
+    private async Task ClaimAsync(string group, PartitionId at, BrokerId leader)
+    {
+        Acknowledgement[] all =
+            Array.ConvertAll(held!.OffsetsIn(at.Index), each => Acknowledger.Of(each, each, Settlement.Renew));
+        var call = new ClaimLocksCall(access.Authorized, at.Topic, [new(at.Index, 0)], group, id, all);
+        using RoutedResult result = await leaders.CallAsync(leader, call);
+        lock (_gate)
+        {
+            if (result.Parts[0].Error != ErrorCode.None)
+                _claimed[(group, at)] = (BrokerId.None, default);
+            if (!_isClosed)
+                return;
+        }
+
+        // The claim may have followed the session's release.
+        ReleaseAll();
+    }
+}
