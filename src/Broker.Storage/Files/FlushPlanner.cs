@@ -47,11 +47,12 @@ public sealed class FlushPlanner
         if (_journal?.WriteBlock() is { } block)
             _files.Add(block);
 
-        if (_files.Count + _directories.Count > MostFlushedSingly)
-        {
+        bool isMany = _files.Count + _directories.Count > MostFlushedSingly;
+        if (isMany)
             _fileSystem.FlushFileSystem(_root);
-        }
-        else
+
+        // After a syncfs these flushes have nothing to write, and only collect each file's error.
+        if (!isMany || _fileSystem.HidesWriteErrors)
         {
             if (_files.Count > 0)
                 _fileSystem.FlushFiles(_files);

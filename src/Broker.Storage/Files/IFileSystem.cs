@@ -11,6 +11,9 @@ public interface IFileSystem
     /// <summary>Whether the host has what makes <see cref="IFile.ReadDirect"/> fast: huge pages of 2 MiB.</summary>
     bool SupportsDirectReads => false;
 
+    /// <summary>Whether <see cref="FlushFileSystem"/> can succeed although a file's data was not written.</summary>
+    bool HidesWriteErrors => false;
+
     /// <summary>Opens for reading and writing. <paramref name="mode"/>: CreateNew, Open or OpenOrCreate.</summary>
     IFile Open(string path, FileMode mode);
 

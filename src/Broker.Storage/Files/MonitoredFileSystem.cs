@@ -5,6 +5,8 @@ public sealed class MonitoredFileSystem(IFileSystem inner, DiskActivity activity
 {
     public bool SupportsDirectReads => inner.SupportsDirectReads;
 
+    public bool HidesWriteErrors => inner.HidesWriteErrors;
+
     public IFile Open(string path, FileMode mode)
     {
         using (activity.Begin(DiskOperationKind.Access, path))

@@ -26,7 +26,11 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     public bool SupportsDirectReads { get; } = !HostPlatform.UsesPortableIo && HasHugePages();
 
-    /// <summary>The kernel's boot id, which changes whenever the page cache is lost; empty if it is unknown.</summary>
+    /// <summary>syncfs reports write-back errors only from Linux 5.8.</summary>
+    public bool HidesWriteErrors { get; } =
+        !HostPlatform.UsesPortableIo && Environment.OSVersion.Version < new Version(5, 8);
+
+    /// <summary>The kernel's boot id, which changes at every boot; empty if it is unknown.</summary>
     public static string ReadBootId()
     {
         try

@@ -54,6 +54,8 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     /// <summary>Called before <see cref="FileExists"/>, to interleave other work with a read.</summary>
     public Action? BeforeLookup { get; set; }
 
+    public bool HidesWriteErrors { get; init; }
+
     public long BytesRead { get; internal set; }
 
     public long UsedBytes => _names.Now.Files.Values.Sum(file => (long)file.Length);
