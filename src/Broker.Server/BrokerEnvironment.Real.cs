@@ -30,6 +30,7 @@ public sealed partial record BrokerEnvironment
             Threads = threads,
             Files = files,
             BootId = PosixFileSystem.ReadBootId(),
+            MountOf = MountIdentity.Of,
             PeerNetwork = new TcpPeerNetwork(),
             Listen = listener => SocketListener.Listen(listener.Name, listener.Bind),
             OpenMetadataLog = QuorumOn(files, time, quorumRandom, loggers),

@@ -62,6 +62,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>Whether the broker keeps crash reports in its data directory, and reports them in health.</summary>
     public bool KeepsCrashReports { get; init; }
 
+    /// <summary>The <see cref="MountIdentity"/> of a directory of <see cref="Files"/>.</summary>
+    internal Func<string, string?> MountOf { get; init; } = _ => "";
+
     /// <summary>The default thread counts. Those of the loops are in <see cref="Replicas"/>.</summary>
     internal ThreadCounts Threads { get; init; } = ThreadSettings.DefaultsFor(processors: 1, long.MaxValue);
 

@@ -28,7 +28,8 @@ internal sealed class NodeStorage : IDisposable
     {
         _directory = directory;
         _votes = OpenVotes(directory, environment);
-        Power = directory.BeginWriting(environment.BootId, _votes);
+        Power = directory.BeginWriting(
+            PowerMark.WithMounts(environment.BootId, [.. directory.Volumes.Select(environment.MountOf)]), _votes);
         int files = options.Resources.LogFiles;
         _openFiles = new OpenFiles(environment.Files, Math.Min(files, OpenFiles.DefaultCapacity)) { Limit = files };
         long capacity = directory.LogVolumes.Min(environment.Files.TotalBytes);

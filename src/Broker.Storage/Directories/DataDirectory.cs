@@ -6,7 +6,8 @@ namespace Broker.Storage;
 
 // ROOT/lock                          held while a broker runs on it
 // ROOT/meta.json                     the directory's identity; written last during the first start
-// ROOT/power                         the boot id or a clean-shutdown mark, to detect a power loss
+// ROOT/power                         the boot id and mounts, or a clean-shutdown mark, to detect a power loss
+// ROOT/history.0, history.1          the progress of all brokers' directories, to detect a rollback (Broker.Server)
 // ROOT/votes/                        terms, votes and flush marks of all partition groups
 // ROOT/journal/                      recent small appends of all logs, until their segments are flushed
 // ROOT/metadata/                     the metadata log, on voters

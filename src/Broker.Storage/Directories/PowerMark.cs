@@ -6,9 +6,9 @@ namespace Broker.Storage;
 
 /// <summary>
 /// Detects whether the unflushed writes of earlier processes have survived. They have if no flush failed, and either
-/// the boot id is unchanged or the last process shut down cleanly. Otherwise relaxed groups may have lost the tail of
-/// their logs, which is recorded durably in the vote journal before the mark is rewritten. A missing or unreadable mark
-/// counts as a power loss. One thread at a time, except for <see cref="Suspect"/>.
+/// the boot id and the mounts are unchanged or the last process shut down cleanly. Otherwise relaxed groups may have
+/// lost the tail of their logs, which is recorded durably in the vote journal before the mark is rewritten. A missing
+/// or unreadable mark counts as a power loss. One thread at a time, except for <see cref="Suspect"/>.
 /// </summary>
 /// <remarks>
 /// ROOT/power holds the format, state, boot id and checksum in one line of fixed length, so that it can be overwritten
@@ -35,12 +35,26 @@ public sealed class PowerMark
     /// <summary>Whether all writes of earlier processes have survived.</summary>
     public bool IsKept { get; private set; }
 
+    /// <summary>Extends a boot id, so that a volume that was mounted again looks like a reboot.</summary>
+    /// <param name="mounts">The <see cref="MountIdentity"/> of each volume of the data directory.</param>
+    public static string WithMounts(string boot, IReadOnlyList<string?> mounts)
+    {
+        uint hash = Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join(' ', mounts.Order(StringComparer.Ordinal))));
+        return boot.Length == 0 || mounts.Contains(null)
+            ? ""
+            : string.Create(CultureInfo.InvariantCulture, $"{boot}/{hash:x8}");
+    }
+
     /// <summary>Checks the previous mark and records the current boot id. Both results are durable on return.</summary>
     /// <param name="boot">The kernel's boot id. Empty if unknown, which never matches an earlier one.</param>
     public static PowerMark Begin(IFileSystem files, string root, string boot, VoteJournal journal)
     {
         var mark = new PowerMark(files, root, boot);
         string found = mark.Read();
+
+        // Releases before 1.2.0 did not record the mounts.
+        if (found == Running + boot.Split('/')[0])
+            found = Running + boot;
         mark.IsKept = found == Stopped || (found == Running + mark._boot && mark._boot.Length > 0);
         if (!mark.IsKept)
         {

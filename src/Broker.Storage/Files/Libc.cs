@@ -29,6 +29,10 @@ internal static class Libc
     private const int StatusWords = 32; // struct statx, which is the same on all architectures
     private const int StatusAttributes = 1; // stx_attributes
     private const int StatusDevice = 17; // stx_dev_major and stx_dev_minor
+    private const int StatusInode = 4; // stx_ino
+    private const int StatusMount = 18; // stx_mnt_id
+    private const uint InodeMask = 0x100; // STATX_INO
+    private const uint UniqueMountMask = 0x4000; // STATX_MNT_ID_UNIQUE, from Linux 6.8
     private const ulong MountRoot = 0x2000; // STATX_ATTR_MOUNT_ROOT, from Linux 5.8
 
     /// <summary>O_DIRECTORY. The two architectures swap its value with that of O_DIRECT.</summary>
@@ -78,6 +82,12 @@ internal static class Libc
     public static (ulong Device, bool IsMountPoint) Describe(string path) => Describe(CurrentDirectory, path, path);
 
     public static ulong DeviceOf(int descriptor, string path) => Describe(descriptor, "", path).Device;
+
+    /// <summary>Null if the path does not exist.</summary>
+    public static ulong? InodeOf(string path) => TryDescribe(path, InodeMask, StatusInode);
+
+    /// <summary>An id that no other mount gets until the next boot; null if the kernel has none.</summary>
+    public static ulong? UniqueMountIdOf(string path) => TryDescribe(path, UniqueMountMask, StatusMount);
 
     public static void Fdatasync(int descriptor, string path) =>
         Flush(FdatasyncFunction, descriptor, "fdatasync", path);
@@ -146,6 +156,13 @@ internal static class Libc
         }
 
         return (status[StatusDevice], (status[StatusAttributes] & MountRoot) != 0);
+    }
+
+    private static ulong? TryDescribe(string path, uint mask, int word)
+    {
+        Span<ulong> status = stackalloc ulong[StatusWords];
+        bool isFound = Statx(CurrentDirectory, Encoding.UTF8.GetBytes(path + "\0"), 0, mask, ref status[0]) == 0;
+        return isFound && (status[0] & mask) != 0 ? status[word] : null;
     }
 
     private static void Call(DescriptorFunction function, int descriptor, string name, string path)

@@ -87,6 +87,18 @@ public sealed class PowerMarkTests
     }
 
     [Fact]
+    public void Another_mount_of_any_volume_is_a_loss_and_so_is_an_unknown_one()
+    {
+        Assert.True(IsKept("root", "logs"), "the mark of an older release has no mounts");
+        Assert.True(IsKept("logs", "root"));
+        Assert.False(IsKept("root", "logs again"));
+        Assert.False(IsKept("root", null));
+        Assert.False(IsKept("root", null));
+
+        bool IsKept(params string?[] mounts) => Begin(PowerMark.WithMounts("a", mounts), out _).IsKept;
+    }
+
+    [Fact]
     public void What_cannot_be_read_is_a_loss()
     {
         using (IFile file = _disk.Open("/data/power", FileMode.Open))
