@@ -153,6 +153,22 @@ groups:
           summary: "Broker {{ $labels.broker }} has quarantined {{ $value }} replicas"
           description: Keep their files, and run broker debug bundle. See replica_failed in docs/runbooks.md.
 
+      - alert: HistoryDiverged
+        expr: broker_health_condition{condition="history_diverged"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Broker {{ $labels.broker }} refuses a peer that holds another history"
+          description: Keep all data directories. See history_diverged in docs/runbooks.md.
+
+      - alert: CopiedBroker
+        expr: broker_health_condition{condition=~"data_rolled_back|duplicate_broker"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
+          description: See data_rolled_back and duplicate_broker in docs/runbooks.md.
+
       - alert: RecentCrash
         expr: broker_health_condition{condition=~"recent_crash|recent_replica_failure"} == 1
         for: 1m

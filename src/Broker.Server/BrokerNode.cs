@@ -15,6 +15,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Recovery;
+using Broker.Server.Recovery.Rollbacks;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
@@ -30,6 +31,7 @@ namespace Broker.Server;
 //   start the peer mesh        other brokers can connect; no vote is granted yet
 //   open the metadata log      bootstrap or join the quorum, and learn the cluster id
 //   register                   the cluster knows this process, and the local image has all earlier records
+//   record this run            until here, a peer that saw a newer data directory restarts the broker without votes
 //   agree on the cluster time  before anything is timestamped or expired
 //   start the replicas         not earlier: a stale image would make valid replicas look stray
 //   serve clients              ready once every partition that this broker leads can serve requests
@@ -50,6 +52,7 @@ public sealed class BrokerNode
     private volatile NodeControl? _control;
     private volatile MeshMetadataChannel? _metadataChannel;
     private volatile NodeReplicas? _replicas;
+    private volatile RollbackGuard? _rollbacks;
     private volatile bool _isReady;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
@@ -135,8 +138,8 @@ public sealed class BrokerNode
         : MetadataLeader == BrokerId.None ? MetadataObstacle
         : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
 
-    private string MetadataObstacle =>
-        _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
+    private string MetadataObstacle => _rollbacks?.Obstacle
+        ?? _metadataChannel?.Obstacle ?? "starting, or waiting for a majority of the metadata voters";
 
     /// <summary>Set before the broker serves clients.</summary>
     internal NodeReadiness? Readiness { get; private set; }
@@ -177,8 +180,10 @@ public sealed class BrokerNode
             await Disk.SuperviseAsync(
                 () => OpenAndServeAsync(stop), () => stop.IsCancellationRequested || _fatal.Task.IsCompleted);
         }
-        catch (RefusedByClusterException fenced) when (fenced.InnerException is ClusterFence.RestartRequired)
+        catch (RefusedByClusterException refused)
+            when (refused.InnerException is ClusterFence.RestartRequired or RollbackGuard.Detected)
         {
+            (_control, _replicas) = (null, null);
             _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
             await RunAsync(stop);
         }
@@ -223,6 +228,11 @@ public sealed class BrokerNode
         {
             await RunOnAsync(directory, fence, listeners, extensions, stop);
         }
+        catch (RefusedByClusterException refused) when (refused.InnerException is RollbackGuard.Detected detected)
+        {
+            RollbackGuard.Reset(directory, _options.Id, detected, _environment);
+            throw;
+        }
         catch (Exception failure) when (failure is not OperationCanceledException || !stop.IsCancellationRequested)
         {
             Fail(failure);
@@ -259,6 +269,8 @@ public sealed class BrokerNode
         var clock = new ClockSync(_clock, peers.Mesh, _options, metrics.ObserveClock(health, _logger));
         metrics.ObservePeerPort(peers, health, _logger);
         peers.Mesh.ObserveClusters(fence.Observe);
+        health.Add("duplicate_broker", Severity.Warning, () => peers.Mesh.Duplicates);
+        using RollbackGuard rollbacks = _rollbacks = new(directory.Root, peers.Mesh, health, _environment, Fail);
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
@@ -275,6 +287,7 @@ public sealed class BrokerNode
                 {
                     Extensions = extensions,
                     Failures = _failures,
+                    Rollbacks = rollbacks,
                 },
                 stop);
         }
@@ -307,7 +320,8 @@ public sealed class BrokerNode
             work.Add(control.Lifecycle.RunAsync);
             work.Add(control.Reach.RunAsync);
             work.Add(control.Links.RunAsync);
-            Task serving = UntilReadyAsync(parts, control, replicas, work, stop);
+            using var starting = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            Task serving = UntilReadyAsync(parts, control, replicas, work, starting.Token);
             Exception? failure = await work.UntilAsync(serving, _fatal.Task, stop);
 
             // A cancelled startup may still be starting components on another thread, which the shutdown would miss.
@@ -319,6 +333,7 @@ public sealed class BrokerNode
             {
                 Fail(failure);
                 replicas.Abandon();
+                starting.Cancel();
                 ExceptionDispatchInfo.Throw(failure);
             }
         }
@@ -354,6 +369,8 @@ public sealed class BrokerNode
         while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
             NodeLog.WaitsForMetadataLeader(_logger, parts.Log.Obstacle ?? "it does not respond");
 
+        await parts.Rollbacks.BeginAsync(() => control.Watch.Image, () => replicas.Host.WrittenBytes, stop);
+        work.Add(parts.Rollbacks.RunAsync);
         await parts.Clock.StartAsync(parts.Log, work, stop);
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
         parts.Extensions.Attach(new NodeHosts(parts, control, replicas, work).ForStorage());
@@ -441,7 +458,7 @@ public sealed class BrokerNode
         _shutdown.CompleteTransfer();
         await _shutdown.UntilProducersLeftAsync();
         await replicas.DrainAsync(_shutdown.Options.DrainTimeout);
-        await LeaveClusterAsync(parts, control);
+        await Waiting.AllAsync([parts.Rollbacks.EndAsync(), LeaveClusterAsync(parts, control)]);
         await work.StopAsync();
         NodeLog.Stopped(_logger, _options.Id);
     }

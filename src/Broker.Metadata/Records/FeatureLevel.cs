@@ -147,6 +147,9 @@ public static class FeatureLevel
     /// <summary>Leadership follows leader.racks. An older broker would transfer it back to the first replica.</summary>
     public const int LeaderRacks = 11;
 
+    /// <summary>Brokers store and exchange the progress of their data directories, to detect a rollback.</summary>
+    public const int DirectoryHistories = 11;
+
     /// <summary>A cluster that is created at this level adds the rate of writes to its catch-up rate.</summary>
     public const int AdaptiveCatchUp = 11;
 }

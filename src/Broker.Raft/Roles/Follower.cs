@@ -222,6 +222,14 @@ internal sealed class Follower : RoleState
             return LogChange.None;
         }
 
+        // Only a replica that voted with a rolled-back disk can cause this. Appending would mix the two histories.
+        if (!Core.IsRelaxed && append.PrevIndex < Core.CommitIndex && ContradictsCommitted(append))
+        {
+            throw new RaftInvariantException(
+                $"Leader {append.From} sent entries of term {append.EntriesTerm} after index {append.PrevIndex}, which "
+                + "conflict with committed entries.");
+        }
+
         LogChange change = Compare(append);
         if (change.TruncateFrom is { } from)
             Core.Truncating(from);

@@ -23,6 +23,7 @@ public static class PeerMethods
     public static readonly PeerMethod ForwardRequest = new(107);
     public static readonly PeerMethod Discovery = new(110);
     public static readonly PeerMethod GetInventory = new(120);
+    public static readonly PeerMethod DirectoryHistories = new(121);
     public static readonly PeerMethod OffsetRanges = new(130);
     public static readonly PeerMethod Usage = new(150);
     public static readonly PeerMethod MetadataElections = new(151);

@@ -137,6 +137,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// <summary>For how long a hard limit has been delaying the reads for lagging followers.</summary>
     public TimeSpan CatchUpLimitedFor => _catchUp.LimitedFor;
 
+    /// <summary>The bytes that this host has written to logs, as leader or follower.</summary>
+    public long WrittenBytes => _context.Metrics.WrittenBytes;
+
     public Replica? Find(PartitionId id) => Volatile.Read(ref _replicas).GetValueOrDefault(id);
 
     /// <summary>Whether this exception, if one replica threw it, leaves the other replicas safe to continue.</summary>

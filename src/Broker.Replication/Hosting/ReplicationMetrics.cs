@@ -96,6 +96,8 @@ internal sealed class ReplicationMetrics : IDisposable
             () => writers.Sum(writer => writer.Checkpoints));
     }
 
+    public long WrittenBytes => Volatile.Read(ref _writtenBytes);
+
     public ScrubRecord Scrub { get; } = new();
 
     public CompactionRecord Compaction { get; } = new();

@@ -5,7 +5,8 @@ using MessagePack;
 namespace Broker.Replication;
 
 /// <summary>
-/// The first frame in each direction: the sender's identity, the lane and the peer protocol versions.
+/// The first frame in each direction: the sender's identity, the lane and the peer protocol versions. The
+/// bytes of an <see cref="IPeerHistory"/> follow those fields, where older releases ignore them.
 /// </summary>
 internal static class Handshake
 {
@@ -20,12 +21,13 @@ internal static class Handshake
     private const int WelcomeFields = 4;
 
     /// <summary>The dialer's first frame. <paramref name="Target"/> is the expected broker, or none for any.</summary>
-    public readonly record struct Hello(PeerIdentity From, BrokerId Target, PeerLane Lane, int Oldest, int Newest);
+    public readonly record struct Hello(
+        PeerIdentity From, BrokerId Target, PeerLane Lane, int Oldest, int Newest, byte[]? History = null);
 
     /// <summary>The listener's response. A null refusal accepts the connection.</summary>
-    public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal);
+    public readonly record struct Welcome(PeerIdentity From, int Version, string? Refusal, byte[]? History = null);
 
-    public static byte[] WriteHello(PeerIdentity self, BrokerId target, PeerLane lane)
+    public static byte[] WriteHello(PeerIdentity self, BrokerId target, PeerLane lane, byte[]? history = null)
     {
         var header = new ArrayBufferWriter<byte>();
         var writer = new MessagePackWriter(header);
@@ -36,6 +38,7 @@ internal static class Handshake
         writer.Write((int)lane);
         writer.Write(OldestVersion);
         writer.Write(NewestVersion);
+        writer.WriteRaw(history.AsSpan());
         writer.Flush();
         return header.WrittenSpan.ToArray();
     }
@@ -49,6 +52,7 @@ internal static class Handshake
         WriteIdentity(ref writer, welcome.From);
         writer.Write(welcome.Version);
         writer.Write(welcome.Refusal);
+        writer.WriteRaw(welcome.History.AsSpan());
         writer.Flush();
         return header.WrittenSpan.ToArray();
     }
@@ -71,14 +75,15 @@ internal static class Handshake
             new BrokerId(reader.ReadInt32()),
             (PeerLane)reader.ReadInt32(),
             reader.ReadInt32(),
-            reader.ReadInt32());
+            reader.ReadInt32(),
+            Rest(reader));
     });
 
     public static Welcome ReadWelcome(in HandshakeFrame frame, string remote) => Guarded(
         frame, remote, PeerFrameKind.Welcome, reader =>
         {
             Expect(ref reader, WelcomeFields);
-            return new Welcome(ReadIdentity(ref reader), reader.ReadInt32(), reader.ReadString());
+            return new Welcome(ReadIdentity(ref reader), reader.ReadInt32(), reader.ReadString(), Rest(reader));
         });
 
     public static PeerIdentity ReadIdentity(in ReceivedFrame frame, string remote) => Guarded(
@@ -145,6 +150,8 @@ internal static class Handshake
 
     private static PeerConnectionException Foreign(string remote, Exception? cause) =>
         new(PeerConnectionError.Protocol, $"{remote} does not speak the peer protocol", cause);
+
+    private static byte[] Rest(MessagePackReader reader) => reader.Sequence.Slice(reader.Position).ToArray();
 
     private static void Expect(ref MessagePackReader reader, int fields)
     {

@@ -58,6 +58,17 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             await connection.DisposeAsync();
     }
 
+    /// <summary>Closes the connections that carry a peer's messages and calls.</summary>
+    public async Task CloseAsync(BrokerId peer)
+    {
+        List<PeerChannel> channels;
+        lock (_gate)
+            channels = _channels.FindAll(each => each.Remote.Broker == peer);
+
+        foreach (PeerChannel channel in channels)
+            await channel.CloseAsync();
+    }
+
     /// <summary>
     /// Call once per ping interval. Closes the connections on which pings have stopped: if the dialer closed one during
     /// a network partition, or lost power, only the slower TCP keepalive would end it.
@@ -85,6 +96,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
                 return;
             case PeerFrameKind.Ping:
                 channel.TrySend(context.Frames.Begin(PeerFrameKind.Pong).Seal());
+                ObserveProcess(channel.Remote, channel.Address);
                 break;
             case PeerFrameKind.Identity:
                 Identify(channel, frame);
@@ -196,11 +208,18 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             (PeerProof proof, PeerChallenge? challenge) =
                 connection.IsAuthenticated ? (PeerProof.Verified, null) : await ChallengeAsync(frames, first);
             PeerIdentity shown = context.Self;
+            byte[]? history = null;
             string? refusal = context.Authenticator?.Admit(context.Self, hello.From, proof);
             if (refusal is null)
             {
                 context.ClusterObserver?.Invoke(context.Self.Cluster, hello.From.Cluster);
+                ObserveProcess(hello.From, connection.Remote);
                 refusal = RefusalOf(hello);
+                if (refusal is null)
+                {
+                    refusal = context.History?.Import(hello.From.Broker, hello.History);
+                    history = context.History?.Export(hello.From.Broker);
+                }
             }
             else
             {
@@ -209,7 +228,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
             }
 
             byte[] welcome = Handshake.WriteWelcome(
-                new Handshake.Welcome(shown, Math.Min(hello.Newest, Handshake.NewestVersion), refusal));
+                new Handshake.Welcome(shown, Math.Min(hello.Newest, Handshake.NewestVersion), refusal, history));
             if (refusal is not null && context.Refusals.IsNews(hello.From.Process, refusal))
                 context.Log.Refused(hello.From, connection.Remote, refusal);
             await frames.SendAsync(PeerFrameKind.Welcome, welcome, challenge?.ProveListener(welcome) ?? []);
@@ -240,6 +259,12 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         HandshakeFrame response = await frames.ReceiveAsync();
         bool isVerified = response.Kind == PeerFrameKind.Proof && challenge.VerifyDialer(response.Payload);
         return (isVerified ? PeerProof.Verified : PeerProof.Unverified, challenge);
+    }
+
+    private void ObserveProcess(PeerIdentity caller, string address)
+    {
+        if (Handshake.ClusterMismatch(context.Self, caller) is null)
+            context.Duplicates.Observe(directory.RunningAs(caller.Broker), caller, address);
     }
 
     private string? RefusalOf(in Handshake.Hello hello) =>

@@ -45,7 +45,7 @@ internal sealed class PeerDialer(PeerMeshContext context)
         using var expiry = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token);
         var frames = new HandshakeFrames(connection, context.Frames, either.Token);
-        byte[] hello = Handshake.WriteHello(context.Self, target, lane);
+        byte[] hello = Handshake.WriteHello(context.Self, target, lane, context.History?.Export(target));
         byte[] nonce = context.Authenticator?.NewNonce(PeerChallenge.NonceBytes) ?? [];
         try
         {
@@ -78,13 +78,16 @@ internal sealed class PeerDialer(PeerMeshContext context)
             throw new PeerConnectionException(PeerConnectionError.Protocol, $"{address}: {reason}");
         }
 
-        // The observer can fence this broker permanently.
-        if (proof == PeerProof.Verified || context.Authenticator is not { RequiresProof: true })
+        // The observer can fence this broker permanently, and a history can cost it its votes.
+        bool isTrusted = proof == PeerProof.Verified || context.Authenticator is not { RequiresProof: true };
+        if (isTrusted)
             context.ClusterObserver?.Invoke(context.Self.Cluster, welcome.From.Cluster);
         string? refusal = welcome.Refusal;
         if (refusal is null && target != BrokerId.None && welcome.From.Broker != target)
             refusal = $"the address belongs to broker {welcome.From.Broker}, not broker {target}";
         refusal ??= Handshake.ClusterMismatch(context.Self, welcome.From);
+        if (refusal is null || (isTrusted && welcome is { Refusal: not null, History.Length: > 0 }))
+            refusal = context.History?.Import(welcome.From.Broker, welcome.History) ?? refusal;
         if (refusal is null)
             return welcome.From;
 

@@ -15,6 +15,9 @@ internal sealed class PeerDirectory(
 
     public CancellationToken Stopping { get; } = stopping;
 
+    /// <summary>The process with a broker's id that has responded recently, which may be this one.</summary>
+    public required Func<BrokerId, PeerIdentity?> RunningAs { get; init; }
+
     public IPeerMessageReceiver? Messages
     {
         get => _messages;

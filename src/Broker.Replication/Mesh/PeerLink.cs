@@ -48,6 +48,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
     public bool HasStopped => _failure is { Error: not PeerConnectionError.Protocol } failure && !_fellSilent
         && (_hadSession || failure.Error is PeerConnectionError.Refused or PeerConnectionError.Reset);
 
+    /// <summary>Whether the first attempt to dial is still in flight.</summary>
+    public bool IsDialing => !_hadSession && _failure is null;
+
     public void Start() => _running = RunAsync();
 
     /// <summary>Cuts the backoff short, because the peer has just connected to this broker.</summary>

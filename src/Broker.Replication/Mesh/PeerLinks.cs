@@ -50,6 +50,13 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
         _largeAppends?.Hurry();
     }
 
+    public void EndSessions()
+    {
+        Main.EndSession();
+        Bulk.EndSession();
+        _largeAppends?.EndSession();
+    }
+
     public void Ping()
     {
         Main.Ping();

@@ -26,7 +26,10 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     public PeerMesh(PeerIdentity self, PeerMeshOptions options, PeerMeshEnvironment environment)
     {
         _context = new PeerMeshContext(self, options, environment);
-        _directory = new PeerDirectory(HeardOf, SessionWith, _stopping.Token);
+        _directory = new PeerDirectory(HeardOf, SessionWith, _stopping.Token)
+        {
+            RunningAs = broker => broker == Self.Broker ? Self : CanCallDirectly(broker) ? SessionWith(broker) : null,
+        };
         _callRelay = new CallRelay(this, _directory);
         _laneRelay = new LaneRelay(this);
         _acceptor = new PeerAcceptor(_context, _directory, _laneRelay);
@@ -39,6 +42,12 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     /// <summary>Returns the cluster's feature level. Until it is set, no call that requires a level is sent.</summary>
     public Func<int> ClusterLevel { get; set; } = () => 0;
+
+    /// <summary>Whether the first attempt to dial some peer is still in flight.</summary>
+    public bool IsDialing => _links.Any(links => links.Main.IsDialing);
+
+    /// <summary>Describes the processes that connect with the id of a running broker; null if there are none.</summary>
+    public string? Duplicates => _context.Duplicates.Describe();
 
     internal PeerMeshContext Context => _context;
 
@@ -81,6 +90,16 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     /// <summary>Reports this broker's and the peer's cluster id at every handshake. Call before starting.</summary>
     public void ObserveClusters(Action<ClusterId, ClusterId> observer) => _context.ClusterObserver = observer;
+
+    /// <summary>Adds the comparison to every handshake. Call before starting.</summary>
+    public void CompareHistories(IPeerHistory history) => _context.History = history;
+
+    /// <summary>Ends the sessions with a peer in both directions, so that they need a new handshake.</summary>
+    public void Disconnect(BrokerId peer)
+    {
+        Find(peer)?.EndSessions();
+        _ = _acceptor.CloseAsync(peer);
+    }
 
     /// <summary>Registers an observer of sessions.</summary>
     public void Observe(IPeerObserver observer)

@@ -25,6 +25,11 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     /// <summary>The activity of each peer's inbound main connection, which carries its replication traffic.</summary>
     public ConcurrentDictionary<BrokerId, PeerActivity> Inbound { get; } = [];
 
+    public IPeerHistory? History { get; set; }
+
+    public DuplicateProcesses Duplicates { get; } =
+        new(options.SilenceLimit, environment.Time, environment.Loggers.CreateLogger<PeerMesh>());
+
     public LoggedRejections Refusals { get; } = new();
 
     public PeerMetrics Metrics { get; } = new(self.Broker, environment.NewMeter("Broker.Replication"));

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Health;
+using Broker.Server.Recovery.Rollbacks;
 using Broker.Storage;
 
 namespace Broker.Server.Node;
@@ -19,4 +20,6 @@ internal sealed record NodeParts(
     public required NodeExtensions Extensions { get; init; }
 
     public required NodeFailures Failures { get; init; }
+
+    public required RollbackGuard Rollbacks { get; init; }
 }

@@ -49,6 +49,17 @@ public sealed class FollowerCommitTests
         Assert.Equal(new LogIndex(2), group[2].Core.CommitIndex);
     }
 
+    [Fact]
+    public void An_append_that_conflicts_with_committed_entries_is_not_acknowledged()
+    {
+        var group = new Group(3, (setup, id) => setup with { Log = MemoryLog.OfTerms(1, 1, 1, 1) });
+        RaftMessage append = Heartbeat(commit: 4) with { Kind = MessageKind.Append, Term = new(2), PrevTerm = new(1) };
+        group[2].Receive(new Packet(append with { PrevIndex = new(4), LastIndex = new(4) }, []));
+
+        Assert.Throws<RaftInvariantException>(
+            () => group[2].Core.Receive(append with { PrevIndex = new(2), LastIndex = new(5), EntriesTerm = new(2) }));
+    }
+
     private static RaftMessage Heartbeat(long commit) => new()
     {
         Kind = MessageKind.Heartbeat,

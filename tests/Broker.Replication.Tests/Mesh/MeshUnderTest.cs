@@ -22,7 +22,8 @@ internal sealed class MeshUnderTest : IAsyncDisposable
         HostAndPort? bind = null,
         Incarnation? incarnation = null,
         IPeerNetwork? network = null,
-        TimeProvider? time = null)
+        TimeProvider? time = null,
+        TimeSpan? silenceLimit = null)
     {
         var random = new Random();
         var self = new PeerIdentity(
@@ -32,7 +33,7 @@ internal sealed class MeshUnderTest : IAsyncDisposable
             ProcessIncarnation.New(random));
         Mesh = new PeerMesh(
             self,
-            Options,
+            Options with { SilenceLimit = silenceLimit ?? Options.SilenceLimit },
             new PeerMeshEnvironment(
                 network ?? new TcpPeerNetwork(), time ?? TimeProvider.System, random, NullLoggerFactory.Instance));
         Mesh.Observe(Observer);

@@ -136,6 +136,22 @@ public sealed class PeerMeshTests
         await DialAsync(copy, one);
     }
 
+    [Theory]
+    [InlineData(true, "a copy of its data directory")]
+    [InlineData(false, "another data directory")]
+    [Trait("Tier", "Full")]
+    public async Task A_second_process_is_reported_and_the_first_keeps_its_session(bool isCopy, string expected)
+    {
+        await using var one = new MeshUnderTest(1, silenceLimit: PeerMeshOptions.Default.SilenceLimit);
+        await using var two = new MeshUnderTest(2);
+        await MeshUnderTest.Connect(one, two);
+        await using var second = new MeshUnderTest(2, incarnation: isCopy ? two.Mesh.Self.Incarnation : null);
+        second.Mesh.SetPeers([one.Address]);
+
+        await Eventually.BecomesTrue(() => one.Mesh.Duplicates?.Contains(expected, StringComparison.Ordinal) == true);
+        Assert.Equal(two.Mesh.Self.Process, one.Mesh.SessionWith(two.Address.Broker)?.Process);
+    }
+
     private static async Task DialAsync(MeshUnderTest from, MeshUnderTest to)
     {
         (IPeerConnection connection, _) = await new PeerDialer(from.Mesh.Context)

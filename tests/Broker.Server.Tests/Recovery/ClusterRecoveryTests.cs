@@ -43,6 +43,54 @@ public sealed class ClusterRecoveryTests
         await AssertRecordsAsync(cluster, "abc");
     }
 
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    [InlineData(2, 1)]
+    public async Task Restored_voters_abstain_and_a_majority_of_them_needs_a_recovery(int brokers, int count)
+    {
+        const int RolledBack = 2340;
+        await using NodeCluster cluster = await StartAsync(brokers);
+        NodeUnderTest[] all = [.. cluster.Nodes], restored = all[^count..];
+        await ProduceAsync(cluster, "a");
+        await KillAsync(restored);
+        var snapshots = restored
+            .SelectMany(node => Directory.GetFiles(node.Options.DataDirectory, "*", SearchOption.AllDirectories))
+            .Where(path => Path.GetFileName(path) != "reserve").ToDictionary(path => path, File.ReadAllBytes);
+        await RunAsync(all);
+        await ProduceAsync(cluster, "b");
+        await all[0].StopAsync();
+        await KillAsync(all);
+        Wipe(restored);
+        foreach ((string path, byte[] bytes) in snapshots)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            await File.WriteAllBytesAsync(path, bytes, TestContext.Current.CancellationToken);
+        }
+
+        all[0].Start();
+        foreach (NodeUnderTest node in restored.Where(_ => brokers > 2))
+        {
+            node.Start();
+            await NodeCluster.UntilAsync(
+                () => node.Current!.NotReadyReason?.Contains("has no vote") == true, "the rollback is detected");
+            Assert.False(Directory.Exists(Path.Combine(node.Options.DataDirectory, "metadata")));
+        }
+
+        if (count > 1)
+        {
+            await KillAsync(all);
+            foreach (NodeUnderTest node in all)
+                await AcceptAsync(node, 1, 2, 3);
+        }
+
+        await RunAsync(all);
+        await NodeCluster.UntilAsync(() => all.All(node => node.Current!.IsCaughtUp), "all brokers vote again");
+        Assert.Equal(count, cluster.Log.Count(RolledBack));
+        await ProduceAsync(cluster, "c");
+        await AssertRecordsAsync(cluster, "abc");
+    }
+
     [Fact]
     public async Task Several_survivors_keep_the_most_recent_metadata_and_log()
     {

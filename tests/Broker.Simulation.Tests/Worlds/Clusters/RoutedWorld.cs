@@ -93,7 +93,8 @@ internal sealed class RoutedWorld : IDisposable
     /// <summary>Returns once every broker knows the topic and its leaders.</summary>
     /// <param name="localMs">With tiering, how long records stay local. By default they are evicted at once.</param>
     public Destination Create(
-        string name, int partitions = 1, bool isQueue = true, int? localMs = null, short replicas = 3)
+        string name, int partitions = 1, bool isQueue = true, int? localMs = null, short replicas = 3,
+        KeyValuePair<string, string?>[]? configs = null)
     {
         BrokerId first = World.Seats[0].Id;
         KeyValuePair<string, string?> local =
@@ -102,7 +103,8 @@ internal sealed class RoutedWorld : IDisposable
             ? []
             : [new("remote.storage.enable", "true"), new("segment.bytes", "2048"), local];
         var spec = new TopicWish(
-            name, TopicId.Empty, partitions, replicas, [], [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering]);
+            name, TopicId.Empty, partitions, replicas, [],
+            [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering, .. configs ?? []]);
         var topics = World.Seat(first).Node!.Services!.TopicService;
         Assert.Equal(ErrorCode.None, Run(first, () => topics.CreateAsync(Caller, [spec], false))[0].Code);
         Until(() => World.Seats.All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic

@@ -27,6 +27,9 @@ internal sealed class BrokerSeat : Machine
     private BrokerNode? _node;
     private MetadataMember? _metadata;
     private bool _isToStop;
+    private bool _wasRestored;
+    private int _mounts;
+    private Life? _openedIn;
     private LiveOptions? _options;
 
     public BrokerSeat(ClusterWorld world, BrokerId id)
@@ -87,6 +90,25 @@ internal sealed class BrokerSeat : Machine
         _metadata = null;
     }
 
+    /// <summary>How often the broker has found its data directory rolled back, and given up its votes.</summary>
+    public int Resets { get; private set; }
+
+    /// <summary>Replaces the disk of a stopped broker with an earlier copy.</summary>
+    public void Restore(SimulatedFileSystem snapshot)
+    {
+        (Disk, _metadata, _wasRestored) = (snapshot, null, true);
+        _mounts++;
+    }
+
+    /// <summary>Kills the broker and discards its volume's page cache, without a reboot.</summary>
+    public void ReattachVolume()
+    {
+        Kill();
+        Disk.Crash();
+        Disk.Restart();
+        _mounts++;
+    }
+
     /// <summary>SIGTERM: it hands over what it leads, and ends.</summary>
     public void Stop()
     {
@@ -111,6 +133,7 @@ internal sealed class BrokerSeat : Machine
             Scheduler = new SimulatedScheduler(Queue, life),
             Files = files,
             BootId = BootId,
+            MountOf = _ => $"{_mounts}",
             PeerNetwork = _world.Network.For(Id, life),
             Listen = _ => _world.ClientNetwork.Listen(Id, life),
             OpenMetadataLog = (_, _, _, _) => OpenMetadataAsync(life, time),
@@ -166,6 +189,12 @@ internal sealed class BrokerSeat : Machine
     // What it had is still on its disk, but how much of it is committed it may have to hear again.
     private async ValueTask<IMetadataLog> OpenMetadataAsync(Life life, TimeProvider time)
     {
+        // Only a reset opens the log twice in one process.
+        if (_openedIn == life)
+            Resets++;
+        if (Resets > 0 && !_wasRestored)
+            _world.Findings.Add($"{Name} gave up its votes, although its disk was not rolled back");
+        _openedIn = life;
         await Task.Delay(TimeSpan.FromMilliseconds(Queue.Draw(1, 50)), time);
         long index = Queue.Chance(0.5) ? 0 : Queue.Draw(0, MetadataIndex);
         var member = new MetadataMember(Queue, _world.Metadata, life, Id, index);

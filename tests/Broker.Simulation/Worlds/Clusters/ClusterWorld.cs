@@ -141,6 +141,9 @@ public sealed class ClusterWorld : World
     /// <summary>A broker has lost its votes: what it did before binds nobody any more.</summary>
     internal void Forgot(BrokerId broker) => _groups.Forgot(broker);
 
+    /// <summary>For an undetected rollback, which breaks the Raft invariants that are checked on the wire.</summary>
+    internal void StopWatchingGroups() => Network.FrameSent = null;
+
     internal BrokerSeat Seat(BrokerId id) => _seats[id.Value - 1];
 
     protected override string? Live()
@@ -163,6 +166,7 @@ public sealed class ClusterWorld : World
         Faults.Heal();
         return Findings.First ?? DoWithout() ?? Drain() ?? Converge("after the faults")
             ?? (Options.HasStalls ? new StallTrial(this).Run() : null) ?? CheckLiveness()
+            ?? (Options is { ChecksLiveness: true, PermanentFaults: null } ? new RollbackTrial(this).Run() : null)
             ?? SurvivePowerCut() ?? Agree();
     }
 

@@ -80,6 +80,14 @@ internal sealed class DiskLosses(ClusterWorld world)
         _decayed = null;
     }
 
+    public void RollBack(BrokerSeat seat, SimulatedFileSystem snapshot)
+    {
+        Note(seat, "everything since a snapshot");
+        seat.Restore(snapshot);
+        world.Forgot(seat.Id);
+        _decayed = null;
+    }
+
     public void LoseVotes(BrokerSeat seat)
     {
         Note(seat, "its votes");

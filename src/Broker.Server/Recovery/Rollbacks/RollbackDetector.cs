@@ -1,0 +1,125 @@
+using Broker.Model;
+using Broker.Replication;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Recovery.Rollbacks;
+
+/// <summary>
+/// Compares this broker's <see cref="HistoryTable"/> with those of its peers (decision 0086). Thread-safe.
+/// </summary>
+/// <param name="incarnation">See <see cref="DirectoryHistory.Incarnation"/>.</param>
+/// <param name="rolledBack">
+/// Gets the peer that has seen a newer state of this broker's directory. Called at most once, and only before
+/// <see cref="TryBeginServing"/> succeeds. Every connection is refused from then on.
+/// </param>
+internal sealed partial class RollbackDetector(
+    BrokerId self, uint incarnation, HistoryTable stored, Action<BrokerId> rolledBack, ILogger logger) : IPeerHistory
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>The reason for each refused peer, until that peer is accepted or unregistered.</summary>
+    private readonly SortedDictionary<BrokerId, string> _conflicts = [];
+
+    /// <summary>This broker's own history in it is durable.</summary>
+    private volatile HistoryTable _table = stored;
+    private bool _isServing;
+    private bool _isRolledBack;
+
+    public HistoryTable Table => _table;
+
+    /// <summary>Why a peer is refused, and the remedy; null if none is.</summary>
+    public string? Conflict
+    {
+        get
+        {
+            lock (_gate)
+                return _conflicts.Values.FirstOrDefault();
+        }
+    }
+
+    public byte[] Export(BrokerId peer) =>
+        _table is { Brokers.IsEmpty: false } table ? table.Between(self, peer).Encode() : [];
+
+    public string? Import(BrokerId peer, ReadOnlyMemory<byte> exported)
+    {
+        if (HistoryTable.Decode(exported) is not { } theirs)
+            return $"broker {peer} sent a malformed directory history";
+
+        lock (_gate)
+        {
+            if (!_isRolledBack && theirs.Cluster == _table.Cluster && Merge(peer, theirs) is { } conflict)
+            {
+                if (_conflicts.TryAdd(peer, conflict))
+                    LogConflict(logger, conflict);
+                return conflict;
+            }
+
+            _conflicts.Remove(peer);
+            return _isRolledBack ? $"broker {self} is restarting, because its data directory is an older copy" : null;
+        }
+    }
+
+    /// <summary>Call before any replica opens. Returns false if the directory was found to be rolled back.</summary>
+    public bool TryBeginServing(ClusterId cluster)
+    {
+        lock (_gate)
+        {
+            _table = _table with { Cluster = cluster, WasRolledBack = false };
+            return _isServing = !_isRolledBack;
+        }
+    }
+
+    /// <summary>Call once the history is durable: peers hold the broker to it.</summary>
+    public void Publish(DirectoryHistory own)
+    {
+        lock (_gate)
+            _table = _table.With(self, own);
+    }
+
+    /// <summary>Forgets the brokers that were unregistered.</summary>
+    public void Retain(Func<BrokerId, bool> isRegistered)
+    {
+        lock (_gate)
+        {
+            BrokerId[] gone =
+                [.. _table.Brokers.Keys.Union(_conflicts.Keys).Where(id => id != self && !isRegistered(id))];
+            _table = _table with { Brokers = _table.Brokers.RemoveRange(gone) };
+            Array.ForEach(gone, id => _conflicts.Remove(id));
+        }
+    }
+
+    // Nothing is adopted from a peer of another history, or this broker would belong to neither.
+    private string? Merge(BrokerId peer, HistoryTable theirs)
+    {
+        HistoryTable merged = _table;
+        bool isOutdated = false;
+        foreach ((BrokerId broker, DirectoryHistory seen) in theirs.Brokers)
+        {
+            // A new incarnation has no history yet, and abstains anyway.
+            HistoryOrder order = _table.Brokers.GetValueOrDefault(broker)?.RelativeTo(seen)
+                ?? (broker == self && seen.Incarnation != incarnation ? HistoryOrder.Newer : HistoryOrder.Older);
+            if (order == HistoryOrder.Diverged)
+                return Diverged(broker, peer);
+            if (order == HistoryOrder.Older && broker == self)
+                isOutdated = true;
+            else if (order == HistoryOrder.Older)
+                merged = merged.With(broker, seen);
+        }
+
+        if (isOutdated && _isServing)
+            return Diverged(self, peer);
+
+        (_table, _isRolledBack) = (merged, isOutdated);
+        if (isOutdated)
+            rolledBack(peer);
+        return null;
+    }
+
+    private string Diverged(BrokerId restored, BrokerId peer) =>
+        $"Broker {restored} has served from an older copy of its data directory, so brokers {self} and {peer} hold "
+        + "different histories and refuse each other. Each may have the only copy of acknowledged records: keep all "
+        + "data directories, including those of brokers that look down";
+
+    [LoggerMessage(2341, LogLevel.Error, "{Conflict}")]
+    private static partial void LogConflict(ILogger logger, string conflict);
+}

@@ -1,0 +1,81 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Recovery.Rollbacks;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace Broker.Server.Tests.Recovery.Rollbacks;
+
+public sealed class RollbackDetectorTests
+{
+    internal static readonly BrokerId Self = new(1), Peer = new(2);
+
+    private const uint Incarnation = 7;
+    private const string ManyRuns = "abcdefghijklmnopqrstuvwxyz0123456789";
+
+    [Theory]
+    [InlineData("aab", "aab", "accepted")]
+    [InlineData("aab", "a", "accepted")]
+    [InlineData(ManyRuns, "a", "accepted")]
+    [InlineData("a", "aa", "rolled back")]
+    [InlineData("a", "aabc", "rolled back")]
+    [InlineData("", "a", "rolled back")]
+    [InlineData("a", ManyRuns, "rolled back")]
+    [InlineData("axxxxx", "aa", "diverged")]
+    [InlineData("ax", "abcd", "diverged")]
+    [InlineData("axyz", "ab", "diverged")]
+    public void A_broker_compares_its_history_with_what_a_peer_saw(string own, string seen, string expected)
+    {
+        bool isRolledBack = false;
+        string? refusal = Detector(own, () => isRolledBack = true).Import(Peer, TableOf(seen).Encode());
+
+        Assert.Equal(expected, refusal is null ? "accepted" : isRolledBack ? "rolled back" : "diverged");
+    }
+
+    [Fact]
+    public void A_rolled_back_broker_refuses_peers_that_know_nothing()
+    {
+        RollbackDetector detector = Detector("a", () => { });
+        Assert.Null(detector.Import(new(3), default));
+        detector.Import(Peer, TableOf("aa").Encode());
+
+        Assert.NotNull(detector.Import(new(3), default));
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(50)]
+    [InlineData(500)]
+    public void A_large_cluster_fits_the_handshake_and_keeps_both_ends_complete(int brokers)
+    {
+        DirectoryHistory history = TableOf(ManyRuns).Brokers[Self];
+        byte[] sent = Enumerable.Range(1, brokers).Aggregate(TableOf(""), (table, id) => table.With(new(id), history))
+            .Between(Self, new(brokers)).Encode();
+
+        Assert.InRange(sent.Length, 1, IPeerHistory.MaxBytes);
+        HistoryTable received = HistoryTable.Decode(sent)!;
+        Assert.Equal(history.Runs.ToArray(), received.Brokers[new(brokers)].Runs.ToArray());
+        Assert.All(received.Brokers.Values, each => Assert.Equal(HistoryOrder.Same, each.RelativeTo(history)));
+    }
+
+    [Fact]
+    public void The_format_is_pinned_and_a_truncated_table_is_refused()
+    {
+        byte[] bytes = TableOf("aa").Encode();
+
+        Assert.Equal(
+            new string('0', 34) + "01000000" + "0100000007000000050000000000000001000000016100000001000000",
+            Convert.ToHexString(bytes));
+        for (int length = 1; length < bytes.Length; length++)
+            Assert.Contains("malformed", Detector("a", () => Assert.Fail()).Import(Peer, bytes.AsMemory(0, length)));
+    }
+
+    internal static RollbackDetector Detector(string own, Action rolledBack) =>
+        new(Self, Incarnation, TableOf(own), _ => rolledBack(), NullLogger.Instance);
+
+    /// <summary>Broker 1's history. Each character is one step of the run that it names.</summary>
+    internal static HistoryTable TableOf(string steps) => steps.Length == 0
+        ? HistoryTable.Empty
+        : HistoryTable.Empty.With(Self, steps.Skip(1).Aggregate(
+            new DirectoryHistory(Incarnation, 5, 1, [new(steps[0], 0)]), (history, run) => history.Advance(run)));
+}
