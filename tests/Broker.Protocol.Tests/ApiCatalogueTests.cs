@@ -18,7 +18,7 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.SyncGroup, 0, 0, 5, 4)]
     [InlineData(ApiKey.DescribeGroups, 0, 0, 6, 5)]
     [InlineData(ApiKey.ListGroups, 0, 0, 5, 3)]
-    [InlineData(ApiKey.ApiVersions, 0, 0, 4, 3)]
+    [InlineData(ApiKey.ApiVersions, 0, 0, 5, 3)]
     [InlineData(ApiKey.CreateTopics, 2, 2, 7, 5)]
     [InlineData(ApiKey.DeleteTopics, 1, 1, 6, 4)]
     [InlineData(ApiKey.DeleteRecords, 0, 0, 2, 2)]

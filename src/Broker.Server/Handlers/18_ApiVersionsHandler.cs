@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
@@ -10,9 +11,9 @@ using Broker.Server.Network.Frames;
 namespace Broker.Server.Handlers;
 
 /// <summary>
-/// ApiVersions, versions 0 to 4. Any other version gets a version 0 response with UNSUPPORTED_VERSION and this API's
+/// ApiVersions, versions 0 to 5. Any other version gets a version 0 response with UNSUPPORTED_VERSION and this API's
 /// versions (KIP-511). Lists each API that has a handler with its versions, and the supported and finalized feature
-/// levels (KIP-584).
+/// levels (KIP-584). A client that expects another cluster or broker gets REBOOTSTRAP_REQUIRED (KIP-1242).
 /// </summary>
 internal sealed class ApiVersionsHandler : ApiHandler
 {
@@ -29,27 +30,25 @@ internal sealed class ApiVersionsHandler : ApiHandler
     public override ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
     {
         short version = context.Version;
+        var answer = new ApiVersionsResponse();
         try
         {
-            if (Api.CanRead(version))
-                Read(context);
+            answer.ErrorCode = Api.CanRead(version) ? CheckIdentity(Read(context)) : ErrorCode.UnsupportedVersion;
         }
         finally
         {
             context.Frame.Release();
         }
 
-        var answer = new ApiVersionsResponse();
-        if (Api.CanRead(version))
+        if (answer.ErrorCode == ErrorCode.None)
         {
             // Some clients fail on a key that Kafka does not define.
             bool isSdk = context.Session.IsOfSdk;
             Fill(answer, _apis.Where(api => isSdk || api.Key != ApiKey.Admin));
             FillFeatures(answer, _cluster.Image);
         }
-        else
+        else if (answer.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            answer.ErrorCode = ErrorCode.UnsupportedVersion;
             Fill(answer, [Api]);
             version = 0;
         }
@@ -57,6 +56,17 @@ internal sealed class ApiVersionsHandler : ApiHandler
         ResponseFrame response = context.Buffers.Responses.Rent();
         Frame.WriteResponse(response.Writer, Api, version, context.Header.CorrelationId, answer);
         return new(response);
+    }
+
+    // Also before a login, unlike Kafka, because some clients send ApiVersions only then. It discloses neither id.
+    private ErrorCode CheckIdentity(ApiVersionsRequest request)
+    {
+        if ((request.ClusterId is null) != (request.NodeId == BrokerId.None))
+            return ErrorCode.InvalidRequest;
+        return request.ClusterId is null
+            || (request.NodeId == _cluster.Self && request.ClusterId == _cluster.Image.ClusterId.ToString())
+                ? ErrorCode.None
+                : ErrorCode.RebootstrapRequired;
     }
 
     private static void Fill(ApiVersionsResponse answer, IEnumerable<ApiDescription> apis)
@@ -99,7 +109,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
     }
 
     /// <summary>Records the client's software. A malformed body closes the connection, as for every API.</summary>
-    private static void Read(in RequestContext context)
+    private static ApiVersionsRequest Read(in RequestContext context)
     {
         var reader = new ProtocolReader(context.Frame.Memory, context.Buffers.Names);
         RequestHeader.Read(ref reader);
@@ -108,5 +118,6 @@ internal sealed class ApiVersionsHandler : ApiHandler
         context.Session.IsOfSdk |= request.ClientSoftwareName == ClientSoftware.Sdk;
         if (request.ClientSoftwareName is { Length: > 0 } name)
             context.Session.Software = ConnectionSummary.Shorten($"{name} {request.ClientSoftwareVersion}");
+        return request;
     }
 }

@@ -20,13 +20,14 @@ public sealed class ApiVersionsHandlerTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [InlineData(5)]
     public async Task Every_api_that_is_served_is_listed_with_its_versions_and_no_other(short version)
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "c", ClientSoftwareVersion = "1" };
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
         Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
-            "0:0-13 1:4-18 2:0-11 3:0-13 8:1-10 9:1-10 10:0-6 11:0-9 12:0-4 13:0-5 14:0-5 15:0-6 16:0-5 17:0-1 18:0-4 "
+            "0:0-13 1:4-18 2:0-11 3:0-13 8:1-10 9:1-10 10:0-6 11:0-9 12:0-4 13:0-5 14:0-5 15:0-6 16:0-5 17:0-1 18:0-5 "
             + "19:2-7 20:1-6 21:0-2 22:0-5 23:2-4 24:0-5 25:0-4 26:0-5 27:1-2 28:0-5 29:1-3 30:1-3 31:1-3 "
             + "32:1-4 33:0-2 35:1-5 36:0-2 37:0-3 42:0-2 43:0-2 44:0-1 45:0-1 46:0-0 47:0-0 48:0-1 49:0-1 "
             + "50:0-0 51:0-0 55:0-2 57:0-2 60:0-2 61:0-0 64:0-0 65:0-0 66:0-2 68:0-1 69:0-1 74:0-1 75:0-0 "
@@ -50,6 +51,27 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         Assert.Equal(
             told ? [11, 2, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
         Assert.Equal(told ? _bench.Cluster.Image.Index : -1, response.FinalizedFeaturesEpoch);
+    }
+
+    [Theory]
+    [InlineData("own", 0, ErrorCode.None)]
+    [InlineData("own", 1, ErrorCode.RebootstrapRequired)]
+    [InlineData("other", 0, ErrorCode.RebootstrapRequired)]
+    [InlineData("", 0, ErrorCode.RebootstrapRequired)]
+    [InlineData("own", null, ErrorCode.InvalidRequest)]
+    [InlineData(null, 0, ErrorCode.InvalidRequest)]
+    public async Task Version_5_checks_the_cluster_and_broker_id(string? cluster, int? idOffset, ErrorCode expected)
+    {
+        var request = new ApiVersionsRequest
+        {
+            ClusterId = cluster == "own" ? _bench.Cluster.Image.ClusterId.ToString() : cluster,
+            NodeId = new((_bench.Cluster.Self.Value + idOffset) ?? -1),
+        };
+
+        ApiVersionsResponse response = await _bench.AskAsync(request, 5);
+
+        Assert.Equal(expected, response.ErrorCode);
+        Assert.Equal(expected == ErrorCode.None, response.ApiKeys.Count > 0);
     }
 
     [Fact]
@@ -77,7 +99,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         response.Release();
         Assert.Equal(ErrorCode.UnsupportedVersion, answer.ErrorCode);
         ApiVersionsResponse.ApiVersion own = answer.ApiKeys[0];
-        Assert.Equal((18, 0, 4), (own.ApiKey, own.MinVersion, own.MaxVersion));
+        Assert.Equal((18, 0, 5), (own.ApiKey, own.MinVersion, own.MaxVersion));
     }
 
     [Theory]
