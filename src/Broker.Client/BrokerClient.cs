@@ -32,8 +32,8 @@ public sealed class BrokerClient : IBrokerClient
     private BrokerClient(ClientOptions options)
     {
         _options = options;
-        _pool = new ConnectionPool(options);
-        _metadata = new MetadataCache(options, _pool);
+        _metadata = new MetadataCache(options);
+        _pool = _metadata.Connections;
         Admin = new AdminClient(options, _pool, _metadata);
         Quorum = new QuorumClient(options, Admin);
         Acls = new AclClient(Admin);

@@ -16,6 +16,12 @@ public sealed record ClientOptions
     /// </summary>
     public required IReadOnlyList<HostAndPort> BootstrapServers { get; init; }
 
+    /// <summary>
+    /// The id of the only cluster that the client may use. By default, the client stays with the cluster that it
+    /// reaches first, until that is gone and another one responds at the bootstrap addresses, as after a restore.
+    /// </summary>
+    public string? ClusterId { get; init; }
+
     /// <summary>Identifies the application in brokers' logs and quotas. Default <c>broker-dotnet</c>.</summary>
     public string ClientId { get; init; } = "broker-dotnet";
 
@@ -111,6 +117,9 @@ public sealed record ClientOptions
         {
             throw new FormatException("no bootstrap server was given; specify at least one host:port");
         }
+
+        if (ClusterId is not null && string.IsNullOrWhiteSpace(ClusterId))
+            throw new ArgumentException("ClusterId is empty; omit it, or use the id from 'broker cluster status'");
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(ConnectTimeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(RequestTimeout, TimeSpan.Zero);

@@ -19,10 +19,11 @@ public sealed class BrokerRegistrationTests
     {
         OptionSource source = OptionSource.From(Section(
             $"{servers} ClientId=shop producer:KeyHash=Crc32 Consumer:Rack=east Consumer:MinBytes=2 "
-            + "Handlers:pay:RateLimit=0.5 Handlers:pay:Consumer:MinBytes=3"));
+            + "Handlers:pay:RateLimit=0.5 Handlers:pay:Consumer:MinBytes=3 ClusterId=pinned"));
 
         Assert.Equal(ClientOptions.For("a:1,b:2").BootstrapServers, source.Client().BootstrapServers);
         Assert.Equal("shop", source.Client().ClientId);
+        Assert.Equal("pinned", source.Client().ClusterId);
         Assert.Equal(KeyHash.Crc32, source.Producer().KeyHash);
         Assert.Equal(
             new() { RateLimit = 0.5, Consumer = new() { GroupId = "pay", Rack = "east", MinBytes = 3 } },

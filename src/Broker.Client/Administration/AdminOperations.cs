@@ -57,7 +57,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         where TRequest : class
         where TResponse : class
     {
-        ConnectionPool own = new(options);
+        ConnectionPool own = metadata.CreatePool();
         await using (own.ConfigureAwait(false))
         {
             for (int i = 0; ; i++)

@@ -19,6 +19,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
 {
     private const int MaxResponseBytes = 256 << 20;
     private const int TlsAlertRecord = 0x1503;
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinProbeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly BrokerSocket _socket = new();
     private readonly ClientOptions _options;
@@ -36,6 +38,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private bool _poolsResponses;
     private long? _reauthenticateAt;
     private bool _hasResponded;
+    private long _activeAt;
+    private TimeSpan _roundTrip;
 
     private BrokerConnection(HostAndPort address, ClientOptions options, NameCache names)
     {
@@ -47,6 +51,20 @@ internal sealed class BrokerConnection : IAsyncDisposable
     public HostAndPort Address { get; }
 
     public bool IsBroken => _pending.IsClosed;
+
+    public bool HasRequestsInFlight => !_pending.IsEmpty || _sending.CurrentCount == 0;
+
+    /// <summary>Unused for long enough that the network may have dropped it.</summary>
+    public bool IsIdle =>
+        _options.Clock.GetElapsedTime(Volatile.Read(ref _activeAt)) >= IdleTime && !HasRequestsInFlight;
+
+    public bool HasProduced { get; private set; }
+
+    /// <summary>The broker's cluster; null until it has reported or confirmed that.</summary>
+    public string? ClusterId { get; set; }
+
+    /// <summary>The broker that <see cref="IdentityCheck"/> has confirmed.</summary>
+    public BrokerId BrokerId { get; set; } = BrokerId.None;
 
     /// <summary>The finalized level of the feature <c>transaction.version</c>; 0 if there is none.</summary>
     public short TransactionVersion { get; private set; }
@@ -111,7 +129,27 @@ internal sealed class BrokerConnection : IAsyncDisposable
     {
         short version = Math.Min(maxVersion, _versions.Choose(request));
         ResponseFrame frame = await ExchangeAsync(request, version, timeout, token).ConfigureAwait(false);
-        return Decode<TResponse>(frame, request.ApiKey, version);
+        TResponse response = Decode<TResponse>(frame, request.ApiKey, version);
+        if (response is MetadataResponse metadata)
+            ClusterId ??= metadata.ClusterId;
+        return response;
+    }
+
+    /// <summary>Sends a request that has no effect, and that a broker serves without waiting.</summary>
+    public Task PingAsync(TimeSpan timeout, CancellationToken token) =>
+        SendAsync(VersionTable.Request(), timeout, token);
+
+    /// <summary>Whether an idle connection responds about as quickly as when it was opened.</summary>
+    public async Task<bool> ProbeAsync(CancellationToken token)
+    {
+        // The wait has the timeout, because a re-authentication may precede the ping.
+        long now = _options.Clock.GetTimestamp();
+        TimeSpan throttle = _options.Clock.GetElapsedTime(now, Math.Max(now, Volatile.Read(ref _throttledUntil)));
+        Task ping = PingAsync(_options.RequestTimeout, token).Observed();
+        await ping.WaitAsync(MinProbeTimeout + (2 * _roundTrip) + throttle, _options.Clock, token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
+        return ping.IsCompletedSuccessfully;
     }
 
     /// <summary>Fetches into a pooled buffer, which the response refers to and the caller releases.</summary>
@@ -183,13 +221,15 @@ internal sealed class BrokerConnection : IAsyncDisposable
             throw;
         }
 
-        _hasResponded = true;
+        // A SASL listener serves ApiVersions without a login.
+        _hasResponded |= request.ApiKey != ApiKey.ApiVersions;
         return frame;
     }
 
     /// <summary>Sends a request that gets no answer: produce with acks=0.</summary>
     public async Task SendOnlyAsync(IRequest request, CancellationToken token) =>
-        await WriteAsync(request, _versions.Choose(request.ApiKey), sendTimeout: null, token).ConfigureAwait(false);
+        await WriteAsync(request, _versions.Choose(request.ApiKey), _options.RequestTimeout, token, hasResponse: false)
+            .ConfigureAwait(false);
 
     /// <summary>For a login, which runs before the connection is shared or while the send lock is held.</summary>
     public async Task<TResponse> SendExclusiveAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
@@ -209,9 +249,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     private async Task NegotiateAsync(HandshakeTimeout timeout)
     {
-        ApiVersionsRequest request =
-            new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
-        short version = ApiCatalogue.Of(ApiKey.ApiVersions).MaxVersion;
+        ApiVersionsRequest request = VersionTable.Request();
+        short version = IdentityCheck.FirstVersion - 1;
+        long start = _options.Clock.GetTimestamp();
         ApiVersionsResponse response;
         do
         {
@@ -224,18 +264,14 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         while (response.ErrorCode == ErrorCode.UnsupportedVersion && --version >= 0);
 
+        _roundTrip = _options.Clock.GetElapsedTime(start);
         _versions.Learn(response, Address);
         TransactionVersion = response.FinalizedFeatures
             .FirstOrDefault(feature => feature.Name == "transaction.version")?.MaxVersionLevel ?? 0;
     }
 
-    /// <param name="sendTimeout">Null for a request without a response, which only the socket slows down.</param>
     private async Task<Task<ResponseFrame>> WriteAsync(
-        IRequest request,
-        short version,
-        TimeSpan? sendTimeout,
-        CancellationToken token
-    )
+        IRequest request, short version, TimeSpan sendTimeout, CancellationToken token, bool hasResponse = true)
     {
         await _sending.WaitAsync(token).ConfigureAwait(false);
         try
@@ -247,15 +283,17 @@ internal sealed class BrokerConnection : IAsyncDisposable
             }
 
             int correlationId = Encode(request, version);
-            Task<ResponseFrame> answer = sendTimeout is not null
+            HasProduced |= request.ApiKey == ApiKey.Produce;
+            Task<ResponseFrame> answer = hasResponse
                 ? _pending.Add(correlationId)
                 : Task.FromResult(default(ResponseFrame));
 
             // Not with the caller's token: half a frame would leave the connection without meaning.
             Task sending = _socket.SendAsync(_writer);
-            if (!sending.IsCompleted && sendTimeout is { } limit)
-                await CloseIfStalledAsync(sending, request.ApiKey, limit).ConfigureAwait(false);
+            if (!sending.IsCompleted)
+                await CloseIfStalledAsync(sending, request.ApiKey, sendTimeout).ConfigureAwait(false);
             await sending.ConfigureAwait(false);
+            Volatile.Write(ref _activeAt, _options.Clock.GetTimestamp());
             return answer;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException
@@ -329,6 +367,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 byte[]? rented = _poolsResponses ? ArrayPool<byte>.Shared.Rent(size) : null;
                 Memory<byte> frame = (rented ?? GC.AllocateUninitializedArray<byte>(size)).AsMemory(0, size);
                 await _socket.ReadFullAsync(frame, _closing.Token).ConfigureAwait(false);
+                Volatile.Write(ref _activeAt, _options.Clock.GetTimestamp());
                 _pending.Complete(BinaryPrimitives.ReadInt32BigEndian(frame.Span), new ResponseFrame(frame, rented));
             }
         }

@@ -11,6 +11,8 @@ internal sealed class BrokerSocket : IDisposable
 {
     /// <summary>A request is written in parts of this size, so that a slow write differs from a stalled one.</summary>
     private const int PartBytes = 256 << 10;
+    private const int KeepAliveSeconds = 30;
+    private const int KeepAliveRetrySeconds = 10;
 
     private readonly List<ArraySegment<byte>> _segments = [];
     private Socket? _socket;
@@ -33,6 +35,7 @@ internal sealed class BrokerSocket : IDisposable
 
         _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _socket.ConnectAsync(address.Host, address.Port, timeout.Token).ConfigureAwait(false);
+        KeepAlive(_socket);
         timeout.Restart();
         if (options.Tls is { } tls)
         {
@@ -79,6 +82,21 @@ internal sealed class BrokerSocket : IDisposable
     {
         _socket?.Dispose();
         _stream?.Dispose();
+    }
+
+    /// <summary>Keeps the connection in the tables of NATs and load balancers, also during a long poll.</summary>
+    private static void KeepAlive(Socket socket)
+    {
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveRetrySeconds);
+        }
+        catch (SocketException)
+        {
+            // Some platforms lack these options. An idle connection is still probed before it is used.
+        }
     }
 
     private async Task SendPartAsync()

@@ -20,7 +20,7 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
     // Enough for a coordinator to learn of a new topic, without a deleted one blocking all other commits.
     private const int UnknownTopicRetries = 8;
 
-    private readonly ConnectionPool _pool = new(options);
+    private readonly ConnectionPool _pool = metadata.CreatePool();
     private readonly ILogger _log = options.CreateLogger();
     private volatile BrokerConnection? _connection;
 
@@ -85,13 +85,11 @@ internal sealed class CoordinatorChannel(ClientOptions options, MetadataCache me
         IRequestFor<TResponse> request, CallOptions call, long deadline, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        if (_connection is not { IsBroken: false } connection)
-        {
-            HostAndPort address = await FindAsync(token).ConfigureAwait(false);
-            _connection = connection = await WatchAsync(address, _pool.GetAsync(address, token), token)
-                .ConfigureAwait(false);
-            TransactionVersion = connection.TransactionVersion;
-        }
+        HostAndPort address =
+            _connection is { IsBroken: false } last ? last.Address : await FindAsync(token).ConfigureAwait(false);
+        BrokerConnection connection =
+            await WatchAsync(address, _pool.GetAsync(address, token), token).ConfigureAwait(false);
+        (_connection, TransactionVersion) = (connection, connection.TransactionVersion);
 
         TimeSpan left = options.Clock.GetElapsedTime(Math.Min(options.Clock.GetTimestamp(), deadline), deadline);
         TimeSpan timeout = left < options.RequestTimeout ? left + options.SilenceLimit : options.RequestTimeout;

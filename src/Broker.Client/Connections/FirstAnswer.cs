@@ -52,7 +52,7 @@ internal sealed class FirstAnswer(ClientOptions options, ConnectionPool pool)
         HostAndPort address, IRequestFor<TResponse> request, CancellationToken token)
         where TResponse : class, IResponse, new()
     {
-        BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
+        BrokerConnection connection = await pool.GetForLookupAsync(address, token).ConfigureAwait(false);
         return await connection.SendAsync(request, options.RequestTimeout, token).ConfigureAwait(false);
     }
 

@@ -11,6 +11,15 @@ internal sealed class PendingResponses
 
     public bool IsClosed => Volatile.Read(ref _closedBy) is not null;
 
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_waiting)
+                return _waiting.Count == 0;
+        }
+    }
+
     /// <exception cref="UnreachableException">The connection is closed already.</exception>
     public Task<ResponseFrame> Add(int correlationId)
     {

@@ -10,6 +10,9 @@ internal sealed class VersionTable
     private readonly Dictionary<ApiKey, short> _highest = [];
     private HostAndPort _broker;
 
+    public static ApiVersionsRequest Request() =>
+        new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
+
     public void Learn(ApiVersionsResponse response, HostAndPort broker)
     {
         _broker = broker;

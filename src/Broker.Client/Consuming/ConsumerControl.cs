@@ -27,7 +27,7 @@ internal abstract class ConsumerControl : IConsumerControl
     {
         (_options, Settings, _metadata) = (options, settings, metadata);
         State = new ConsumerState(options.Clock, options.CreateLogger());
-        _connections = new ConnectionPool(options);
+        _connections = metadata.CreatePool();
         _lookup = new OffsetLookup(options, pool, metadata, settings.Isolation.GetValueOrDefault());
         _offsets = settings.GroupId is null ? null : new GroupOffsets(options, settings, metadata, State);
         PositionResolver positions = new(options, settings, State, _lookup, _offsets);

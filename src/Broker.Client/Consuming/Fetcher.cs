@@ -212,8 +212,7 @@ internal sealed class Fetcher(
         try
         {
             BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
-            await connection.SendAsync(new ApiVersionsRequest(), options.RequestTimeout + settings.MaxWait, token)
-                .ConfigureAwait(false);
+            await connection.PingAsync(options.RequestTimeout + settings.MaxWait, token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {

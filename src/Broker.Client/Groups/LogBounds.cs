@@ -24,15 +24,33 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
         Backoff backoff = new(options);
         long giveUp = Deadlines.After(
             options, options.OperationTimeout < Patience ? options.OperationTimeout : Patience);
+        Dictionary<HostAndPort, Task<ListOffsetsResponse?>> inFlight = [];
+        HashSet<HostAndPort> askedLate = [];
         while (missing.Count > 0)
         {
+            // After the deadline, a slow leader is still waited for while it leads, but none is asked twice.
+            bool isLate = Deadlines.HasPassed(options, giveUp);
+            List<Task> awaited = [];
             foreach (IGrouping<HostAndPort, TopicPartition> led in
                 await ByLeaderAsync(missing, token).ConfigureAwait(false))
             {
-                await AskAsync(led.Key, AskingFor(led, bound), missing, found, token).ConfigureAwait(false);
+                if ((!isLate || askedLate.Add(led.Key)) && !inFlight.ContainsKey(led.Key))
+                    inFlight[led.Key] = AskAsync(led.Key, AskingFor(led, bound), token).Observed();
+                if (inFlight.TryGetValue(led.Key, out Task<ListOffsetsResponse?>? request))
+                    awaited.Add(request);
             }
 
-            if (missing.Count == 0 || Deadlines.HasPassed(options, giveUp))
+            await Task.WhenAll(awaited).Observed().WaitAsync(options.SilenceLimit, options.Clock, token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool isLast = isLate && awaited.TrueForAll(each => each.IsCompleted);
+            foreach (var (leader, ended) in inFlight.Where(each => each.Value.IsCompleted).ToArray())
+            {
+                inFlight.Remove(leader);
+                if (await ended.ConfigureAwait(false) is { } response)
+                    Apply(response, missing, found);
+            }
+
+            if (missing.Count == 0 || isLast)
             {
                 break;
             }
@@ -74,26 +92,23 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
         ];
     }
 
-    private async Task AskAsync(
-        HostAndPort leader,
-        ListOffsetsRequest request,
-        HashSet<TopicPartition> missing,
-        Dictionary<TopicPartition, Offset> found,
-        CancellationToken token)
+    private async Task<ListOffsetsResponse?> AskAsync(
+        HostAndPort leader, ListOffsetsRequest request, CancellationToken token)
     {
-        ListOffsetsResponse response;
         try
         {
             BrokerConnection connection = await pool.GetAsync(leader, token).ConfigureAwait(false);
-            response = await connection
-                .SendAsync(request, options.RequestTimeout, token)
-                .ConfigureAwait(false);
+            return await connection.SendAsync(request, options.RequestTimeout, token).ConfigureAwait(false);
         }
         catch (UnreachableException)
         {
-            return; // it leads no more, or will not for long
+            return null; // it leads no more, or will not for long
         }
+    }
 
+    private static void Apply(
+        ListOffsetsResponse response, HashSet<TopicPartition> missing, Dictionary<TopicPartition, Offset> found)
+    {
         foreach (ListOffsetsResponse.ListOffsetsTopicResponse topic in response.Topics)
         {
             foreach (ListOffsetsResponse.ListOffsetsPartitionResponse answer in topic.Partitions)
@@ -101,7 +116,7 @@ internal sealed class LogBounds(ClientOptions options, ConnectionPool pool, Admi
                 TopicPartition partition = new(topic.Name, answer.PartitionIndex);
                 if (answer.ErrorCode == ErrorCode.None)
                 {
-                    found[partition] = new Offset(answer.Offset);
+                    found.TryAdd(partition, new Offset(answer.Offset));
                 }
 
                 if (!Retriable.Is(answer.ErrorCode))

@@ -12,8 +12,7 @@ namespace Broker.Client.Metadata;
 internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, MetadataCache metadata)
 {
     /// <summary>Asks, and waits like that.</summary>
-    /// <exception cref="UnreachableException">The connection broke, or all of the partitions are led by others by
-    /// now.</exception>
+    /// <exception cref="UnreachableException">The connection broke, or the leader was replaced.</exception>
     public Task<TResponse> AskAsync<TResponse>(
         HostAndPort leader,
         IEnumerable<TopicPartition> partitions,
@@ -38,7 +37,7 @@ internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, Me
     /// <param name="mayTake">How long the broker may take although all is well.</param>
     /// <param name="ask">Asks it. Has ended, and touches no buffer any more, when this method ends.</param>
     /// <param name="token">Gives it up.</param>
-    /// <exception cref="UnreachableException">All of the partitions are led by others by now, or whatever
+    /// <exception cref="UnreachableException">The leader was replaced, or whatever
     /// <paramref name="ask"/> says.</exception>
     public async Task<TResponse> WaitAsync<TResponse>(
         HostAndPort leader,
@@ -79,7 +78,13 @@ internal sealed class LeaderWatch(ClientOptions options, ConnectionPool pool, Me
         try
         {
             ClusterSnapshot now = await metadata.RefreshAsync(token).ConfigureAwait(false);
-            return partitions.All(partition => now.AddressOfLeader(partition) is { } next && next != leader);
+            HostAndPort?[] leaders = [.. partitions.Select(now.AddressOfLeader)];
+            if (leaders.Length > 0 && leaders.All(next => next is null || next == leader))
+                return false;
+
+            // A partition with a new leader does not wait for the others to get one. But a broker that is only slow
+            // keeps its connection while it leads any of them, because closing that loses locks and repeats writes.
+            return !leaders.Contains(leader) || !await pool.RespondsAsync(leader, token).ConfigureAwait(false);
         }
         catch (Exception e) when (
             e is UnreachableException or RequestException or OperationCanceledException or ObjectDisposedException)

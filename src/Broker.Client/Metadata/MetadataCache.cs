@@ -10,9 +10,14 @@ namespace Broker.Client.Metadata;
 /// What the client knows of the cluster: asked for when something is missing or was found wrong, corrected by the
 /// hints in error responses (KIP-951). Many callers that ask at once share one request. Any thread.
 /// </summary>
-internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
+internal sealed class MetadataCache
 {
-    private readonly FirstAnswer _anyBroker = new(options, pool);
+    private const int MaxClusterChanges = 3;
+
+    private readonly ClientOptions _options;
+    private readonly ClusterIdentity _cluster;
+    private readonly IdentityCheck _identityCheck;
+    private readonly FirstAnswer _anyBroker;
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _topics = new(StringComparer.Ordinal);
     private ClusterSnapshot _current = ClusterSnapshot.Empty;
@@ -20,14 +25,31 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     private long _lastStarted;
     private long _lastAdopted;
     private int _nextAsked;
+    private string? _adoptedCluster;
+
+    public MetadataCache(ClientOptions options)
+    {
+        _options = options;
+        _cluster = new ClusterIdentity(options);
+        _identityCheck = new IdentityCheck(options, _cluster, this);
+        Connections = CreatePool();
+        _anyBroker = new FirstAnswer(options, Connections);
+    }
+
+    /// <summary>The client's shared connections. The client disposes them.</summary>
+    public ConnectionPool Connections { get; }
 
     public ClusterSnapshot Current => Volatile.Read(ref _current);
+
+    /// <summary>Separate connections to the same cluster, which the caller disposes.</summary>
+    public ConnectionPool CreatePool() => new(_options, _identityCheck);
 
     /// <summary>A snapshot that knows the topic, young enough.</summary>
     public async ValueTask<ClusterSnapshot> GetAsync(string topic, CancellationToken token)
     {
         ClusterSnapshot current = Current;
-        if (current.Topics.ContainsKey(topic) && options.Clock.GetUtcNow() - current.TakenAt < options.MetadataMaxAge)
+        if (current.Topics.ContainsKey(topic)
+            && _options.Clock.GetUtcNow() - current.TakenAt < _options.MetadataMaxAge)
         {
             return current;
         }
@@ -109,6 +131,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             if (address is { } at)
             {
                 brokers[leader] = at;
+                _cluster.Expect(leader, at);
             }
 
             Volatile.Write(
@@ -131,16 +154,30 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     public IEnumerable<HostAndPort> Addresses()
     {
         HostAndPort[] known = [.. Current.Brokers.OrderBy(broker => broker.Key).Select(broker => broker.Value)];
-        if (options.OpenTunnel is not null)
-            return options.BootstrapServers.Union(known);
+        if (_options.OpenTunnel is not null)
+            return _options.BootstrapServers.Union(known);
         int first = known.Length == 0 ? 0 : (int)((uint)Interlocked.Increment(ref _nextAsked) % (uint)known.Length);
-        return known.Skip(first).Concat(known.Take(first)).Concat(options.BootstrapServers).Distinct();
+        return known.Skip(first).Concat(known.Take(first)).Concat(_options.BootstrapServers).Distinct();
     }
 
-    /// <summary>Puts a question that every broker can answer.</summary>
+    /// <summary>Sends a request that any broker can serve. Follows a cluster that has replaced this one.</summary>
     /// <exception cref="UnreachableException">No broker answered.</exception>
-    public Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
-        where TResponse : class, IResponse, new() => _anyBroker.AskAsync(Addresses(), request, token);
+    public async Task<TResponse> AskAnyAsync<TResponse>(IRequestFor<TResponse> request, CancellationToken token)
+        where TResponse : class, IResponse, new()
+    {
+        for (int attempt = 0; attempt < MaxClusterChanges; attempt++)
+        {
+            (string? cluster, long start) = (_cluster.Id, _options.Clock.GetTimestamp());
+            Task<TResponse> asking = _anyBroker.AskAsync(Addresses(), request, token).Observed();
+            if (await IsReplacedAsync(asking, cluster, start).ConfigureAwait(false))
+                continue;
+            TResponse response = await asking.ConfigureAwait(false);
+            if (_cluster.Accept(response))
+                return response;
+        }
+
+        throw new UnreachableException("the bootstrap servers lead to several clusters; correct them or set ClusterId");
+    }
 
     /// <summary>
     /// Repeats a step while no broker is reachable, until the deadline or for the operation timeout. A client that has
@@ -149,8 +186,8 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     public async Task<T> ThroughOutageAsync<T>(
         Func<CancellationToken, Task<T>> step, long? deadline, CancellationToken token)
     {
-        Backoff backoff = new(options);
-        long end = deadline ?? Deadlines.After(options, options.OperationTimeout);
+        Backoff backoff = new(_options);
+        long end = deadline ?? Deadlines.After(_options, _options.OperationTimeout);
         while (true)
         {
             try
@@ -158,9 +195,9 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
                 return await step(token).ConfigureAwait(false);
             }
             catch (UnreachableException) when (
-                options.WaitThroughOutage && Current.Brokers.Count > 0 && !Deadlines.HasPassed(options, end))
+                _options.WaitThroughOutage && Current.Brokers.Count > 0 && !Deadlines.HasPassed(_options, end))
             {
-                await Task.Delay(backoff.Next(), options.Clock, token).ConfigureAwait(false);
+                await Task.Delay(backoff.Next(), _options.Clock, token).ConfigureAwait(false);
             }
         }
     }
@@ -168,11 +205,29 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     public Task<ClusterSnapshot> RefreshThroughOutageAsync(long? deadline, CancellationToken token) =>
         ThroughOutageAsync(RefreshAsync, deadline, token);
 
+    /// <summary>Waits until the request has ended, or the client has switched to another cluster.</summary>
+    private async Task<bool> IsReplacedAsync(Task asking, string? cluster, long start)
+    {
+        while (true)
+        {
+            // The hosts of a lost cluster may be silent, so a successor does not wait for the request to time out.
+            await asking.WaitAsync(_options.ConnectTimeout, _options.Clock)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool hasEnded = asking.IsCompleted;
+            if (hasEnded && !asking.IsFaulted)
+                return false;
+            if (_cluster.TryFollow(cluster, start))
+                return true;
+            if (hasEnded)
+                return false;
+        }
+    }
+
     // Shared by all that ask meanwhile, so it is not bound to the token of the one that came first.
     private async Task<ClusterSnapshot> AskAsync(string[] topics, long sequence) => Adopt(
         await AskAnyAsync(Request(topics, mayCreate: false), CancellationToken.None).ConfigureAwait(false), sequence);
 
-    private static MetadataRequest Request(IEnumerable<string> topics, bool mayCreate)
+    public static MetadataRequest Request(IEnumerable<string> topics, bool mayCreate)
     {
         MetadataRequest request = new() { AllowAutoTopicCreation = mayCreate };
         foreach (string topic in topics)
@@ -192,7 +247,9 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             if (sequence < _lastAdopted)
                 return _current;
 
-            _lastAdopted = sequence;
+            // Epochs and partition counts are comparable only within one cluster.
+            bool isSameCluster = response.ClusterId == _adoptedCluster;
+            (_lastAdopted, _adoptedCluster) = (sequence, response.ClusterId);
             FrozenDictionary<BrokerId, HostAndPort> brokers = response.Brokers.ToFrozenDictionary(
                 broker => broker.NodeId,
                 broker => new HostAndPort(broker.Host, broker.Port)
@@ -204,7 +261,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
             {
                 if (topic.ErrorCode == ErrorCode.None && topic.Name is { } name)
                 {
-                    topics[name] = Newer(name, topic);
+                    topics[name] = Newer(name, topic, isSameCluster ? _current.Topics.GetValueOrDefault(name) : null);
                 }
                 else if (topic.Name is not null)
                 {
@@ -217,7 +274,7 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
                 brokers,
                 topics.ToFrozenDictionary(StringComparer.Ordinal),
                 response.ControllerId,
-                options.Clock.GetUtcNow()
+                _options.Clock.GetUtcNow()
             )
             {
                 Errors = errors,
@@ -228,11 +285,10 @@ internal sealed class MetadataCache(ClientOptions options, ConnectionPool pool)
     }
 
     /// <summary>The topic as the response has it, but for leaders of which a newer epoch is known already.</summary>
-    private TopicSnapshot Newer(string name, MetadataResponse.MetadataResponseTopic topic)
+    private static TopicSnapshot Newer(string name, MetadataResponse.MetadataResponseTopic topic, TopicSnapshot? known)
     {
         PartitionLeader[] leaders = new PartitionLeader[topic.Partitions.Count];
         Array.Fill(leaders, new PartitionLeader(BrokerId.None, new Term(-1)));
-        _current.Topics.TryGetValue(name, out TopicSnapshot? known);
         foreach (MetadataResponse.MetadataResponsePartition partition in topic.Partitions)
         {
             int index = partition.PartitionIndex;

@@ -229,7 +229,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                     || !snapshot.Brokers.ContainsKey(leader.Value.Broker)
                 )
                 {
-                    plan = plan with { NeedsMetadata = true };
+                    plan = plan with { Leaderless = plan.Leaderless + 1 };
                 }
                 else
                 {

@@ -30,20 +30,22 @@ internal sealed class BatchSender(
     private readonly LeaderWatch _leaders = new(options, pool, metadata);
     private readonly MinInSyncCheck _minInSync = new(options, metadata);
     private readonly ILogger _log = options.CreateLogger();
-    private volatile bool _isPreparing;
     private volatile ProducerIdentity _identity = ProducerIdentity.None;
-    private Backoff _backoff = new(options);
+    private Task _creating = Task.CompletedTask;
 
     public async Task RunAsync(CancellationToken token)
     {
         Dictionary<BrokerId, List<SentBatch>> ready = [];
         Func<ProducerIdentity> identity = () => transactions?.Identity ?? _identity;
+        BackgroundStep identify = new(options, queues, IdentifyAsync);
+        BackgroundStep refresh = new(options, queues, RefreshAsync);
         try
         {
             while (true)
             {
                 token.ThrowIfCancellationRequested();
-                bool wasPreparing = _isPreparing;
+                identify.BeginPlan();
+                refresh.BeginPlan();
                 ClusterSnapshot snapshot = metadata.Current;
                 SendPlan plan = queues.Collect(snapshot, identity, ready);
                 foreach ((BrokerId broker, List<SentBatch> batches) in ready)
@@ -54,19 +56,12 @@ internal sealed class BatchSender(
                 ready.Clear();
                 queues.LogFailures();
                 bool isStale = options.Clock.GetUtcNow() - snapshot.TakenAt > options.MetadataMaxAge;
-                if (!plan.NeedsIdentity && !plan.NeedsMetadata && !isStale)
-                {
-                    _backoff = new Backoff(options);
-                }
-                else if (!wasPreparing)
-                {
-                    // In the background: a partition without a leader must not delay the others.
-                    _isPreparing = true;
-                    _ = PrepareAsync(plan, _backoff.Next(), token);
-                }
+                long retry = Math.Min(
+                    identify.Poll(plan.NeedsIdentity ? 1 : 0, token),
+                    refresh.Poll(plan.Leaderless + (isStale ? 1 : 0), token));
 
                 // Looks now and then even if nothing is due, so that what waits too long expires.
-                long again = Deadlines.After(options, LookAgain);
+                long again = Math.Min(retry, Deadlines.After(options, LookAgain));
                 await queues.WaitAsync(Math.Min(plan.NextLook ?? again, again), token).ConfigureAwait(false);
             }
         }
@@ -77,46 +72,26 @@ internal sealed class BatchSender(
         }
     }
 
-    private async Task PrepareAsync(SendPlan plan, TimeSpan pause, CancellationToken token)
+    private async Task IdentifyAsync(CancellationToken token)
     {
-        try
-        {
-            if (plan.NeedsIdentity)
-            {
-                InitProducerIdRequest request = new() { TransactionTimeoutMs = int.MaxValue };
-                InitProducerIdResponse response = await metadata.AskAnyAsync(request, token).ConfigureAwait(false);
-                AdminClient.ThrowIfFailed(response.ErrorCode, "no producer id was assigned", null);
-                _identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
-            }
-            else
-            {
-                await RefreshAsync(token).ConfigureAwait(false);
-            }
-        }
-        catch (Exception e)
-        {
-            queues.Blocked(e, isFinal: !Retriable.Is(e));
-        }
-
-        queues.Wake();
-        await Task.Delay(pause, options.Clock, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _isPreparing = false;
-        queues.Wake();
+        InitProducerIdRequest request = new() { TransactionTimeoutMs = int.MaxValue };
+        InitProducerIdResponse response = await metadata.AskAnyAsync(request, token).ConfigureAwait(false);
+        AdminClient.ThrowIfFailed(response.ErrorCode, "no producer id was assigned", null);
+        _identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
     }
 
     /// <summary>A topic that was deleted under waiting batches is auto-created, as for a first send.</summary>
     private async Task RefreshAsync(CancellationToken token)
     {
         ClusterSnapshot snapshot = await metadata.RefreshAsync(token).ConfigureAwait(false);
-        foreach (string topic in queues.CountRecords().Select(each => each.Topic).Distinct())
-        {
-            // A refusal must not fail other topics. This one's batches expire with the cause.
-            if (snapshot.Errors.GetValueOrDefault(topic) == ErrorCode.UnknownTopicOrPartition)
-            {
-                await ((Task)metadata.RefreshForWriterAsync(topic, token))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
+        if (!_creating.IsCompleted)
+            return;
+
+        // Other topics neither wait for a creation nor fail with it. This one's batches expire with the cause.
+        _creating = Task.WhenAll(
+            from topic in queues.CountRecords().Select(each => each.Topic).Distinct()
+            where snapshot.Errors.GetValueOrDefault(topic) == ErrorCode.UnknownTopicOrPartition
+            select metadata.RefreshForWriterAsync(topic, token)).Observed();
     }
 
     private void Send(HostAndPort address, List<SentBatch> batches)

@@ -1,18 +1,19 @@
 using System.Runtime.InteropServices;
+using Broker.Client.Metadata;
 using Broker.Protocol.Records;
 
 namespace Broker.Client.Producing;
 
 /// <summary>
 /// Places records as Java clients do: a key by its hash; records without a key stay on one partition until a batch is
-/// full or acknowledged and then go on to the next (KIP-480). Guarded by the caller's lock.
+/// full or acknowledged and then go on to the next that has a leader (KIP-480). Guarded by the caller's lock.
 /// </summary>
 internal sealed class Partitioner(ProducerOptions settings)
 {
     private readonly Dictionary<string, Turn> _unkeyed = [];
     private Turn? _chosen;
 
-    public int Choose(in OutgoingRecord record, int partitions, int size)
+    public int Choose(in OutgoingRecord record, int partitions, int size, ClusterSnapshot cluster)
     {
         if (settings.Partitioner is { } custom)
         {
@@ -41,6 +42,14 @@ internal sealed class Partitioner(ProducerOptions settings)
         Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();
         if (turn.Bytes + size > settings.BatchBytes || turn.FirstBatch is { IsCompleted: true })
             (turn.Number, turn.Bytes, turn.FirstBatch) = (turn.Number + 1, 0, null);
+
+        // Once for each batch. If no partition has a leader, this ends where it began.
+        for (int left = turn.Bytes == 0 ? partitions : 0; left > 0; left--, turn.Number++)
+        {
+            if (cluster.AddressOfLeader(new(record.Topic, (int)(turn.Number % partitions))) is not null)
+                break;
+        }
+
         turn.Bytes += size;
         return (int)(turn.Number % partitions);
     }

@@ -163,7 +163,7 @@ internal sealed class RecordAdmission(
     {
         try
         {
-            int partition = record.Partition ?? _partitioner.Choose(record, partitions, reserved);
+            int partition = record.Partition ?? _partitioner.Choose(record, partitions, reserved, metadata.Current);
             ProducerBatch batch = (uint)partition < (uint)partitions
                 ? queues.Append(new TopicPartition(record.Topic, partition), record, reserved)
                 : throw new ArgumentOutOfRangeException(

@@ -33,6 +33,14 @@ internal static partial class ClientLog
     [LoggerMessage(9, LogLevel.Warning, "Transaction {Step} failed: {Cause}")]
     public static partial void TransactionStepFailed(this ILogger log, string step, string cause);
 
+    [LoggerMessage(40, LogLevel.Warning, "Closed a misrouted connection: {Cause}. If this persists, check the "
+        + "bootstrap servers, ClusterId and the brokers' advertised addresses")]
+    public static partial void Misrouted(this ILogger log, string cause);
+
+    [LoggerMessage(41, LogLevel.Warning, "No broker of cluster {Previous} responds. Continuing with cluster {Next} at "
+        + "the bootstrap addresses. To prevent such a switch, set ClientOptions.ClusterId")]
+    public static partial void ClusterReplaced(this ILogger log, string? previous, string? next);
+
     [LoggerMessage(20, LogLevel.Warning, "Group '{Group}': commits of {Partition} are held at offset {Offset}, because "
         + "a loop ended there by an exception or a break. To retry such records, use ConsumeAsync or "
         + "RedeliverInterrupted. To accept them, call CommitAsync before the next loop, or set AcceptInterrupted. "

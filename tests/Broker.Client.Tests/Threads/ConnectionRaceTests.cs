@@ -65,6 +65,18 @@ public sealed class ConnectionRaceTests
     });
 
     [Fact]
+    public void A_write_without_acks_times_out() => Interleavings.Explore(seeds: 3, scenario: async run =>
+    {
+        MemoryCluster cluster = new(run);
+        BrokerConnection connection = await ConnectAsync(cluster);
+        cluster.Connections.Single().IsFull = true;
+
+        await Assert.ThrowsAsync<UnreachableException>(() => connection.SendOnlyAsync(new ProduceRequest(), Never));
+
+        Assert.True(connection.IsBroken);
+    });
+
+    [Fact]
     public void A_request_that_is_read_slowly_completes() => Interleavings.Explore(seeds: 3, scenario: async run =>
     {
         MemoryCluster cluster = new(run);

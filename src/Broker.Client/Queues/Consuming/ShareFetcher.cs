@@ -14,7 +14,7 @@ internal sealed class ShareFetcher(
 {
     private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(100);
 
-    private readonly ConnectionPool _pool = new(options);
+    private readonly ConnectionPool _pool = metadata.CreatePool();
     private readonly Dictionary<HostAndPort, ShareSession> _sessions = [];
     private (ClusterSnapshot? Cluster, object? Assigned, object? Topics) _routed;
     private Task _refreshing = Task.CompletedTask;
@@ -64,7 +64,7 @@ internal sealed class ShareFetcher(
             foreach (ShareSession session in _sessions.Values)
             {
                 session.ApplyResults();
-                session.CheckConnection();
+                session.CheckConnection(options.Clock.GetTimestamp());
             }
 
             long now = options.Clock.GetTimestamp();

@@ -176,11 +176,15 @@ internal sealed class ShareSession(
         }
     }
 
-    /// <summary>Notices a lost connection while no request is in flight.</summary>
-    public void CheckConnection()
+    /// <summary>
+    /// Notices a lost connection while no request is in flight. Keeps an idle one alive, since it holds the locks.
+    /// </summary>
+    public void CheckConnection(long now)
     {
         if (_connection is { IsBroken: true } && !IsBusy)
             Reset();
+        else if (_connection is { IsIdle: true } && !IsBusy && !state.IsClosed && now >= NotBefore)
+            Ping(_connection);
     }
 
     private static bool IsDue(SessionPartition partition, long now) => partition.IsWanted && now >= partition.NotBefore;
@@ -206,6 +210,19 @@ internal sealed class ShareSession(
         _calls.Enqueue(new(finals, () => _leaders.WaitAsync(address, watched, wait, send, CancellationToken.None)));
         _isPolling = false;
     }
+
+    private void Ping(BrokerConnection connection) => Plan([], TimeSpan.Zero, async token =>
+    {
+        // The locks are given up before the request timeout only if a new connection works and this one does not.
+        if (!await connection.ProbeAsync(token).ConfigureAwait(false)
+            && await pool.RespondsAsync(address, token).ConfigureAwait(false)
+            && !await connection.ProbeAsync(token).ConfigureAwait(false))
+        {
+            throw new UnreachableException($"the network has dropped the idle connection to {address}");
+        }
+
+        return () => { };
+    });
 
     private async Task<Action> ConnectAsync(CancellationToken token)
     {

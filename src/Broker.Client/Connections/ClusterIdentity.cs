@@ -1,0 +1,151 @@
+using Broker.Client.Telemetry;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Client.Connections;
+
+/// <summary>
+/// The cluster that a client belongs to, and the broker that it expects at each address. Decides when another cluster
+/// at the bootstrap addresses has replaced it. Thread-safe; calls nothing while it holds its lock.
+/// </summary>
+internal sealed class ClusterIdentity(ClientOptions options)
+{
+    // A recovered cluster keeps the first 10 bytes of its id, which is written in Base64 (decision 0027).
+    private const int LineageCharacters = 13;
+
+    private readonly Lock _lock = new();
+    private readonly ILogger _log = options.CreateLogger();
+    private readonly HashSet<HostAndPort> _bootstrap = [.. options.BootstrapServers];
+
+    // The bootstrap addresses that a broker of this cluster has advertised, as opposed to those of a load balancer.
+    private readonly HashSet<HostAndPort> _advertised = [];
+    private readonly Dictionary<HostAndPort, Sighting> _others = [];
+    private readonly Dictionary<HostAndPort, BrokerId> _brokers = [];
+    private volatile string? _id = options.ClusterId;
+    private long? _missingSince;
+
+    /// <summary>Null until a broker has reported it.</summary>
+    public string? Id => _id;
+
+    /// <summary><see cref="BrokerId.None"/> unless exactly one broker advertises the address.</summary>
+    public BrokerId BrokerAt(HostAndPort address)
+    {
+        lock (_lock)
+            return _brokers.GetValueOrDefault(address, BrokerId.None);
+    }
+
+    /// <summary>Records the brokers that a response names. False if it comes from another cluster.</summary>
+    public bool Accept(IResponse response)
+    {
+        lock (_lock)
+        {
+            switch (response)
+            {
+                case MetadataResponse metadata:
+                    if ((_id ??= metadata.ClusterId) != metadata.ClusterId)
+                        return false;
+                    Replace(metadata.Brokers.Select(each => (each.NodeId, new HostAndPort(each.Host, each.Port))));
+                    break;
+                case DescribeClusterResponse { ErrorCode: ErrorCode.None } cluster:
+                    Replace(cluster.Brokers.Select(each => (each.BrokerId, new HostAndPort(each.Host, each.Port))));
+                    break;
+                case FindCoordinatorResponse found:
+                    foreach (var each in found.Coordinators.Where(each => each.ErrorCode == ErrorCode.None))
+                        Expect(each.NodeId, new HostAndPort(each.Host, each.Port));
+                    break;
+            }
+
+            RecordContact();
+            return true;
+        }
+    }
+
+    /// <summary>Records that a broker of this cluster has responded, which ends an outage.</summary>
+    public void RecordContact()
+    {
+        lock (_lock)
+        {
+            _others.Clear();
+            _missingSince = null;
+        }
+    }
+
+    public void Expect(BrokerId broker, HostAndPort address)
+    {
+        lock (_lock)
+        {
+            if (_brokers.GetValueOrDefault(address, broker) != BrokerId.None)
+                _brokers[address] = broker;
+        }
+    }
+
+    /// <summary>Records that a bootstrap address leads to another cluster.</summary>
+    /// <param name="sharesTopics">It has a topic id of this cluster, so it was recovered or restored from it.</param>
+    public void RecordOther(HostAndPort address, MetadataResponse other, bool sharesTopics)
+    {
+        long now = options.Clock.GetTimestamp();
+        HostAndPort[] brokers = [.. other.Brokers.Select(each => new HostAndPort(each.Host, each.Port))];
+        lock (_lock)
+            _others[address] = new Sighting(address, other.ClusterId, brokers, sharesTopics, now);
+    }
+
+    /// <summary>Switches to a successor, if there is one. Returns whether the id has changed.</summary>
+    /// <param name="missing">The id of the cluster, none of whose brokers has responded to a request.</param>
+    /// <param name="since">When that request began.</param>
+    /// <exception cref="RequestException">The pinned id has been wrong from the start.</exception>
+    public bool TryFollow(string? missing, long since)
+    {
+        long now = options.Clock.GetTimestamp();
+        string? next;
+        lock (_lock)
+        {
+            if (_id != missing)
+                return true;
+            Sighting[] seen = [.. _others.Values.Where(each => each.At >= since && each.Cluster != missing)];
+            if (options.ClusterId is not null && _brokers.Count == 0 && seen.Length == _bootstrap.Count)
+            {
+                throw new RequestException(
+                    ErrorCode.InconsistentClusterId,
+                    $"{seen[0].Address} belongs to cluster {seen[0].Cluster}, but ClusterId is {missing}",
+                    "correct ClusterId or the bootstrap servers");
+            }
+
+            if (options.ClusterId is not null || seen.Length == 0)
+                return false;
+
+            // A cluster that has merely reused an address must not get the records during a restart of this one.
+            bool isOverdue = options.Clock.GetElapsedTime(_missingSince ??= since, now) >= options.RequestTimeout;
+            var clusters = seen.GroupBy(each => each.Cluster).OrderByDescending(each => each.Count()).ToArray();
+            if ((clusters.FirstOrDefault(IsSuccessor) ?? (isOverdue ? clusters[0] : null)) is not { } successor)
+                return false;
+            _id = next = successor.Key;
+            _missingSince = null;
+            _advertised.Clear();
+        }
+
+        _log.ClusterReplaced(missing, next);
+        return true;
+    }
+
+    private bool IsSuccessor(IEnumerable<Sighting> seen) =>
+        seen.Any(each => each.SharesTopics || IsRecovered(each.Cluster))
+        || seen.Any(each => 2 * each.Brokers.Count(_brokers.ContainsKey) > _brokers.Count)
+        || 2 * seen.Count(each => !_advertised.Contains(each.Address)) >= _bootstrap.Count;
+
+    private bool IsRecovered(string? other) =>
+        _id is { } id && other is not null && ClusterId.TryParse(other, out _)
+        && id.AsSpan().CommonPrefixLength(other) >= LineageCharacters;
+
+    private void Replace(IEnumerable<(BrokerId Id, HostAndPort Address)> brokers)
+    {
+        _brokers.Clear();
+        foreach ((BrokerId id, HostAndPort address) in brokers)
+            _brokers[address] = _brokers.ContainsKey(address) ? BrokerId.None : id;
+        _advertised.UnionWith(_bootstrap.Where(_brokers.ContainsKey));
+    }
+
+    private sealed record Sighting(
+        HostAndPort Address, string? Cluster, HostAndPort[] Brokers, bool SharesTopics, long At);
+}
