@@ -372,8 +372,32 @@ public sealed class AdminClient : IAdminClient
         where TResponse : class, IResponse, new()
     {
         await DiscoverAsync(token).ConfigureAwait(false);
-        return await _metadata.ThroughOutageAsync(each => _metadata.AskAnyAsync(request, each), null, token)
-            .ConfigureAwait(false);
+        TResponse response = await _metadata
+            .ThroughOutageAsync(each => _metadata.AskAnyAsync(request, each), null, token).ConfigureAwait(false);
+        if (!LacksQuorum(response))
+            return response;
+
+        // That broker may be in a minority. A refresh finds the majority's controller, if there is one.
+        try
+        {
+            ClusterSnapshot cluster = await _metadata.RefreshAsync(token).ConfigureAwait(false);
+            if (cluster.Brokers.Count == 1 || !cluster.Brokers.TryGetValue(cluster.Controller, out HostAndPort address))
+                return response;
+            BrokerConnection controller = await _pool.GetAsync(address, token).ConfigureAwait(false);
+            return await controller.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
+        }
+        catch (UnreachableException)
+        {
+            return response;
+        }
+    }
+
+    private static bool LacksQuorum(IResponse response)
+    {
+        bool hasTimedOut = false;
+        response.ForEachError(code => hasTimedOut |= code == ErrorCode.RequestTimedOut);
+        return hasTimedOut || response is DescribeClusterResponse { ControllerId.Value: < 0 }
+            or DescribeQuorumResponse { Topics: [{ Partitions: [{ LeaderId.Value: < 0 }] }] };
     }
 
     /// <summary>
@@ -415,6 +439,7 @@ public sealed class AdminClient : IAdminClient
             if (
                 codeOf(response) is not (ErrorCode.NotController or ErrorCode.CoordinatorNotAvailable)
                 || Deadlines.HasPassed(_options, giveUp)
+                || _metadata.Current.Controller == BrokerId.None
             )
             {
                 return response;

@@ -183,7 +183,9 @@ public sealed class ApiCall
             throw KafkaErrors.Of(ErrorCode.InvalidTopicException, invalid.Message);
         await CatchUpAsync();
         return Services.Cluster.Image.FindTopic(name)
-            ?? throw KafkaErrors.Of(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+            ?? throw (Services.Cluster.IsInMinority
+                ? KafkaErrors.Of(RouteError.CutOff.Code, RouteError.CutOff.Message)
+                : KafkaErrors.Of(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist."));
     }
 
     internal string[] OperationsOn(Resource resource) =>

@@ -55,7 +55,8 @@ internal sealed class ClusterProblems(ClusterHealthReport report)
         {
             yield return Of(
                 id, Error, $"metadata mismatch: broker {id} has different metadata than the other brokers", ". ",
-                "Stop it, move metadata/ out of its data.dir and start it: it copies the metadata from the quorum");
+                "If any broker was restored from a snapshot, this one may hold the only intact copy: keep its data. "
+                + "Otherwise see the metadata mismatch in docs/runbooks.md");
         }
 
         foreach (BrokerId id in report.VotersDown)

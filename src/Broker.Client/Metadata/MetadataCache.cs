@@ -17,7 +17,7 @@ internal sealed class MetadataCache
     private readonly ClientOptions _options;
     private readonly ClusterIdentity _cluster;
     private readonly IdentityCheck _identityCheck;
-    private readonly FirstAnswer _anyBroker;
+    private readonly MajoritySearch _anyBroker;
     private readonly Lock _lock = new();
     private readonly SortedSet<string> _topics = new(StringComparer.Ordinal);
     private ClusterSnapshot _current = ClusterSnapshot.Empty;
@@ -33,7 +33,7 @@ internal sealed class MetadataCache
         _cluster = new ClusterIdentity(options);
         _identityCheck = new IdentityCheck(options, _cluster, this);
         Connections = CreatePool();
-        _anyBroker = new FirstAnswer(options, Connections);
+        _anyBroker = new MajoritySearch(options, Connections);
     }
 
     /// <summary>The client's shared connections. The client disposes them.</summary>
@@ -157,7 +157,8 @@ internal sealed class MetadataCache
         if (_options.OpenTunnel is not null)
             return _options.BootstrapServers.Union(known);
         int first = known.Length == 0 ? 0 : (int)((uint)Interlocked.Increment(ref _nextAsked) % (uint)known.Length);
-        return known.Skip(first).Concat(known.Take(first)).Concat(_options.BootstrapServers).Distinct();
+        return known.Skip(first).Concat(known.Take(first)).Concat(_options.BootstrapServers).Distinct()
+            .OrderBy(_anyBroker.Avoids);
     }
 
     /// <summary>Sends a request that any broker can serve. Follows a cluster that has replaced this one.</summary>

@@ -24,6 +24,12 @@ public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outb
     /// </summary>
     public bool HasStopped { get; init; }
 
+    /// <summary>
+    /// Stronger than <see cref="HasStopped"/>: the peer's host closed a connection in order, and now refuses new ones.
+    /// A firewall resets connections instead.
+    /// </summary>
+    public bool HasExited { get; init; }
+
     /// <summary>The broker through which requests reach the peer while the outbound connection is down.</summary>
     public BrokerId Relay { get; init; } = BrokerId.None;
 }

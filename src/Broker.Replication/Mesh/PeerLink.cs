@@ -19,6 +19,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private readonly AsyncSignal _hurry = new();
     private volatile PeerChannel? _channel;
     private volatile bool _fellSilent;
+    private volatile bool _wasClosed;
     private volatile bool _hadSession;
     private PeerIdentity? _known;
     private Task _running = Task.CompletedTask;
@@ -50,6 +51,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     /// <summary>Whether the first attempt to dial is still in flight.</summary>
     public bool IsDialing => !_hadSession && _failure is null;
+
+    /// <summary>Whether the last session ended with an orderly close, as opposed to a reset or a timeout.</summary>
+    public bool WasClosed => _wasClosed && _channel is null;
 
     public void Start() => _running = RunAsync();
 
@@ -174,6 +178,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         }
 
         PeerConnectionException? failure = await channel.RunAsync();
+        _wasClosed = failure is null && !_fellSilent;
         _channel = null;
         if (_lane == PeerLane.Main)
         {

@@ -18,6 +18,8 @@ internal sealed class ClusterView(
     Predicate<BrokerId>? hasStalledDisk = null,
     IReachability? reach = null) : IClusterView
 {
+    private static readonly TimeSpan SplitBarrierTimeout = TimeSpan.FromSeconds(1);
+
     public BrokerId Self => self;
 
     public FormerLeaders FormerLeaders { get; } = new();
@@ -28,10 +30,17 @@ internal sealed class ClusterView(
 
     public bool MayMissChanges => reach is { MayMissChanges: true };
 
+    public IReadOnlyList<BrokerId> BeyondSplit => reach?.BeyondSplit ?? [];
+
+    public bool IsInMinority => reach is { IsInMinority: true };
+
     public BrokerId Controller
     {
         get
         {
+            if (BeyondSplit.Count > 0)
+                return BrokerId.None;
+
             BrokerId leader = watch.Leadership.Leader;
             if (leader != BrokerId.None && (leader == self || IsAlive(leader)))
                 return leader;
@@ -109,6 +118,8 @@ internal sealed class ClusterView(
         Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
         && ((found.IsAlive && !IsGone(found)) || reach?.IsImpaired(broker, found.Process) == true);
 
+    public bool IsUnreachable(BrokerId broker) => reach?.IsUnreachable(broker) == true;
+
     public bool HasStalledDisk(BrokerId broker) => hasStalledDisk?.Invoke(broker) == true;
 
     public bool WasAliveLately(BrokerId broker) => IsAlive(broker) || silent.FellSilentLately(broker);
@@ -119,11 +130,20 @@ internal sealed class ClusterView(
         settling.SettleAsync(this, topics, cancellation);
 
     public ValueTask<bool> BarrierAsync(TimeSpan patience, CancellationToken cancellation) =>
-        watch.BarrierAsync(patience, cancellation);
+        watch.BarrierAsync(
+            BeyondSplit.Count > 0 && patience > SplitBarrierTimeout ? SplitBarrierTimeout : patience, cancellation);
 
     /// <summary>Whether so few of a partition's replicas can be reached that no leader can be elected.</summary>
     internal bool HasLostMajority(PartitionId id) =>
         Image.FindPartition(id) is { } partition && !MayElect(partition);
+
+    /// <summary>
+    /// Whether this broker's replica was in sync when so many others exited that the partition can take no records.
+    /// </summary>
+    internal bool IsLastSurvivor(PartitionId id) =>
+        reach is not null && Image.FindPartition(id) is { Reassignment: null } partition
+        && partition.InSync.Contains(self) && !partition.InSync.Any(reach.IsUnreachable)
+        && 2 * partition.Replicas.Count(reach.SawExit) >= partition.Replicas.Length;
 
     /// <summary>
     /// Whether this broker's replica, which follows that leader, may have stopped getting records. It learns little of

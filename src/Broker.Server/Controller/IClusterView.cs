@@ -16,6 +16,7 @@ public interface IClusterView
 
     /// <summary>
     /// The metadata leader. If none is known, any live broker, since all of them forward requests; otherwise None.
+    /// Also None while there are brokers <see cref="BeyondSplit"/>.
     /// </summary>
     BrokerId Controller { get; }
 
@@ -35,6 +36,20 @@ public interface IClusterView
 
     /// <summary>Whether the metadata quorum may be committing changes beyond a network partition.</summary>
     bool MayMissChanges => false;
+
+    /// <summary>
+    /// The unreachable brokers, if this one has no metadata leader and they are enough to have one. Otherwise empty.
+    /// </summary>
+    IReadOnlyList<BrokerId> BeyondSplit => [];
+
+    /// <summary>
+    /// Whether most of the cluster may be working without this broker, so that its clients should use another one.
+    /// Never during an election, or merely because the other brokers have exited.
+    /// </summary>
+    bool IsInMinority => false;
+
+    /// <summary>Whether no route to the broker works, and nothing shows that its process has exited.</summary>
+    bool IsUnreachable(BrokerId broker) => false;
 
     /// <summary>
     /// The other replicas, if one of them may lead the partition on the far side of a network partition, the last known

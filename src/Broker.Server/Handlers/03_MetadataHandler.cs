@@ -65,13 +65,14 @@ internal sealed class MetadataHandler(
         {
             named.UnionWith(cluster.Image.Brokers.Keys.Where(cluster.Image.IsAlive));
 
-            // An admin client reconnects to the controller, and any broker can act as one. Some may really be down,
-            // so the choice varies.
+            // An admin client reconnects to the controller, and any broker can act as one.
             if (named.Where(broker => !cluster.IsAlive(broker)).Order().ToArray() is [_, ..] beyond)
-                response.ControllerId = beyond[time.GetUtcNow().ToUnixTimeMilliseconds() % beyond.Length];
+                response.ControllerId = AnyOf(beyond);
             context.Session.End();
         }
 
+        if (cluster.BeyondSplit is [_, ..] unreachable)
+            PointBeyondSplit(request, response, unreachable, named);
         FillBrokers(response, context.Listener, named);
         return true;
     }
@@ -81,6 +82,27 @@ internal sealed class MetadataHandler(
 
     private static bool IsUnknown(DescribedTopic topic) =>
         topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
+
+    // Stock admin clients send changes to the controller, and librdkafka does not retry them elsewhere. Any broker of
+    // the majority forwards them. The SDK searches for the majority itself.
+    private void PointBeyondSplit(
+        MetadataRequest request, MetadataResponse response, IReadOnlyList<BrokerId> beyond, HashSet<BrokerId> named)
+    {
+        named.UnionWith(beyond);
+        if (request.IncludeBeyondSplit)
+        {
+            response.BeyondSplit.AddRange(beyond);
+            response.ControllerId = BrokerId.None;
+            return;
+        }
+
+        BrokerId[] unfenced = [.. beyond.Where(cluster.Image.IsAlive)];
+        response.ControllerId = AnyOf(unfenced.Length > 0 ? unfenced : beyond);
+    }
+
+    // Some may really be down, so the choice varies.
+    private BrokerId AnyOf(IReadOnlyList<BrokerId> brokers) =>
+        brokers[(int)(time.GetUtcNow().ToUnixTimeMilliseconds() % brokers.Count)];
 
     private void FillBrokers(MetadataResponse response, string listener, HashSet<BrokerId> named)
     {

@@ -42,6 +42,8 @@ internal static class HandlerTable
         }
 
         handlers.Add(new ApiVersionsHandler(services.Cluster, handlers));
+        foreach (ApiHandler handler in handlers.Where(each => AdminFailover.Covers(each.Api.Key)))
+            handler.Failover = new AdminFailover(services.Cluster);
         return new ApiDispatcher(
             handlers,
             new MessageBuffers(services.Options.Resources.MessageBytes),

@@ -235,6 +235,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Image = () => control.View.Image,
             MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
+            IsLastSurvivor = control.View.IsLastSurvivor,
             MayLag = control.View.MayLag,
             Verifier = NewVerifier(parts.Peers.Mesh, control.View),
             Time = _time,

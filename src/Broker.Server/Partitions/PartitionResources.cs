@@ -20,6 +20,9 @@ internal sealed record PartitionResources
     /// <summary>Whether too few of a partition's replicas are reachable to elect a leader.</summary>
     public required Func<PartitionId, bool> HasLostMajority { get; init; }
 
+    /// <summary>Whether this replica was in sync when the partition's majority exited.</summary>
+    public Func<PartitionId, bool> IsLastSurvivor { get; init; } = _ => false;
+
     /// <summary>Whether this broker's replica, which follows that leader, may have stopped getting records.</summary>
     public Func<PartitionId, LeaderView, bool> MayLag { get; init; } = (_, _) => false;
 

@@ -61,6 +61,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
         return Image.FindTopic(name) is { } topic
             ? new Routed<Destination>(new(name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue), null)
+            : Leaders.Cluster.IsInMinority ? RouteError.CutOff
             : new RouteError(ErrorCode.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
     }
 

@@ -9,6 +9,8 @@ internal sealed record RouteError(ErrorCode Code, string Message)
 {
     public static RouteError Stopping { get; } = new(ErrorCode.BrokerNotAvailable, "This broker is stopping.");
 
+    public static RouteError CutOff { get; } = new(ErrorCode.BrokerNotAvailable, RefusalCode.CutOff);
+
     /// <summary>The outcome is unknown, so repeating a write may duplicate it.</summary>
     public bool MayHaveSucceeded { get; init; }
 }

@@ -28,7 +28,8 @@ internal sealed class TopicService(
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
             topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice)
-                ?? ShareConfigCheck.OfTopic(call, topic.Name, topic.Configs.IsDefault ? [] : topic.Configs, authorizer),
+                ?? ShareConfigCheck.OfTopic(call, topic.Name, topic.Configs.IsDefault ? [] : topic.Configs, authorizer)
+                ?? RefuseIfCutOff(),
             valid => controller.CreateTopicsAsync(
                 [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
                 validateOnly,
@@ -47,7 +48,7 @@ internal sealed class TopicService(
             topics,
             each => twice.Contains(each.Topic)
                 ? (ErrorCode.InvalidRequest, $"Topic '{each.Topic}' is named twice in the request.")
-                : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)),
+                : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)) ?? RefuseIfCutOff(),
             valid => controller.CreatePartitionsAsync(valid, validateOnly, call.Timeout, AuditLog.Uncancelled));
         for (int i = 0; i < results.Length && !validateOnly; i++)
         {
@@ -82,6 +83,10 @@ internal sealed class TopicService(
         return deletions.Select(each => each.Topic).Zip(results);
     }
 
+    // Unlike a timeout, this error makes clients look for the controller again.
+    private (ErrorCode Code, string? Message)? RefuseIfCutOff() =>
+        cluster.BeyondSplit.Count > 0 ? (ErrorCode.NotController, RefusalCode.CutOff) : null;
+
     private Deletion Resolve(in CallContext call, TopicRef wanted, bool isCurrent)
     {
         if ((wanted.Name is null) == wanted.Id.IsEmpty)
@@ -90,6 +95,8 @@ internal sealed class TopicService(
         TopicImage? topic = wanted.In(cluster.Image);
         if ((wanted.Name ?? topic?.Name) is { } name && Denial(call, AclOperation.Delete, name) is { } denial)
             return new(wanted, denial);
+        if (RefuseIfCutOff() is { } refusal)
+            return new(wanted, refusal);
         if (topic is not null)
             return new(new TopicRef(topic.Name, topic.Id), null);
 

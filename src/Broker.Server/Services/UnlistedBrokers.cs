@@ -32,6 +32,6 @@ internal static class UnlistedBrokers
     public static bool MustBeListed(IClusterView cluster, BrokerId[] unlisted) =>
         unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1;
 
-    private static bool IsLibrdkafka(string software) => software.Contains("rdkafka", StringComparison.Ordinal)
+    public static bool IsLibrdkafka(string software) => software.Contains("rdkafka", StringComparison.Ordinal)
         || software.StartsWith("confluent-kafka", StringComparison.Ordinal);
 }

@@ -94,15 +94,29 @@ internal sealed class PeerLinks
     {
         public string Remote => inner.Remote;
 
+        /// <summary>Reads then end without an error, as when the kernel closes a killed process's sockets.</summary>
+        public bool IsKilled => links.Admit(ends) is { Error: PeerConnectionError.Refused };
+
         public ValueTask SendAsync(IReadOnlyList<PeerFrame> frames, CancellationToken token) =>
             inner.SendAsync(frames, token);
 
-        public ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token) =>
-            inner.ReceiveAsync(maxLength, token);
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public async ValueTask<ReceivedFrame?> ReceiveAsync(int maxLength, CancellationToken token)
+        {
+            try
+            {
+                // The mesh's run queue must resume this, as it does without the wrapper.
+                return await inner.ReceiveAsync(maxLength, token).ConfigureAwait(true);
+            }
+            catch (PeerConnectionException) when (IsKilled)
+            {
+                return null;
+            }
+        }
 
         public Stream DetachStream() => Track(inner.DetachStream());
 
-        public Stream DetachPolledStream() => Track(inner.DetachPolledStream());
+        public Stream DetachPolledStream() => Track(new KillableStream(this, inner.DetachPolledStream()));
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
 
@@ -111,6 +125,32 @@ internal sealed class PeerLinks
             if (links.Admit(ends, stream) is not null)
                 stream.Dispose();
             return stream;
+        }
+    }
+
+    private sealed class KillableStream(Connection connection, Stream inner) : DuplexStream
+    {
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
+        {
+            try
+            {
+                return await inner.ReadAsync(buffer, token).ConfigureAwait(true);
+            }
+            catch (Exception failure) when (failure is IOException or ObjectDisposedException && connection.IsKilled)
+            {
+                return 0;
+            }
+        }
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default) =>
+            inner.WriteAsync(buffer, token);
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                inner.Dispose();
+            base.Dispose(disposing);
         }
     }
 }

@@ -15,7 +15,7 @@ internal static class RemoteValues
         (@"cluster balancer .*\.reason",
             [.. Names("Broker.Model", "MoveReason").Select(name => name.ToLowerInvariant())]),
         (@"cluster health .*\.condition",
-            Literals("src", @"(?:\bAdd\(|Hidden\(|Condition = )\s*""([a-z_]+)""", inFilesWith: "Severity.")),
+            Literals("src", @"(?:\bAdd\(|Hidden\(|Condition = )\s*""([a-z_]+)""", inFilesWith: "Severity")),
         (@"cluster health .*\.state",
             Literals("src/Broker.Server/Services/Admin/Checks", @"[?:] \(""(\w+)"", ", inFilesWith: "Diagnosis")),
         (@"group .*\.state",

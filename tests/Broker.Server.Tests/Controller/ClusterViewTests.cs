@@ -215,6 +215,14 @@ public sealed class ClusterViewTests
 
         public bool MayMissChanges => IsCutOff;
 
+        public IReadOnlyList<BrokerId> BeyondSplit => [];
+
+        public bool IsInMinority => false;
+
+        public bool IsUnreachable(BrokerId peer) => false;
+
+        public bool SawExit(BrokerId peer) => false;
+
         public bool CanDial(BrokerId peer) => Dialled.Contains(peer);
 
         public bool HasStopped(BrokerId peer) => false;

@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Handlers.Dispatch;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -33,6 +34,47 @@ public sealed class CutOffBrokerTests : IDisposable
         int one = (await _bench.AskAsync(request, 9)).ControllerId.Value;
         _time.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal([2, 3], new[] { one, (await _bench.AskAsync(request, 9)).ControllerId.Value }.Order());
+    }
+
+    [Theory]
+    [InlineData(false, 3, 0)]
+    [InlineData(true, -1, 1)]
+    public async Task The_controller_is_never_on_this_side_of_a_split(bool isSdk, int controller, int beyond)
+    {
+        _bench.Cluster.BeyondSplit = [new(3)];
+        _bench.Cluster.Forget(3);
+
+        MetadataResponse response = await _bench.AskAsync(new MetadataRequest { IncludeBeyondSplit = isSdk }, 12);
+
+        Assert.Equal((controller, beyond), (response.ControllerId.Value, response.BeyondSplit.Count));
+        Assert.Equal(3, response.Brokers.Count);
+    }
+
+    [Theory]
+    [InlineData("librdkafka 2.0.2", true)]
+    [InlineData("apache-kafka-java 4.3.1", false)]
+    public async Task A_client_with_a_stale_controller_must_look_again(string software, bool isDisconnected)
+    {
+        (_bench.Cluster.BeyondSplit, _bench.Session.Software) = ([new(3)], software);
+        var request = new CreateTopicsRequest();
+        request.Topics.Add(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 1 });
+
+        CreateTopicsResponse response = await _bench.AskAsync(request, 5);
+
+        Assert.Equal((ErrorCode.NotController, isDisconnected), (response.Topics[0].ErrorCode, _bench.Session.IsOver));
+    }
+
+    [Theory]
+    [InlineData("librdkafka 2.0.2", true, true)]
+    [InlineData("apache-kafka-java 4.3.1", true, false)]
+    [InlineData("apache-kafka-java 4.3.1", false, true)]
+    public void A_timeout_disconnects_an_admin_client_only_in_a_split(string software, bool isSplit, bool responds)
+    {
+        (_bench.Cluster.BeyondSplit, _bench.Session.Software) = (isSplit ? [new(3)] : [], software);
+        var response = new DescribeAclsResponse { ErrorCode = ErrorCode.RequestTimedOut };
+
+        Assert.Equal(responds, new AdminFailover(_bench.Cluster).Complete(response, _bench.Session));
+        Assert.Equal(isSplit, _bench.Session.IsOver);
     }
 
     [Theory]

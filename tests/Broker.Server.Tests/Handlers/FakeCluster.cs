@@ -88,6 +88,8 @@ internal sealed class FakeCluster : IClusterView
 
     public bool MayMissChanges { get; set; }
 
+    public IReadOnlyList<BrokerId> BeyondSplit { get; set; } = [];
+
     public bool MayBeRunning(BrokerRegistration broker) => !_dead.Contains(broker.Id);
 
     public bool WasAliveLately(BrokerId broker) => !_forgotten.Contains(broker);

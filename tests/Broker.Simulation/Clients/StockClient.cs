@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
 using Broker.Simulation.Invariants.Clients;
 
 namespace Broker.Simulation.Clients;
@@ -53,27 +54,13 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
         }
     }
 
-    /// <summary>Fetches until a response shows that the offset is committed; at least once.</summary>
-    public async Task ReadPastAsync(PartitionLedger partition, long offset)
-    {
-        while (true)
-        {
-            BrokerId leader = await FindLeaderAsync(partition);
-            var request = new FetchRequest { MaxWaitMs = 500, MinBytes = 1, MaxBytes = 1000 };
-            FetchRequest.FetchTopic topic = request.Topics.Add();
-            topic.Topic = partition.Topic.Name;
-            FetchRequest.FetchPartition wanted = topic.Partitions.Add();
-            (wanted.Partition, wanted.FetchOffset) = (partition.Id.Index, _positions.GetValueOrDefault(partition.Id));
-            wanted.PartitionMaxBytes = 1000;
-            FetchResponse.PartitionData? result = (await SendAsync(leader, request, 11))?.Responses[0].Partitions[0];
-            if (result is { ErrorCode: ErrorCode.OffsetOutOfRange })
-                _positions[partition.Id] = result.LogStartOffset;
-            else if (result is not { ErrorCode: ErrorCode.None })
-                await BackOffAsync(partition);
-            else if ((_positions[partition.Id] = result.HighWatermark) > offset)
-                return;
-        }
-    }
+    /// <summary>Fetches until it has read beyond the offset; at least once.</summary>
+    public Task ReadPastAsync(PartitionLedger partition, long offset) =>
+        ReadUntilAsync(partition, (result, position) => result.ErrorCode == ErrorCode.None && position > offset);
+
+    /// <summary>Fetches until its position is the high watermark, even beside an error, and returns it.</summary>
+    public Task<long> ReadToEndAsync(PartitionLedger partition) =>
+        ReadUntilAsync(partition, (result, position) => position == result.HighWatermark);
 
     /// <summary>Retries until the group's coordinator has stored an offset.</summary>
     public async Task CommitAsync(string group, PartitionLedger partition)
@@ -98,6 +85,14 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
         }
     }
 
+    /// <summary>The broker to which it would send an admin change.</summary>
+    public async Task<BrokerId> FindControllerAsync(string topic)
+    {
+        while (await RefreshAsync(topic) is null)
+            await client.PauseAsync(BackoffMs);
+        return _controller;
+    }
+
     /// <summary>Retries on the broker that Metadata names as the controller, until the topic exists.</summary>
     public async Task CreateTopicAsync(string name, int partitions)
     {
@@ -109,6 +104,33 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
             if (_controller != BrokerId.None)
                 await SendAsync(_controller, request, 4);
             await client.PauseAsync(BackoffMs);
+        }
+    }
+
+    private async Task<long> ReadUntilAsync(
+        PartitionLedger partition, Func<FetchResponse.PartitionData, long, bool> isDone)
+    {
+        while (true)
+        {
+            BrokerId leader = await FindLeaderAsync(partition);
+            long position = _positions.GetValueOrDefault(partition.Id);
+            var request = new FetchRequest { MaxWaitMs = 500, MinBytes = 1, MaxBytes = 1000 };
+            FetchRequest.FetchTopic topic = request.Topics.Add();
+            topic.Topic = partition.Topic.Name;
+            FetchRequest.FetchPartition wanted = topic.Partitions.Add();
+            (wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes) = (partition.Id.Index, position, 1000);
+            FetchResponse.PartitionData? result = (await SendAsync(leader, request, 11))?.Responses[0].Partitions[0];
+
+            // Skips to the last record. A replica without a leader reports one more than it has (decision 0004).
+            if (result is { ErrorCode: ErrorCode.None, Records.Memory: { IsEmpty: false } records })
+                position = Math.Max(RecordBatchHeader.Read(records.Span).NextOffset.Value, result.HighWatermark - 1);
+            else if (result is { ErrorCode: ErrorCode.OffsetOutOfRange })
+                position = result.LogStartOffset;
+            else if (result is not { ErrorCode: ErrorCode.None })
+                await BackOffAsync(partition);
+            _positions[partition.Id] = position;
+            if (result is not null && isDone(result, position))
+                return position;
         }
     }
 

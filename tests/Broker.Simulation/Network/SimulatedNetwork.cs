@@ -27,6 +27,9 @@ public sealed class SimulatedNetwork(EventQueue queue)
     /// <summary>How long a name lookup takes before each connection.</summary>
     public TimeSpan LookupTime { get; set; }
 
+    /// <summary>The chance that the end of a process resets one of its connections instead of closing it.</summary>
+    public double ResetChance { get; set; } = 0.5;
+
     /// <summary>Hears of every frame as it leaves a broker.</summary>
     public Action<BrokerId, BrokerId, byte[]>? FrameSent { get; set; }
 
@@ -109,7 +112,7 @@ public sealed class SimulatedNetwork(EventQueue queue)
     {
         _listeners.Remove(broker);
         foreach (SimulatedConnection end in _ends.Where(end => end.Local == broker).ToList())
-            end.Abort(losesWhatIsUnderway: queue.Chance(0.5));
+            end.Abort(losesWhatIsUnderway: queue.Chance(ResetChance));
         _ends.RemoveAll(end => end.Local == broker);
     }
 

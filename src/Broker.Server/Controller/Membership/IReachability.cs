@@ -14,6 +14,18 @@ internal interface IReachability
     /// </summary>
     bool MayMissChanges { get; }
 
+    /// <inheritdoc cref="IClusterView.BeyondSplit"/>
+    IReadOnlyList<BrokerId> BeyondSplit { get; }
+
+    /// <inheritdoc cref="IClusterView.IsInMinority"/>
+    bool IsInMinority { get; }
+
+    /// <inheritdoc cref="IClusterView.IsUnreachable"/>
+    bool IsUnreachable(BrokerId peer);
+
+    /// <summary>Whether the peer's process exited while this one was connected to it and not paused.</summary>
+    bool SawExit(BrokerId peer);
+
     /// <summary>Whether the connection that this broker dialled to the peer works.</summary>
     bool CanDial(BrokerId peer);
 

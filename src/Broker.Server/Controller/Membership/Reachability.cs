@@ -24,16 +24,27 @@ internal sealed class Reachability(
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A longer gap between samples means that this process was paused.</summary>
+    private static readonly TimeSpan LongestGap = 3 * Interval;
+
     private readonly int _sessionSamples = Math.Max(SamplesToUnfence, (int)Math.Ceiling(session / Interval));
     private int _samplesWithoutLeader;
     private volatile int _samplesLeftOut;
     private volatile bool _mayMissQuorum;
     private volatile bool _missesMostRunning;
+    private volatile bool _isOutnumbered;
+    private volatile BrokerId[] _beyondSplit = [];
+    private volatile BrokerId[] _unseenSincePause = [];
+    private long _sampledAt = time.GetTimestamp();
     private int _samplesSinceImpaired = SamplesToUnfence;
 
     public bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
 
     public bool MayMissChanges => IsCutOff && _mayMissQuorum;
+
+    public IReadOnlyList<BrokerId> BeyondSplit => IsCutOff ? _beyondSplit : [];
+
+    public bool IsInMinority => IsLeftOut || (IsCutOff && _isOutnumbered);
 
     /// <summary>This broker has no two-way link, although other brokers have them with each other.</summary>
     public bool IsLeftOut => _samplesLeftOut >= _sessionSamples;
@@ -55,11 +66,18 @@ internal sealed class Reachability(
             + "its network is"
         : null;
 
+    private bool WasPaused => time.GetElapsedTime(Volatile.Read(ref _sampledAt)) > LongestGap;
+
     public void MetadataLeaderResponded() => Volatile.Write(ref _samplesWithoutLeader, 0);
 
     public bool CanDial(BrokerId peer) => topology.CanDial(peer);
 
     public bool HasStopped(BrokerId peer) => topology.LinkWith(peer) is { HasStopped: true };
+
+    public bool IsUnreachable(BrokerId peer) => topology.LinkWith(peer) is { } link && IsUnreachable(link);
+
+    public bool SawExit(BrokerId peer) =>
+        !WasPaused && !_unseenSincePause.Contains(peer) && topology.LinkWith(peer) is { HasExited: true };
 
     public bool IsRelayed(BrokerId broker, ProcessIncarnation process) => topology.RelayedProcess(broker) == process;
 
@@ -79,6 +97,8 @@ internal sealed class Reachability(
 
     private static bool IsOutOfReach(PeerLinkState link) => !link.IsTwoWay && link.Relay == BrokerId.None;
 
+    private static bool IsUnreachable(PeerLinkState link) => IsOutOfReach(link) && !link.HasExited;
+
     private void Sample()
     {
         if (!IsCutOff)
@@ -91,10 +111,23 @@ internal sealed class Reachability(
         _samplesLeftOut = isLeftOut ? Math.Min(_samplesLeftOut + 1, _sessionSamples) : 0;
         BrokerId[] silent = [.. links.Where(link => IsOutOfReach(link) && !link.HasStopped).Select(link => link.Peer)];
         BrokerId[] all = [.. voters()];
-        _missesMostRunning = 2 * silent.Length > 1 + links.Length;
-        _mayMissQuorum = 2 * all.Count(silent.Contains) > all.Length
-            || 2 * links.Count(IsOutOfReach) > 1 + links.Length;
+        BrokerId[] unreachable = [.. links.Where(IsUnreachable).Select(link => link.Peer)];
+        (int brokers, int missing) = (1 + links.Length, links.Count(IsOutOfReach));
+        _missesMostRunning = Outnumber(silent);
+        _isOutnumbered = Outnumber(unreachable);
+        _mayMissQuorum = HaveQuorum(unreachable) || 2 * missing > brokers;
+        _beyondSplit = _isOutnumbered || HaveQuorum(unreachable) ? unreachable : [];
+        bool wasPaused = WasPaused;
+        _unseenSincePause = [.. links
+            .Where(link => wasPaused || (!link.IsTwoWay && _unseenSincePause.Contains(link.Peer)))
+            .Select(link => link.Peer)];
+        Volatile.Write(ref _sampledAt, time.GetTimestamp());
         _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
         topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
+
+        bool HaveQuorum(BrokerId[] peers) => 2 * all.Count(peers.Contains) > all.Length;
+
+        // The voters decide an even split. Most brokers together keep serving without them.
+        bool Outnumber(BrokerId[] peers) => 2 * peers.Length > brokers || (HaveQuorum(peers) && 2 * missing >= brokers);
     }
 }

@@ -11,6 +11,9 @@ internal abstract class ApiHandler(ApiKey key)
     /// <summary>Called for each error code in a response, at any depth.</summary>
     public Action<ErrorCode> ErrorReturned { get; set; } = _ => { };
 
+    /// <summary>Set for the APIs that need the metadata quorum.</summary>
+    public AdminFailover? Failover { get; set; }
+
     /// <summary>Whether the connection's next request may start before this one has its response.</summary>
     public virtual bool Overlaps => false;
 

@@ -43,7 +43,9 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
             ValueTask<bool> responds = AnswerAsync(exchange, context);
             if (context.Quotas is { } quotas)
                 context.Charge(ClientQuota.RequestPercentage, quotas.Time.GetElapsedTime(start).TotalSeconds * 100);
-            ResponseFrame? response = await responds ? Write(exchange, context, elements) : null;
+            ResponseFrame? response = await responds && Failover?.Complete(exchange.Response, context.Session) != false
+                ? Write(exchange, context, elements)
+                : null;
 
             // A pooled message keeps its parts, and they keep the frame's bytes alive outside every budget.
             isReusable = Math.Max(context.Frame.Length, response?.Reserved ?? 0) <= MessageMemory.SmallBytes;

@@ -11,7 +11,7 @@ namespace Broker.Server.Partitions.Reading;
 // - A replica that knows of no leader serves only facts that are committed and so final: records below its high
 //   watermark, the log start, and a timestamp lookup that finds such a record. It never reports the log end, because
 //   other replicas may have committed more. This applies only if it was the last leader or none can be elected
-//   (decision 0004), and if its term matches the client's epoch.
+//   (decision 0004), and if its term matches the client's epoch. Only the last survivor's fetches show an end.
 // - A follower serves consumers in its rack (KIP-392, decision 0021) the records below its high watermark. Beyond that,
 //   the consumer waits or gets OffsetNotAvailable, never OffsetOutOfRange.
 // - A recent leader serves consumers without leader hints (KIP-951) as such a follower would, whatever epoch they know
@@ -67,6 +67,16 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
         Offset highWatermark = Offset.Max(partition.HighWatermark, logStart);
         var found = new FetchOutcome(PartitionFault.None, highWatermark, lastStable, logStart, null);
         PartitionFault late = isNear ? PartitionFault.OffsetNotAvailable : PartitionFault.LeaderNotReady;
+        Offset limit = position.ReadCommitted ? lastStable : highWatermark;
+        if (!leads && !isNear && !HasFinalEnd(replica, highWatermark))
+        {
+            // Clients take the high watermark for the end: librdkafka even beside an error, and others as soon as
+            // they have the record before it. So it is unknown, or one beyond the records that this replica serves.
+            if (position.Offset >= limit)
+                return ValueTask.FromResult(Refuse(late));
+            found = found with { HighWatermark = highWatermark + 1, LastStable = lastStable + 1 };
+        }
+
         if (position.LastFetchedEpoch.Value >= 0 && Diverges(replica, position) is { } parting)
         {
             return ValueTask.FromResult(leads
@@ -83,7 +93,6 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             return ValueTask.FromResult(found with { Fault = isGone ? PartitionFault.OffsetOutOfRange : late });
         }
 
-        Offset limit = position.ReadCommitted ? lastStable : highWatermark;
         if (position.Offset >= limit || maxBytes <= 0)
             return ValueTask.FromResult(found);
 
@@ -139,6 +148,10 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             ? known
             : null;
     }
+
+    // A follower's records beyond its high watermark may have been acknowledged.
+    private bool HasFinalEnd(IPartitionReplica replica, Offset highWatermark) =>
+        resources.IsLastSurvivor(partition.Id) && (partition.HasSteppedDown || replica.NextOffset == highWatermark);
 
     private ValueTask<FetchOutcome> ReadLocalAsync(
         IPartitionReplica replica, in ReadRange range, in FetchOutcome found, LogSlices into)

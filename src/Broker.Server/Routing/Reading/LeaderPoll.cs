@@ -74,6 +74,8 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
                 (HasSkipped, _isThrottled, _needsPause) = (false, false, false);
                 (_isDownloading, _storageError) = (false, null);
                 await PollAsync(until, stop);
+                if (Unavailable.Count > 0 && page.Records.Count == 0 && !HasSkipped && leaders.Cluster.IsInMinority)
+                    Error ??= RouteError.CutOff;
                 bool isComplete = !_isThrottled && Unavailable.Count == 0 && !HasSkipped && !_isDownloading;
                 bool isOver = isComplete ? Remaining(end) == TimeSpan.Zero : leaders.Deadlines.Now >= limit;
                 if (page.Records.Count > 0 || Error is not null || stop.IsCancellationRequested || isOver)

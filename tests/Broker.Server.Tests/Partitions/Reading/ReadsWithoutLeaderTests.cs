@@ -29,6 +29,7 @@ public sealed class ReadsWithoutLeaderTests : IDisposable
     private readonly FakeReplica _replica = new() { Status = StatusOf(Other) };
     private readonly Partition _partition;
     private bool _hasLostMajority = true;
+    private bool _isLastSurvivor;
 
     public ReadsWithoutLeaderTests()
     {
@@ -37,6 +38,7 @@ public sealed class ReadsWithoutLeaderTests : IDisposable
             Proposals = new ProduceProposalPool(_deadlines),
             DiskReads = _diskReads,
             HasLostMajority = _ => _hasLostMajority,
+            IsLastSurvivor = _ => _isLastSurvivor,
             Time = TimeProvider.System,
         };
         _partition = new Partition(default, TopicSettings.Default, resources, _ => { });
@@ -61,8 +63,24 @@ public sealed class ReadsWithoutLeaderTests : IDisposable
         FetchOutcome outcome = await _partition.ReadAsync(At(2), int.MaxValue, true, slices);
 
         Assert.Equal(PartitionFault.None, outcome.Fault);
-        Assert.Equal(new Offset(Committed), outcome.HighWatermark);
+        Assert.Equal(new Offset(Committed + 1), outcome.HighWatermark);
         Assert.Equal(Committed - 2, slices.Entries);
+    }
+
+    [Theory]
+    [InlineData(false, Written, -1)]
+    [InlineData(true, Committed, -1)]
+    [InlineData(true, Written, Written)]
+    public async Task Only_a_last_survivor_whose_records_are_all_committed_shows_an_end(
+        bool isLastSurvivor, int committed, int end)
+    {
+        _isLastSurvivor = isLastSurvivor;
+        ((IReplicaStateMachine)_partition).Committed(new LogIndex(committed), new Offset(committed));
+        Become(StatusOf(BrokerId.None));
+
+        FetchOutcome outcome = await ReadAsync(At(committed));
+
+        Assert.Equal((end, end), (outcome.HighWatermark.Value, outcome.LastStable.Value));
     }
 
     [Fact]
@@ -105,7 +123,7 @@ public sealed class ReadsWithoutLeaderTests : IDisposable
     public async Task What_lies_behind_the_end_of_a_replica_that_may_be_late_is_not_called_out_of_range()
     {
         Become(StatusOf(BrokerId.None));
-        Assert.Equal(PartitionFault.None, (await ReadAsync(At(Committed))).Fault);
+        Assert.Equal(PartitionFault.LeaderNotReady, (await ReadAsync(At(Committed))).Fault);
         Assert.Equal(PartitionFault.LeaderNotReady, (await ReadAsync(At(Committed + 1))).Fault);
         Assert.Equal(PartitionFault.LeaderNotReady, (await ReadAsync(At(Written + 1))).Fault);
         Become(StatusOf(Self));

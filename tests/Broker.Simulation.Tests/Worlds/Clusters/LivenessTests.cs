@@ -24,6 +24,22 @@ public sealed class LivenessTests
         new([(other, leader, Rejected), (leader, other, Rejected), (other, third, Cut), (third, other, Cut)]));
 
     [Fact]
+    public void Clients_leave_a_minority_of_five_that_had_the_metadata_leader()
+    {
+        TrySeeds(Calm with { Brokers = 5, PermanentFaults = Split }, first: 4, count: Tier.IsFull ? 4 : 1);
+
+        static PermanentFaults Split(int leader)
+        {
+            IEnumerable<(int, int, LinkFault)> links =
+                from one in Enumerable.Range(1, 5)
+                from other in Enumerable.Range(1, 5)
+                where (one == leader || one == 5) != (other == leader || other == 5)
+                select (one, other, Cut);
+            return new([.. links]) { Brokers = 5 };
+        }
+    }
+
+    [Fact]
     public void A_metadata_leader_that_cannot_be_dialled_steps_aside() =>
         Check((leader, other, third) => new([(other, leader, Filtered), (third, leader, Filtered)]));
 

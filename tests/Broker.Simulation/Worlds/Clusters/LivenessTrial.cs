@@ -24,6 +24,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
 
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
 
+    private readonly SortedDictionary<PartitionId, long> _acknowledged = [];
     private readonly EventQueue _queue = world.Queue;
     private readonly KafkaClient _clock = world.Workload.Add("trial");
     private readonly List<PartitionLedger> _partitions = world.Workload.Live();
@@ -68,6 +69,8 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
 
         await Task.Delay(TimeSpan.FromTicks(Math.Max(0, began + Timers.Ticks - _queue.Now)), _clock.Time);
         await ExchangeAsync([.. running, .. Running.Select(seat => NewPair("late", seat.Id))], _partitions);
+        await CheckEndsAsync();
+        await CheckMinorityAsync();
         await AllWithinAsync(Running.Select(seat => NewClient("committer", seat.Id)).Select(
             client => (client, "commit", (Func<Task>)(() => client.CommitAsync(client.Client.Name, _partitions[0])))));
 
@@ -88,7 +91,33 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         select (pair.Producer, $"write and read {partition}", (Func<Task>)(async () =>
         {
             long offset = await pair.Producer.WriteAsync(partition);
+            _acknowledged[partition.Id] = Math.Max(offset, _acknowledged.GetValueOrDefault(partition.Id));
             await pair.Consumer.Client.Begin(() => pair.Consumer.ReadPastAsync(partition, offset));
+        })));
+
+    /// <summary>A new reader that reaches the end has every record that was acknowledged before it began.</summary>
+    private Task CheckEndsAsync() => AllWithinAsync(
+        from seat in Running
+        let reader = NewClient("reader", seat.Id)
+        from partition in _partitions
+        let last = _acknowledged.GetValueOrDefault(partition.Id, -1)
+        select (reader, $"read {partition} to its end", (Func<Task>)(async () =>
+        {
+            if (await reader.ReadToEndAsync(partition) is var end && end <= last)
+                Fail($"{reader.Client.Name} ends {partition} at {end}, but offset {last} was acknowledged");
+        })));
+
+    /// <summary>Only brokers without the quorum send their clients away, and not to their own side.</summary>
+    private Task CheckMinorityAsync() => AllWithinAsync(
+        from seat in Running
+        let admin = NewClient("lookup", seat.Id)
+        select (admin, "find a controller", (Func<Task>)(async () =>
+        {
+            BrokerId named = await admin.FindControllerAsync(_partitions[0].Topic.Name);
+            if (faults.IsWithQuorum(seat.Id) && faults.IsHealthy(seat.Id) && seat.Cluster!.IsInMinority)
+                Fail($"{seat.Name} reaches the quorum, but sends its clients away");
+            if (faults.IsSplitFromQuorum(seat.Id) && (named == seat.Id || faults.AreLinked(seat.Id, named)))
+                Fail($"{seat.Name} names broker {named} of its own minority as the controller");
         })));
 
     private async Task AllWithinAsync(IEnumerable<(StockClient Client, string What, Func<Task> Work)> steps)

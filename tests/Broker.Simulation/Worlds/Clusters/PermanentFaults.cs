@@ -78,6 +78,14 @@ public sealed record PermanentFaults(
         return reached.Contains(broker);
     }
 
+    /// <summary>Whether the broker lacks the quorum, and no link works from either side to the other.</summary>
+    internal bool IsSplitFromQuorum(BrokerId broker)
+    {
+        ILookup<bool, int> sides = Enumerable.Range(1, Brokers).ToLookup(id => IsWithQuorum(new BrokerId(id)));
+        int crossing = Links.Count(link => sides[true].Contains(link.From) != sides[true].Contains(link.To));
+        return !IsWithQuorum(broker) && crossing == 2 * sides[true].Count() * sides[false].Count();
+    }
+
     /// <summary>
     /// Whether two of a partition's three replicas are a healthy majority. If resets cut them off from the quorum,
     /// nothing tells them from stopped brokers, so clients are not sent to them.

@@ -7,8 +7,34 @@ namespace Broker.Server.Services.Admin.Checks;
 /// <summary>The severity, cause and remedy of each problem that concerns more than one partition.</summary>
 internal static class ClusterFindings
 {
-    public static Finding Down(BrokerId broker) =>
-        new(Error, $"broker {broker} is down", "start it, or decommission it if it is lost", Broker: broker);
+    private const string MinorityCondition = "minority_view";
+    private const string DivergedCondition = "history_diverged";
+
+    public static Finding MinorityView(BrokerId self, QuorumState quorum) => new(
+        Error,
+        $"broker {self} cannot reach {quorum.Missing.Count} of {quorum.Voters.Count} metadata voters "
+        + $"({string.Join(", ", quorum.Missing)}). They may be working without it, and this report is only its view",
+        "Repeat the check on one of them, and check the network. If their hosts are down or gone, see "
+        + $"{MinorityCondition} in docs/runbooks.md",
+        ". ", self, MinorityCondition);
+
+    /// <summary>Whether the failure makes working brokers look down. It is listed first.</summary>
+    public static bool IsRootCause(Finding failure) => failure.Condition is MinorityCondition or DivergedCondition;
+
+    /// <summary>Brokers and voters that are missing. No remedy removes one that may only look down.</summary>
+    public static IEnumerable<Finding> OfMembers(BrokerId[] down, QuorumHealth quorum, Finding[] failures)
+    {
+        if (failures.Any(each => each.Condition == MinorityCondition))
+        {
+            return down.Select(id => new Finding(
+                Error, $"broker {id} is down or unreachable", "check its process and network", Broker: id));
+        }
+
+        IEnumerable<Finding> found = down.Select(Down).Concat(OfQuorum(quorum));
+        return failures.Any(each => each.Condition == DivergedCondition)
+            ? found.Select(each => each with { Remedy = $"Keep all data: see {DivergedCondition} in docs/runbooks.md" })
+            : found;
+    }
 
     public static Finding Silent(BrokerId broker, string reason) =>
         new(Error, $"broker {broker} is not responding: {reason}", "check its process and network", Broker: broker);
@@ -36,7 +62,10 @@ internal static class ClusterFindings
             "Repeat the check with the Describe permission on all topics to list them", ". ", Condition: condition);
     }
 
-    public static IEnumerable<Finding> OfQuorum(QuorumHealth quorum)
+    private static Finding Down(BrokerId broker) =>
+        new(Error, $"broker {broker} is down", "start it, or decommission it if it is lost", Broker: broker);
+
+    private static IEnumerable<Finding> OfQuorum(QuorumHealth quorum)
     {
         if (quorum.Lost is { } loss)
         {
@@ -57,7 +86,8 @@ internal static class ClusterFindings
         {
             yield return new(
                 Error, $"metadata mismatch: broker {id} has different metadata than the other brokers",
-                "Stop it, move metadata/ out of its data.dir and start it: it copies the metadata from the quorum",
+                "If any broker was restored from a snapshot, this one may hold the only intact copy: keep its data. "
+                + "Otherwise see the metadata mismatch in docs/runbooks.md",
                 ". ", id);
         }
 

@@ -79,7 +79,9 @@ internal sealed class ClusterInspection(
     private async Task<QuorumState> DescribeQuorumAsync(CallContext call)
     {
         var (error, quorum) = await quorums.DescribeQuorumAsync(call);
-        return quorum is null ? new QuorumState([], [], [], error.Message) : QuorumState.Of(quorum);
+        return quorum is null
+            ? new QuorumState([], [], [], error.Message)
+            : QuorumState.Of(quorum, cluster.IsUnreachable);
     }
 }
 

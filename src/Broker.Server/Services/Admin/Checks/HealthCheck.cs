@@ -34,6 +34,8 @@ internal sealed class HealthCheck(
         var (partitions, hidden) = await CheckPartitionsAsync(call, state, [.. alive.Except(draining)], disks);
 
         Finding[] failures = [.. survey.Conditions(Severity.Failure).Select(NameFailedReplicas), .. hidden];
+        if (voters.MayWorkElsewhere)
+            failures = [ClusterFindings.MinorityView(cluster.Self, voters), .. failures];
         KeyValuePair<BrokerId, string>[] silent = [.. survey.Silent.Where(each => alive.Contains(each.Key))];
         var quorum = new QuorumHealth(
             voters.Silent, voters.Lost, [.. voters.Voters.Except(alive)],
@@ -42,10 +44,10 @@ internal sealed class HealthCheck(
             .Select(each => new LevelRange(each.Broker, each.OldestLevel, each.NewestLevel))];
         List<Finding> problems =
         [
-            .. down.Select(ClusterFindings.Down),
-            .. ClusterFindings.OfQuorum(quorum),
+            .. failures.Where(ClusterFindings.IsRootCause),
+            .. ClusterFindings.OfMembers(down, quorum, failures),
             .. silent.Select(each => ClusterFindings.Silent(each.Key, each.Value)),
-            .. failures,
+            .. failures.Where(each => !ClusterFindings.IsRootCause(each)),
             .. draining.Select(id => ClusterFindings.Draining(id, replicas.GetValueOrDefault(id))),
         ];
         if (levels.Min(each => (int?)each.Newest) is { } supported && supported > image.Level)

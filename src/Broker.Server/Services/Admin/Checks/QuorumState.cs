@@ -17,18 +17,24 @@ internal sealed record QuorumState(
             + "their metadata log"
         : null;
 
+    /// <summary>Whether the missing voters may be running, and be a majority without this broker.</summary>
+    public bool MayWorkElsewhere { get; init; }
+
     /// <summary>Why this broker's image may be stale, or null.</summary>
     public string? Outage => Lost ?? Silent;
 
     public bool IsElecting => Outage == NoLeader;
 
-    public static QuorumState Of(QuorumDescription quorum)
+    public static QuorumState Of(QuorumDescription quorum, Func<BrokerId, bool> isUnreachable)
     {
         QuorumMember[] voters = [.. quorum.Members.Where(member => member.IsListed)];
         return new QuorumState(
             [.. voters.Select(voter => voter.Broker)],
             [.. voters.Where(voter => !voter.Votes || voter.LogEnd < 0).Select(voter => voter.Broker)],
             quorum.Diverged,
-            quorum.Leadership.Leader == BrokerId.None ? NoLeader : null);
+            quorum.Leadership.Leader == BrokerId.None ? NoLeader : null)
+        {
+            MayWorkElsewhere = 2 * voters.Count(each => each.LogEnd < 0 && isUnreachable(each.Broker)) > voters.Length,
+        };
     }
 }

@@ -39,7 +39,11 @@ internal sealed class StopCheck(
     {
         IReadOnlyList<BrokerId> voters = state.Quorum.Voters;
         int left = voters.Except(state.Quorum.Missing).Except(stopping).Count(state.Survey.IsResponding);
-        if (voters.Any(stopping.Contains) && left < Majority(voters.Count))
+        if (state.Quorum.MayWorkElsewhere)
+        {
+            yield return "this broker cannot reach a majority of the metadata voters: repeat the check on another one";
+        }
+        else if (voters.Any(stopping.Contains) && left < Majority(voters.Count))
         {
             yield return $"the metadata quorum would have {left} of {voters.Count} voters, and needs "
                 + $"{Majority(voters.Count)}: start or add other voters";

@@ -27,6 +27,8 @@ public sealed class HealthCheckTests
         Task<HealthResponse> health = admin.RunAsync(Call, HealthOperations.Check, new());
         Assert.NotEmpty((await admin.RunAsync(Call, HealthOperations.CanStop, new([new(1)]))).Blockers);
         Assert.Equal(FindingSeverity.Error, (await health).Severity);
+        Assert.Equal("minority_view", (await health).Problems[0].Condition);
+        Assert.DoesNotMatch("quorum lost|recover|decommission|remove", string.Join(' ', (await health).Problems));
     }
 
     [Fact]
