@@ -31,7 +31,9 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             while (await AcceptAsync() is { } transport)
             {
                 TimeSpan? delay = _clients.Dispatcher.ChargeConnection(transport.RemoteAddress);
-                if (delay is not null && IsWithinLimits(transport.RemoteAddress))
+
+                // A refusal gets no open frame: on that, Qpid Proton starts again at the first of its addresses.
+                if (delay is not null && !services.IsInMinority() && IsWithinLimits(transport.RemoteAddress))
                     _ = RunQueueContext.Start(() => ServeAsync(transport, delay.Value, services));
                 else
                     transport.Dispose();
@@ -54,6 +56,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             MaxMessageBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxMessageBytes),
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
+            IsInMinority = () => host.Cluster.IsInMinority,
             Transit = new MemoryBudget(budget),
             State = new MemoryBudget(budget),
         };

@@ -19,6 +19,9 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
 
     public required TimeSpan StallTimeout { get; init; }
 
+    /// <summary>Whether this broker is cut off from the majority, so that clients must use another one.</summary>
+    public Func<bool> IsInMinority { get; init; } = () => false;
+
     /// <summary>Messages on their way to the log or to a socket. While it is full, reads and fetches wait.</summary>
     public required MemoryBudget Transit { get; init; }
 

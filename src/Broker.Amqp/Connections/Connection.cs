@@ -6,6 +6,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Messaging;
 using Broker.Server.Network;
+using Broker.Server.Routing;
 using Broker.Server.Security;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -314,6 +315,10 @@ internal sealed class Connection
         {
             Expel("the login expired");
         }
+        else if (Services.IsInMinority())
+        {
+            BeginClose(LinkEnd.Interrupted, new AmqpFault(AmqpFault.ConnectionForced, RouteError.CutOff.Message));
+        }
 
         if (_isOpen && _heartbeat > TimeSpan.Zero && time.GetElapsedTime(Stream.LastSend) >= _heartbeat)
             Stream.Write(0, null);
@@ -349,8 +354,10 @@ internal sealed class Connection
     {
         await Task.Yield();
         Stream.Progress.Set();
-        await Link.StopAllAsync([.. Links], end);
-        _byChannel.Values.ToList().ForEach(Forget);
+        Task stopped = StopLinksAsync(end);
+
+        // Without a majority those outcomes are timeouts. The client repeats what is unsettled on another broker.
+        await (Services.IsInMinority() ? stopped.WithinAsync(Linger, Services.Time, CancellationToken.None) : stopped);
         if (_hasHeader)
         {
             if (!_isOpen)
@@ -363,5 +370,12 @@ internal sealed class Connection
         if (fault is not null)
             await _inputEnded.Task.WithinAsync(Linger, Services.Time, CancellationToken.None);
         Abort();
+        await stopped;
+    }
+
+    private async Task StopLinksAsync(LinkEnd end)
+    {
+        await Link.StopAllAsync([.. Links], end);
+        _byChannel.Values.ToList().ForEach(Forget);
     }
 }

@@ -95,6 +95,28 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public void A_broker_in_a_minority_closes_the_connection_without_waiting_for_its_sends()
+    {
+        using var rig = new Rig();
+        Peer peer = rig.Connect();
+        uint sender = peer.Sender("jobs");
+        rig.Router.HoldWrites();
+        peer.Publish(sender, Sample.Text("a"));
+        rig.Advance(10);
+        Assert.False(peer.Has<Close>());
+
+        rig.IsInMinority = true;
+        rig.Advance(2);
+        rig.Advance(1);
+
+        Assert.Equal(AmqpFault.ConnectionForced, peer.Take<Close>().Error.Condition.Value);
+        rig.Router.ResumeWrites();
+        rig.Advance(2);
+        Assert.False(peer.Has<Disposition>());
+        Assert.True(peer.HasEnded);
+    }
+
+    [Fact]
     public void Links_are_refused_while_memory_is_full()
     {
         using var rig = new Rig(stateBytes: 40_000);

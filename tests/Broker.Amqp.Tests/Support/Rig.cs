@@ -27,8 +27,11 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
             StallTimeout = TimeSpan.FromSeconds(30),
             Transit = new MemoryBudget(transitBytes),
             State = new MemoryBudget(stateBytes),
+            IsInMinority = () => IsInMinority,
         };
     }
+
+    public bool IsInMinority { get; set; }
 
     public FakeTimeProvider Time { get; } = new();
 
