@@ -63,7 +63,8 @@ internal static class ClusterEndpoints
     {
         HealthResponse report = await call.RunAsync(HealthOperations.Check, new());
         IEnumerable<HealthProblemInfo> problems = report.Problems.Select(each => Describe(each))
-            .Concat(report.Partitions.Select(each => Describe(each.Problem, each.Name)));
+            .Concat(report.Partitions.OrderBy(each => each.Leader != BrokerId.None)
+                .Select(each => Describe(each.Problem, each.Name)));
         string status = report.Severity switch
         {
             FindingSeverity.Error => "unhealthy",

@@ -51,12 +51,18 @@ internal sealed class CanStopCommand : WatchableCommand
 
         string subject = $"{(ids.Length == 1 ? "broker" : "brokers")} {string.Join(", ", ids)}";
         Console.WriteLine(canStop ? $"{subject} can be stopped" : $"{subject} cannot be stopped without an outage:");
-        foreach (StopBlocker blocker in blockers.Take(MaxLines))
-            Console.WriteLine($"  {blocker.Reason}");
+        string[] lines = [.. blockers.Count > MaxLines ? Summarize(blockers) : blockers.Select(each => each.Reason)];
+        foreach (string line in lines.Take(MaxLines))
+            Console.WriteLine($"  {line}");
         if (blockers.Count > MaxLines)
-            Console.WriteLine($"  and {blockers.Count - MaxLines} more; --format json lists all");
+            Console.WriteLine($"  --format json lists all {blockers.Count}");
         return canStop;
     }
+
+    // A partition's reason begins with its name.
+    private static IEnumerable<string> Summarize(IEnumerable<StopBlocker> blockers) => blockers
+        .GroupBy(each => each.Partition is null ? each.Reason : each.Reason.Split(' ', 2)[^1], each => each.Reason)
+        .Select(same => same.Count() is > 1 and var count ? $"{same.First()} ({count} such partitions)" : same.First());
 
     private static async Task<IReadOnlyList<StopBlocker>> CheckAsync(
         BrokerClient client, BrokerId[] brokers, CancellationToken token)

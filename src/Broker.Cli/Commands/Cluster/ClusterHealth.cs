@@ -35,7 +35,8 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
     };
 
     /// <param name="withLinks">Adds the table of links to the text. JSON always has them.</param>
-    public void Print(OutputFormat format, bool withLinks = false)
+    /// <param name="listsAll">Lists each partition in the text, however many there are.</param>
+    public void Print(OutputFormat format, bool withLinks, bool listsAll)
     {
         if (format == OutputFormat.Json)
         {
@@ -43,7 +44,7 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
             return;
         }
 
-        PrintText();
+        PrintText(listsAll);
         if (withLinks)
             TextTable.Print(LinkColumns, report.Links.Select(Row));
     }
@@ -120,7 +121,7 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
         link.Relay?.ToString() ?? "",
     ];
 
-    private void PrintText()
+    private void PrintText(bool listsAll)
     {
         foreach (HealthProblem problem in report.ClusterProblems())
             Console.WriteLine(problem);
@@ -128,6 +129,8 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
             Console.WriteLine("healthy: every partition has a leader, all replicas are in sync");
         else if (ExitCode == Warned)
             Console.WriteLine("every partition has a leader, all replicas are in sync; see the warning");
+        else if (report.Partitions.Count > PartitionSummary.MaxRows && !listsAll)
+            PartitionSummary.Print(report.Partitions);
         else if (report.Partitions.Count > 0)
             TextTable.Print(Columns, report.Partitions.Select(Row));
         foreach (HealthProblem warning in report.Warnings)

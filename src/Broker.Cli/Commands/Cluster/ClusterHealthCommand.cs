@@ -13,18 +13,27 @@ internal sealed class ClusterHealthCommand : WatchableCommand
         Description = "Also list every link between brokers, with its direction and round trip",
     };
 
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = $"List every affected partition; by default, more than {PartitionSummary.MaxRows} are summarized",
+    };
+
     public ClusterHealthCommand()
         : base(
             "health",
             "Report brokers and links that are down, leaderless and under-replicated partitions, and replicas that are "
             + "quarantined or block retention",
-            "until the cluster is healthy or needs an operator") => Options.Add(_links);
+            "until the cluster is healthy or needs an operator")
+    {
+        Options.Add(_links);
+        Options.Add(_all);
+    }
 
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
         var health = new ClusterHealth(await ClusterHealthCheck.RunAsync(client, token));
-        health.Print(format, parsed.GetValue(_links));
+        health.Print(format, parsed.GetValue(_links), parsed.GetValue(_all));
         ExitCode = health.ExitCode;
         return health.IsSettled;
     }

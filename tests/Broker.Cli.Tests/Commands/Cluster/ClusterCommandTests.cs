@@ -177,6 +177,29 @@ public sealed class ClusterCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task Many_partitions_with_one_cause_are_summarized_in_the_text_only()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
+        await cluster.CreateTopicAsync("t", 24, Token);
+        await cluster[3].KillAsync();
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        string text;
+        while (!(text = await RunAsync("health")).Contains("\n24  "))
+            Assert.False(limit.IsCancellationRequested, text);
+
+        Assert.StartsWith("broker 3 is down", text);
+        Assert.Matches("^24 +1 +t/0 +down on broker 3; no other broker", Assert.Single(RowsOf(text)));
+        Assert.Equal(24, RowsOf(await RunAsync("health", "--all")).Length);
+        Assert.Equal(24, JsonNode.Parse(await RunAsync("health", "--format", "json"))!["partitions"]!.AsArray().Count);
+        Assert.Contains("such partitions)", await RunAsync("can-stop", "1"));
+
+        static string[] RowsOf(string text) => [.. text.Split('\n').Where(line => line.Contains("t/"))];
+
+        async Task<string> RunAsync(params string[] words) =>
+            (await cli.RunAsync(["cluster", .. words, "-b", cluster.BootstrapServers])).Output;
+    }
+
+    [Fact]
     public async Task Log_levels_are_set_and_reset()
     {
         Assert.Equal("DEBUG", await LevelAsync("--set", "Broker=debug"));

@@ -32,7 +32,7 @@ const listView = (problems, total, label) => total > 0 && h("div", {},
     total > SHOWN && h("details", {},
         h("summary", {}, `${count(total - SHOWN)} more`),
         h("ul.problems", {}, problems.slice(SHOWN, LISTED).map(problemView)),
-        total > LISTED && muted("Run broker cluster health for the rest.")));
+        total > LISTED && muted("Run broker cluster health --all for the rest.")));
 
 /** @param {Health} health */
 export const healthView = ({ status, problems, problemCount, warnings }) => h("section.card",
