@@ -55,7 +55,7 @@ internal static partial class QuorumLogMessages
     public static partial void Left(this ILogger log, string voters);
 
     [LoggerMessage(40, LogLevel.Warning,
-        "Suspending this metadata voter because its disk is {State}; following the other voters as an observer")]
+        "Suspending this metadata voter because {State}; following the other voters as an observer")]
     public static partial void Suspended(this ILogger log, string state);
 
     [LoggerMessage(41, LogLevel.Information, "Resuming as a metadata voter")]

@@ -1,25 +1,52 @@
+using Broker.Model;
+
 namespace Broker.Raft;
 
 // Starting elections: the transitions to pre-candidate and candidate, and their timing.
 public sealed partial class RaftCore
 {
+    /// <summary>The candidate and then the voters each flush a vote, possibly after a flush in progress.</summary>
+    private const int FlushesPerElection = 4;
+
+    /// <summary>In election timeouts.</summary>
+    private const int MaxFlushBackoff = 16;
+
     /// <summary>The number of terms that this replica has entered since it last knew a leader.</summary>
     private int _leaderlessTerms;
 
     /// <summary>The tick at which the failover from a dead leader stops retrying early.</summary>
     private long _failoverEnd;
 
+    /// <summary>The ticks that have found the term or vote waiting for its flush, without a break.</summary>
+    private int _unflushedTicks;
+
+    /// <summary>The whole ticks that the latest slow flush of a vote took. Zero while a leader is known.</summary>
+    private int _voteFlushTicks;
+
     /// <summary>Why the latest campaign started. A retry of an undecided election keeps the reason.</summary>
     public CampaignReason LastCampaign { get; private set; }
 
     /// <summary>
-    /// Extra time for an election after two have failed: votes may take longer than the timeout, and every new term
-    /// discards those in flight. An isolated replica enters no terms, so a network partition does not raise this.
+    /// Extra time for an election on a slow disk, or after two have failed: votes may take longer than the timeout, and
+    /// every new term discards those in flight. An isolated replica enters no terms, so a network partition does not
+    /// raise this.
     /// </summary>
-    internal int ElectionBackoffTicks =>
-        _leaderlessTerms < 3 ? 0 : Options.ElectionTicks << Math.Min(_leaderlessTerms - 3, 2);
+    internal int ElectionBackoffTicks => Math.Max(
+        (int)Math.Min((long)FlushesPerElection * _voteFlushTicks, MaxFlushBackoff * Options.ElectionTicks),
+        _leaderlessTerms < 3 ? 0 : Options.ElectionTicks << Math.Min(_leaderlessTerms - 3, 2));
 
-    internal void EndElectionBackoff() => (_leaderlessTerms, _failoverEnd) = (0, 0);
+    /// <summary>
+    /// Starts an election as if the leader had sent TimeoutNow (§3.10), for a leader that wants to be replaced but
+    /// whose messages are delayed.
+    /// </summary>
+    public void ReplaceLeader()
+    {
+        Wake(BrokerId.None);
+        if (_role is Follower && MayCampaign && !Abstains)
+            BecomeCandidate(forced: true);
+    }
+
+    internal void EndElectionBackoff() => (_leaderlessTerms, _failoverEnd, _voteFlushTicks) = (0, 0, 0);
 
     internal void BeginFailover() => _failoverEnd = Now + Options.ElectionTicks;
 
@@ -50,5 +77,12 @@ public sealed partial class RaftCore
         var role = new Candidate(this, forced);
         Enter(role);
         role.Begin();
+    }
+
+    private void TimeVoteFlush()
+    {
+        _unflushedTicks = _outbox.IsDurable ? 0 : _unflushedTicks + 1;
+        if (_unflushedTicks > 1)
+            _voteFlushTicks = _unflushedTicks - 1;
     }
 }

@@ -146,6 +146,7 @@ public sealed partial class RaftCore
             return;
 
         Now++;
+        TimeVoteFlush();
         _role.Tick();
     }
 

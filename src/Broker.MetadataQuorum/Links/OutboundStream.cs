@@ -6,6 +6,7 @@ internal sealed class OutboundStream(Stream inner, VoterLink link, VoterLinks li
 {
     private bool _isSending;
     private bool _isElection;
+    private bool _isVote;
     private int _received;
 
     protected override bool ExpectsData => true;
@@ -15,6 +16,9 @@ internal sealed class OutboundStream(Stream inner, VoterLink link, VoterLinks li
         if (_isSending)
             return;
         (_isSending, _isElection, _received) = (true, VoterWire.IsElection(bytes), 0);
+        _isVote = VoterWire.IsVote(bytes);
+        if (_isVote)
+            links.RequestingVote();
         link.Requested();
     }
 
@@ -28,7 +32,8 @@ internal sealed class OutboundStream(Stream inner, VoterLink link, VoterLinks li
 
     protected override bool Abandons(TimeSpan waited)
     {
-        bool abandons = _isElection ? links.AbandonsElection(link, waited) : links.AbandonsReplication(link, waited);
+        bool abandons =
+            _isElection ? links.AbandonsElection(link, waited, _isVote) : links.AbandonsReplication(link, waited);
         if (abandons && link.IsUp)
             link.Fail("it did not respond to a request");
         return abandons;

@@ -35,6 +35,12 @@ internal sealed class VoterLinks(
 
     public TimeSpan LongestElectionTimeout => Scale * options.LongestElectionTimeout;
 
+    /// <summary>How long a candidate waits for a voter that it needs, and that may be flushing its vote.</summary>
+    public TimeSpan VoteTimeout => LongestElectionTimeout + (10 * options.RequestTimeout);
+
+    /// <summary>Called before each vote request is sent.</summary>
+    public Action RequestingVote { get; set; } = () => { };
+
     /// <summary>The time that a voter always has to respond, even if a majority does not need it.</summary>
     public TimeSpan Grace => ShortestElectionTimeout / 2;
 
@@ -105,9 +111,9 @@ internal sealed class VoterLinks(
     }
 
     /// <summary>Whether a vote or pre-vote request that has been pending for this long is to fail.</summary>
-    public bool AbandonsElection(VoterLink link, TimeSpan waited) =>
+    public bool AbandonsElection(VoterLink link, TimeSpan waited, bool isVote) =>
         !link.IsUp
-        || waited >= LongestElectionTimeout
+        || waited >= (isVote ? VoteTimeout : LongestElectionTimeout)
         || (waited >= Grace && (link.IsPingLateBy(Grace) || IsMajorityWaiting(link, CheckInterval)));
 
     /// <summary>

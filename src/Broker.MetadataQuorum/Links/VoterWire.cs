@@ -20,5 +20,7 @@ internal static class VoterWire
     public static ReadOnlyMemory<byte> Ping { get; } =
         new byte[] { Synchronize, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F };
 
+    public static bool IsVote(ReadOnlySpan<byte> request) => request is [Vote, ..];
+
     public static bool IsElection(ReadOnlySpan<byte> request) => request is [Vote or PreVote, ..];
 }

@@ -5,9 +5,9 @@ using Broker.Model;
 namespace Broker.MetadataQuorum;
 
 /// <summary>
-/// Suspends this broker's vote while its disk is hung, slow or full and the other voters form a healthy majority. The
-/// broker follows the log in memory meanwhile, like an observer. Followers are suspended too: their image would go
-/// stale, and elections would wait for their votes.
+/// Suspends this broker's vote while it is slow or its disk is hung or full, and the other voters form a healthy
+/// majority. The broker follows the log in memory meanwhile, like an observer. Followers are suspended too: their image
+/// would go stale, and elections would wait for their votes.
 /// </summary>
 internal sealed class VoterSuspension(
     QuorumOptions options, QuorumEnvironment environment, LocalVoter seat, VoterSurvey survey)
@@ -74,7 +74,7 @@ internal sealed class VoterSuspension(
     {
         if (seat.Voter?.Gate is not { IsSuspended: false } gate)
             return Task.CompletedTask;
-        environment.Log.Suspended(IsAvoided ? "hung or slow" : "full");
+        environment.Log.Suspended(IsAvoided ? "the broker is slow or its disk is hung" : "its disk is full");
         return gate.SuspendAsync();
     }
 

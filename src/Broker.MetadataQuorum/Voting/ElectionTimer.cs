@@ -6,13 +6,21 @@ namespace Broker.MetadataQuorum;
 
 /// <summary>
 /// Controls when DotNext starts an election: at once when the leader is known to be gone, later when the voters are far
-/// apart, and not at all while this voter should not lead. DotNext has no API for the first two, so this writes three
-/// of its private fields, and LeadershipTransferTests fails if an update renames them. They affect only timing, and
-/// would matter to safety only with leader leases, which are off.
+/// apart or their disks are slow, and not at all while this voter should not lead. DotNext has no API for the first
+/// two, so this writes three of its private fields, and LeadershipTransferTests fails if an update renames them. They
+/// affect only timing, and would matter to safety only with leader leases, which are off.
 /// </summary>
 /// <param name="range">The range that this voter's election timeout should be in now.</param>
 internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest, TimeSpan Longest)> range, int seed)
 {
+    /// <summary>
+    /// The time from a candidate's vote to its first heartbeat, in writes of a vote: the voters write the term and
+    /// their votes, and the winner appends an entry.
+    /// </summary>
+    private const int WritesPerElection = 6;
+
+    private static readonly TimeSpan LongestElection = TimeSpan.FromSeconds(15);
+
     private readonly Lock _gate = new();
     private readonly Random _random = new(seed);
     private readonly double _heartbeatThreshold = Fields<RaftClusterMember>.HeartbeatThreshold(cluster);
@@ -62,7 +70,40 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
         _isPaused = pauses;
     }
 
-    /// <summary>Must be called before a candidacy, which takes the same field as the deadline for its votes.</summary>
+    /// <summary>
+    /// Runs the write of a vote. If that is slow, this node rejects other candidates until the election has had time to
+    /// finish, or a leader is heard. Its timeout stays short, so that it still detects a silent leader quickly.
+    /// </summary>
+    public void Vote(Action write)
+    {
+        // DotNext rejects votes and pre-votes until an election timeout after this time.
+        ref Timestamp lastHeard = ref Fields<RaftClusterMember>.LastHeard(cluster);
+        var began = new Timestamp();
+        Timestamp.VolatileWrite(ref lastHeard, began + LongestElection);
+        write();
+        var election = TimeSpan.FromTicks(Math.Min(WritesPerElection * began.Elapsed.Ticks, LongestElection.Ticks));
+        TimeSpan excess = election - range().Shortest;
+        Timestamp.VolatileWrite(ref lastHeard, excess > TimeSpan.Zero ? new Timestamp() + excess : default);
+    }
+
+    /// <summary>
+    /// Sets the deadline for the votes of the candidacy that starts now. DotNext reads it from the field of the
+    /// election timeout, so <see cref="RestoreTimeout"/> must follow when the first vote is requested.
+    /// </summary>
+    public void ExtendCandidacy(TimeSpan deadline)
+    {
+        if (!cluster.Members.Any(member => member.IsRemote))
+            return;
+        lock (_gate)
+        {
+            Volatile.Write(ref Fields<RaftClusterMember>.Milliseconds(cluster), (int)deadline.TotalMilliseconds);
+
+            // A candidate that hears a leader before its first request follows with this timeout.
+            _isOutdated = true;
+        }
+    }
+
+    /// <summary>Ends a timeout that was shortened or extended.</summary>
     public void RestoreTimeout()
     {
         lock (_gate)

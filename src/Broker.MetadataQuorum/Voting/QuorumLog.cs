@@ -55,8 +55,11 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
     /// <summary>Called once all entries on disk are verified. No entry may be applied before that.</summary>
     public Action Checked { get; init; } = () => { };
 
-    /// <summary>Called when this voter is about to become a candidate.</summary>
-    public Action Campaigning { get; set; } = () => { };
+    /// <summary>Called when this voter becomes a candidate, with the write of its vote, which it must run.</summary>
+    public Action<Action> Campaigning { get; set; } = write => write();
+
+    /// <summary>The same for a vote for another candidate.</summary>
+    public Action<Action> Voting { get; set; } = write => write();
 
     /// <summary>Called when a follower has committed more than this log's snapshot contains.</summary>
     public Action SnapshotRejected { get; init; } = () => { };
@@ -116,8 +119,8 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
     ValueTask<long> IPersistentState.IncrementTermAsync(ClusterMemberId member, CancellationToken token)
     {
-        Campaigning();
-        return new(_promises.UpdateState(state => new TermAndVote(state.Term + 1, member)).Term);
+        Campaigning(() => _promises.UpdateState(state => new TermAndVote(state.Term + 1, member)));
+        return new(Term);
     }
 
     ValueTask IPersistentState.UpdateTermAsync(long term, bool resetLastVote, CancellationToken token)
@@ -129,7 +132,7 @@ internal sealed class QuorumLog : WriteAheadLog, IPersistentState
 
     ValueTask IPersistentState.UpdateVotedForAsync(ClusterMemberId member, CancellationToken token)
     {
-        _promises.UpdateState(state => state with { Vote = member });
+        Voting(() => _promises.UpdateState(state => state with { Vote = member }));
         return ValueTask.CompletedTask;
     }
 

@@ -80,6 +80,8 @@ internal sealed class Voter : IAsyncDisposable
                 options.Self, Roll.Voters, Links.ShortestElectionTimeout, Links.LongestElectionTimeout),
             environment.Random.Next());
         _log.Campaigning = OnCampaigning;
+        _log.Voting = Timer.Vote;
+        Links.RequestingVote = Timer.RestoreTimeout;
     }
 
     public VoterGate Gate { get; }
@@ -422,11 +424,13 @@ internal sealed class Voter : IAsyncDisposable
         }
     }
 
-    private void OnCampaigning()
+    private void OnCampaigning(Action writeVote)
     {
         Timer.RestoreTimeout();
         Timer.StretchHeartbeats(Links.HeartbeatFactor);
         _ = Interlocked.Exchange(ref _nextCampaign, new CancellationTokenSource()).CancelAsync();
+        Timer.Vote(writeVote);
+        Timer.ExtendCandidacy(Links.VoteTimeout);
     }
 
     // The cluster's first leader creates the cluster id. Nothing else can be committed before that.

@@ -76,7 +76,7 @@ internal sealed class ControllerRoute(
 
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task<ControllerReply?> call = CallAsync(leadership.Leader, request, over.Token);
-        Task next = watch.UntilLedAsync(leadership, timings.Call, over.Token);
+        Task next = watch.UntilLedAsync(leadership, TimeoutOf(request), over.Token);
         bool isAnswered = await Waiting.FirstAsync(call, next) == call;
         over.Cancel();
         return isAnswered ? await call : null;
@@ -85,9 +85,12 @@ internal sealed class ControllerRoute(
     private async Task<ControllerReply?> CallAsync(
         BrokerId leader, ControllerRequest request, CancellationToken cancellation)
     {
-        TimeSpan timeout = request is BrokerHeartbeat ? timings.HeartbeatCall : timings.Call;
+        TimeSpan timeout = request is BrokerHeartbeat ? timings.HeartbeatCall : TimeoutOf(request);
         return (await peers.SendAsync(leader, Call, request, timeout, cancellation)).Value;
     }
+
+    private TimeSpan TimeoutOf(ControllerRequest request) =>
+        request is AllocateProducerIds ? timings.AllocationCall : timings.Call;
 
     private TimeSpan Left(long began, TimeSpan patience) => patience - time.GetElapsedTime(began);
 

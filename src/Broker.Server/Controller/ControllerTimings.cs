@@ -27,6 +27,12 @@ internal sealed record ControllerTimings
     public TimeSpan Call { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
+    /// The call timeout of a producer id allocation. A retry needs a commit of its own, so it would never succeed while
+    /// commits take longer than the timeout.
+    /// </summary>
+    public TimeSpan AllocationCall { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
     /// The call timeout of a heartbeat: one that is lost on a broken link must leave time for another.
     /// </summary>
     public TimeSpan HeartbeatCall { get; init; } = TimeSpan.FromSeconds(1);

@@ -26,6 +26,9 @@ internal sealed class FaultyDisk(Action step) : IFileSystem, IDisposable
         set => (value ? _responds.Reset : (Action)_responds.Set)();
     }
 
+    /// <summary>How long each flush of a file takes.</summary>
+    public TimeSpan FlushTime { get; set; }
+
     /// <summary>The operations that wait because the disk hangs.</summary>
     public int Blocked => Volatile.Read(ref _blocked);
 
@@ -111,9 +114,14 @@ internal sealed class FaultyDisk(Action step) : IFileSystem, IDisposable
 
         public void SetLength(long length) => inner.SetLength(length);
 
-        public void Flush() => disk.Step();
+        public void Flush()
+        {
+            disk.Step();
+            if (disk.FlushTime > TimeSpan.Zero)
+                Thread.Sleep(disk.FlushTime);
+        }
 
-        public void FlushWithMetadata() => disk.Step();
+        public void FlushWithMetadata() => Flush();
 
         public void DropCacheBehind(long from, long to) => inner.DropCacheBehind(from, to);
 

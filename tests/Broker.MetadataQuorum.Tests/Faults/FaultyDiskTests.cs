@@ -58,6 +58,22 @@ public sealed class FaultyDiskTests
         Assert.Equal(ProposeStatus.Committed, (await proposal).Status);
     }
 
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(3, 1)]
+    [InlineData(5, 4)]
+    public async Task Voters_whose_votes_take_longer_than_the_election_timeout_elect_a_leader(int voters, int slow)
+    {
+        await using var quorum = new FaultyQuorum(voters);
+        int leader = await quorum.StartAsync();
+        foreach (int id in quorum.Except(leader).TakeLast(slow))
+            quorum[id].Disk.FlushTime = TimeSpan.FromMilliseconds(Tier.IsFull ? 1000 : 200);
+
+        quorum[leader].Crash();
+
+        await quorum.CommitAsync();
+    }
+
     [Fact]
     public async Task A_candidate_that_won_with_a_full_disk_leads_when_space_is_freed()
     {

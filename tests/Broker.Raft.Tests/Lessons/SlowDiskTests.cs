@@ -7,6 +7,33 @@ namespace Broker.Raft.Tests.Lessons;
 /// <summary>Lesson 10: an answer never runs ahead of a flush, whoever pauses and whoever loses power.</summary>
 public sealed class SlowDiskTests
 {
+    [Theory]
+    [InlineData(3, 10)]
+    [InlineData(3, 20)]
+    [InlineData(3, 40)]
+    [InlineData(5, 20)]
+    public void A_leader_is_elected_within_two_terms_although_votes_outlast_the_timeout(int voters, int flushTicks)
+    {
+        for (int seed = 1; seed <= 20; seed++)
+        {
+            var group = new Group(voters, seed: seed);
+            Term before = group.Elect(1).Core.CurrentTerm;
+            group[1].Crash();
+            int[] waited = new int[voters + 1];
+            for (int tick = 0; tick < Group.Patience && !group.Nodes.Any(node => node.IsLeader); tick++)
+            {
+                group.Tick(flushes: _ => false);
+                foreach (Node node in group.Nodes.Where(node => node.DurableHard.Term != node.Core.CurrentTerm))
+                {
+                    if (++waited[node.Id.Value] % flushTicks == 0)
+                        node.Flush();
+                }
+            }
+
+            Assert.True(Assert.Single(group.Nodes, node => node.IsLeader).Core.CurrentTerm <= before.Next().Next());
+        }
+    }
+
     [Fact]
     public void Lesson_10_What_was_acknowledged_survives_power_loss_of_a_majority()
     {
