@@ -105,6 +105,14 @@ groups:
           summary: "The disk of broker {{ $labels.broker }} is far slower than the other brokers' disks"
           description: Check the device and its I/O limits. See disk_slow in docs/runbooks.md.
 
+      - alert: BrokerSlowerThanPeers
+        expr: broker_demoted == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} is far slower than the other brokers, and has stopped leading"
+          description: Check its bandwidth, packet loss and CPU limits. See broker_slow in docs/runbooks.md.
+
       - alert: DiskFull
         expr: broker_replication_storage_full > 0
         for: 1m

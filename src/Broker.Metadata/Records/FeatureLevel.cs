@@ -141,6 +141,9 @@ public static class FeatureLevel
     /// <summary>A checkpoint may omit old aborted transactions, which are then found by their markers.</summary>
     public const int OmittedAborts = 10;
 
+    /// <summary>Brokers compare their speed, and report a demotion to each other.</summary>
+    public const int SlowBrokers = 11;
+
     /// <summary>A tunnel states that its anonymous caller used a listener that needs no login.</summary>
     public const int OpenListeners = 11;
 

@@ -41,6 +41,9 @@ public static class PeerMethods
     public static readonly PeerMethod RegisterShareGroup = new(170);
     public static readonly PeerMethod QueueReceivers = new(171);
     public static readonly PeerMethod DiskState = new(180);
+    public static readonly PeerMethod SpeedStatus = new(181);
+    public static readonly PeerMethod SpeedEcho = new(182);
+    public static readonly PeerMethod SpeedWitness = new(183);
     public static readonly PeerMethod ReplicaState = new(185);
     public static readonly PeerMethod LogStart = new(186);
     public static readonly PeerMethod AcceptStateLoss = new(187);

@@ -32,6 +32,9 @@ internal sealed class GroupContext
     /// <summary>See <see cref="ReplicaHost.AvoidLeaders"/>. Replaced as a whole, on any thread.</summary>
     public BrokerId[] AvoidedLeaders { get; set; } = [];
 
+    /// <summary>See <see cref="ReplicaHost.ReplaceLeaders"/>. Replaced as a whole, on any thread.</summary>
+    public BrokerId[] SlowLeaders { get; set; } = [];
+
     public required DiskReserve Reserve { get; init; }
 
     public required ReplicationMetrics Metrics { get; init; }

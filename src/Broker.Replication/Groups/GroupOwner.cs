@@ -52,7 +52,7 @@ internal sealed partial class GroupOwner
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);
         _leaderless = new LeaderlessTime(_core, LeaderlessElections * context.Options.Raft.ElectionTicks);
         _room = new GroupDiskSpace(_core, context.Reserve, _leaderless, loop.Beats);
-        _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Random);
+        _avoidance = new LeaderAvoidance(_core, context, _room, _leaderless, loop.Beats, loop.Random);
         _core.DeclinesLeadership = _avoidance.DeclinesLeadership;
         _core.IsOffline = peer => !loop.Beats.IsHeard(peer);
         _core.PrefersHigherId = () => context.SpreadsElections && ElectionTies.GoToHigherId(replica.Id);

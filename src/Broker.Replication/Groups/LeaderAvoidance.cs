@@ -4,19 +4,28 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Keeps a group's leadership off the brokers whose disks are hung or slow, as long as the other voters can elect a
-/// leader without them. Nothing here needs the local disk. OWNER only.
+/// Keeps a group's leadership off the brokers that are slow or whose disks hang, as long as the other voters can elect
+/// a leader without them. Nothing here needs the local disk. OWNER only.
 /// </summary>
 internal sealed class LeaderAvoidance(
-    RaftCore core, GroupContext context, GroupDiskSpace room, LeaderlessTime leaderless, Random random)
+    RaftCore core, GroupContext context, GroupDiskSpace room, LeaderlessTime leaderless, PeerHeartbeats beats,
+    Random random)
 {
     private const int MaxBackoffShift = 6;
+
+    /// <summary>The transfers that a slow leader attempts, and the election timeouts that they take.</summary>
+    private const int SlowAttempts = 2;
+    private const int SlowTimeouts = (1 << SlowAttempts) - 1;
 
     private int _attempts;
     private long _nextAttempt;
 
-    /// <summary>Whether this replica is trying to give up its leadership, and so must not hibernate.</summary>
-    public bool IsLeaving => _attempts > 0;
+    /// <summary>The elections that this replica has started against a slow leader, and the tick of the next.</summary>
+    private int _replacements;
+    private long? _replaceAt;
+
+    /// <summary>Whether this replica is trying to move the leadership, and so must not hibernate.</summary>
+    public bool IsLeaving => _attempts > 0 || _replaceAt is not null;
 
     private int ElectionTicks => context.Options.Raft.ElectionTicks;
 
@@ -33,7 +42,31 @@ internal sealed class LeaderAvoidance(
             (_attempts, _nextAttempt) = (0, 0);
         else if (core.Now >= _nextAttempt && core.TransferTarget == BrokerId.None)
             TryLeave();
+
+        if (context.SlowLeaders.Length == 0)
+            (_replacements, _replaceAt) = (0, null);
+        else
+            ReplaceSlowLeader();
     }
+
+    // A follower keeps hearing a slow leader for as long as the backlog of its appends lasts.
+    private void ReplaceSlowLeader()
+    {
+        if (core.Role != RaftRole.Follower || !context.SlowLeaders.Contains(core.Leader) || IsAvoided(core.Self)
+            || core.Configuration.ReachedByMajority(voter => IsFit(voter) ? 1 : 0) == 0)
+        {
+            _replaceAt = null;
+            return;
+        }
+
+        _replaceAt ??= core.Now + ((SlowTimeouts * ElectionTicks) << _replacements) + random.Next(2 * ElectionTicks);
+        if (core.Now < _replaceAt)
+            return;
+        (_replacements, _replaceAt) = (Math.Min(_replacements + 1, MaxBackoffShift), null);
+        core.ReplaceLeader();
+    }
+
+    private bool IsFit(BrokerId voter) => !IsAvoided(voter) && (voter == core.Self || beats.IsHeard(voter));
 
     private void TryLeave()
     {
@@ -44,8 +77,9 @@ internal sealed class LeaderAvoidance(
             return;
         }
 
-        // A transfer needs a follower with the whole log, which a leader whose reads hang cannot send.
-        if (_attempts > 0 && core.Now - core.Progress(best)!.Value.AdvancedAt >= 2 * ElectionTicks)
+        // A transfer needs a follower with the whole log, which a leader with hung reads or a slow link cannot send.
+        if ((_attempts > 0 && core.Now - core.Progress(best)!.Value.AdvancedAt >= 2 * ElectionTicks)
+            || (_attempts >= SlowAttempts && context.SlowLeaders.Contains(core.Self)))
         {
             core.StepDown();
             return;

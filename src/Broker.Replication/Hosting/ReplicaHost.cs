@@ -166,7 +166,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     public void EnableSharedJournal() => _journals.FirstOrDefault()?.Enable();
 
     /// <summary>
-    /// Replaces the set of brokers that should not lead, because their disks are hung or slow. No leadership is
+    /// Replaces the set of brokers that should not lead, because they are slow or their disks hang. No leadership is
     /// transferred to them. If this broker is among them, it gives up every leadership that the other voters can take,
     /// and campaigns only in groups that stay without a leader.
     /// </summary>
@@ -174,6 +174,17 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         _context.AvoidedLeaders = [.. brokers];
         if (brokers.Contains(_context.Self))
+            Tell(ReplicaEvent.Rouse());
+    }
+
+    /// <summary>
+    /// Replaces the set of avoided brokers whose messages are delayed, so that their leadership transfers may never
+    /// complete. After a few seconds they step down, and their followers start an election.
+    /// </summary>
+    public void ReplaceLeaders(IReadOnlySet<BrokerId> brokers)
+    {
+        _context.SlowLeaders = [.. brokers];
+        if (brokers.Count > 0)
             Tell(ReplicaEvent.Rouse());
     }
 

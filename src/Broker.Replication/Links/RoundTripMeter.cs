@@ -10,7 +10,9 @@ internal sealed class RoundTripMeter(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly Queue<TimeSpan> _recent = new();
-    private int _outstanding;
+
+    /// <summary>When the outstanding pings were sent, oldest first.</summary>
+    private readonly List<long> _sentAt = [];
     private long? _timedAt;
 
     /// <summary>The minimum, because a ping may wait behind replicated records.</summary>
@@ -23,14 +25,32 @@ internal sealed class RoundTripMeter(TimeProvider time)
         }
     }
 
-    public bool AwaitsPong => Volatile.Read(ref _outstanding) > 0;
+    /// <summary>The age of the oldest outstanding ping, which includes its wait behind replicated records.</summary>
+    public TimeSpan Delay
+    {
+        get
+        {
+            lock (_gate)
+                return _sentAt is [var oldest, ..] ? time.GetElapsedTime(oldest) : TimeSpan.Zero;
+        }
+    }
+
+    public bool AwaitsPong
+    {
+        get
+        {
+            lock (_gate)
+                return _sentAt.Count > 0;
+        }
+    }
 
     public void Sending()
     {
         lock (_gate)
         {
-            if (_outstanding++ == 0)
-                _timedAt = time.GetTimestamp();
+            _sentAt.Add(time.GetTimestamp());
+            if (_sentAt is [var only])
+                _timedAt = only;
         }
     }
 
@@ -38,7 +58,7 @@ internal sealed class RoundTripMeter(TimeProvider time)
     public void Dropped()
     {
         lock (_gate)
-            (_outstanding, _timedAt) = (Math.Max(0, _outstanding - 1), null);
+            Remove(_sentAt.Count - 1);
     }
 
     public void Received()
@@ -49,7 +69,14 @@ internal sealed class RoundTripMeter(TimeProvider time)
                 _recent.Enqueue(time.GetElapsedTime(sent));
             if (_recent.Count > Samples)
                 _recent.Dequeue();
-            (_outstanding, _timedAt) = (Math.Max(0, _outstanding - 1), null);
+            Remove(0);
         }
+    }
+
+    private void Remove(int ping)
+    {
+        _timedAt = null;
+        if (_sentAt.Count > 0)
+            _sentAt.RemoveAt(ping);
     }
 }

@@ -64,6 +64,31 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
         _largeAppends?.Ping();
     }
 
+    /// <inheritdoc cref="PeerMesh.SampleDelay"/>
+    public TimeSpan SampleDelay(bool pings)
+    {
+        TimeSpan longest = TimeSpan.Zero;
+        foreach (PeerChannel? channel in (ReadOnlySpan<PeerChannel?>)[Main.Channel, _largeAppends?.Channel])
+        {
+            if (channel?.Pings.Delay is { } delay && delay > longest)
+                longest = delay;
+            if (pings && channel is { Pings.AwaitsPong: false })
+                channel.Ping();
+        }
+
+        return longest;
+    }
+
+    /// <inheritdoc cref="PeerMesh.DropBacklogs"/>
+    public void DropBacklogs(TimeSpan delay)
+    {
+        foreach (PeerLink? link in (ReadOnlySpan<PeerLink?>)[Main, _largeAppends])
+        {
+            if (link?.Channel?.Pings.Delay >= delay)
+                link.EndSession();
+        }
+    }
+
     public async Task StopAsync()
     {
         lock (_gate)

@@ -49,6 +49,9 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Describes the processes that connect with the id of a running broker; null if there are none.</summary>
     public string? Duplicates => _context.Duplicates.Describe();
 
+    /// <summary>The bytes of all frames so far.</summary>
+    public (long Sent, long Received) Traffic => _context.Metrics.Traffic;
+
     internal PeerMeshContext Context => _context;
 
     internal IEnumerable<PeerLinkState> DirectLinks => _links.Select(StateOf);
@@ -150,6 +153,13 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     /// <summary>Whether the peer is disconnected, or has been silent much longer than it recently was.</summary>
     public bool IsOverdue(BrokerId broker) => _context.Inbound.GetValueOrDefault(broker)?.IsOverdue ?? true;
+
+    /// <summary>The age of the oldest outstanding ping on the connections that carry new entries to a peer.</summary>
+    /// <param name="pings">Whether to send a ping where none is outstanding, for the next samples.</param>
+    public TimeSpan SampleDelay(BrokerId peer, bool pings) => Find(peer)?.SampleDelay(pings) ?? TimeSpan.Zero;
+
+    /// <summary>Redials the connections for new entries that are delayed this long, discarding their queues.</summary>
+    public void DropBacklogs(TimeSpan delay) => Array.ForEach(_links, links => links.DropBacklogs(delay));
 
     /// <inheritdoc/>
     public async ValueTask<PeerResult<TResponse>> SendAsync<TRequest, TResponse>(

@@ -26,6 +26,8 @@ internal sealed class PeerMetrics : IDisposable
             _meter.CreateObservableCounter(name, () => new Measurement<long>(read(), tags), unit, description);
     }
 
+    public (long Sent, long Received) Traffic => (Volatile.Read(ref _sentBytes), Volatile.Read(ref _receivedBytes));
+
     public void CountSent(int bytes) => Interlocked.Add(ref _sentBytes, bytes);
 
     public void CountReceived(int bytes) => Interlocked.Add(ref _receivedBytes, bytes);

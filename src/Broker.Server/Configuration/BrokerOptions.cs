@@ -108,6 +108,9 @@ public sealed record BrokerOptions
     /// <summary>The time within which a broker with a hung or slow disk stops leading; zero: never.</summary>
     public TimeSpan DiskStallTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>slow.broker.demotion.enable; null for <c>auto</c>.</summary>
+    internal bool? DemotesSlowBroker { get; init; }
+
     /// <summary>The maximum size of the shared journal; 0 disables it.</summary>
     public long JournalBytes { get; init; } = 64L << 20;
 

@@ -171,6 +171,7 @@ public static class BrokerOptionsLoader
             TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
+            DemotesSlowBroker = bool.TryParse(values.Get(Settings.DemotesSlowBroker), out bool isOn) ? isOn : null,
             JournalBytes = values.Get(Settings.JournalBytes),
             Threads = ThreadSettings.Bind(values),
             Given = values.Given,

@@ -213,6 +213,12 @@ public static class Settings
         "disk.stall.timeout.ms", 10_000, 1000, int.MaxValue,
         "A broker whose disk hangs, or stays far slower than its peers', gives up its leaderships within this time.");
 
+    public static readonly Setting<string> DemotesSlowBroker = new(
+        "slow.broker.demotion.enable", "auto", "true, false, auto",
+        "Whether this broker gives up its leaderships while its network or CPU makes it far slower than its peers. "
+        + "`auto`: unless the cluster was upgraded from a release before 1.2.0.",
+        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
+
     public static readonly Setting<long> JournalBytes = SettingKind.Long(
         "log.journal.bytes", 67_108_864, 0, long.MaxValue,
         "The maximum size of the shared journal, which makes small writes to many partitions durable with one flush. "
@@ -387,7 +393,7 @@ public static class Settings
         FetchSessions, FetchSessionPatience,
         Connections, ConnectionsPerAddress, InFlight, IdleTime, StallTime,
         TailCacheBytes, RemoteCacheBytes, PageCacheTrim,
-        DiskReserveBytes, DiskStallTimeout, JournalBytes, .. ThreadSettings.All,
+        DiskReserveBytes, DiskStallTimeout, DemotesSlowBroker, JournalBytes, .. ThreadSettings.All,
         Tick, Heartbeat, SpareLinger, ElectionMin, ElectionMax, MetadataElectionMin, MetadataElectionMax,
         BrokerSession, ReplicaLag, ConcurrentReassignments, CatchUpBytes, CatchUpAddsWrites,
         RebalanceLeaders, RebalanceDelay, RebalanceRate,

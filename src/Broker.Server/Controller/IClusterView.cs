@@ -63,7 +63,7 @@ public interface IClusterView
     /// </summary>
     bool IsAlive(BrokerId broker);
 
-    /// <summary>Whether the broker is known to have a hung or slow disk.</summary>
+    /// <summary>Whether the broker is known to have a hung or slow disk, or to be demoted.</summary>
     bool HasStalledDisk(BrokerId broker) => false;
 
     /// <summary>Whether the broker is alive, or disconnected at most <c>broker.session.timeout.ms</c> ago.</summary>

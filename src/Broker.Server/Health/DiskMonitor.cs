@@ -47,8 +47,18 @@ internal sealed partial class DiskMonitor(
     /// <summary>How often a healthy disk has become slow or hung.</summary>
     public int Stalls => _stalls;
 
-    /// <summary>Whether a broker, this one included, is known to have a hung or slow disk.</summary>
+    /// <summary>Whether a broker, this one included, is known to be slow, or to have a hung or slow disk.</summary>
     public bool IsAvoided(BrokerId broker) => _session?.Avoided.Contains(broker) == true;
+
+    /// <summary>Replaces the brokers that are slow for other reasons. They are avoided from the next sample.</summary>
+    public void AvoidAlso(ImmutableSortedSet<BrokerId> brokers)
+    {
+        lock (_gate)
+        {
+            if (_session is { } session)
+                session.SlowBrokers = brokers;
+        }
+    }
 
     public void Register(HealthConditions health)
     {
@@ -172,7 +182,7 @@ internal sealed partial class DiskMonitor(
     private void PublishAvoided(Session session, ImmutableArray<(BrokerId Broker, DiskStatus Status)> peers)
     {
         bool isSick = State != DiskState.Healthy;
-        ImmutableSortedSet<BrokerId> avoided = isSick ? [self] : [];
+        ImmutableSortedSet<BrokerId> avoided = isSick ? session.SlowBrokers.Add(self) : session.SlowBrokers;
         foreach ((BrokerId peer, DiskStatus status) in peers)
         {
             // A peer that is nearly as slow is no better a leader, even if it has not reached its own verdict yet.
@@ -226,6 +236,8 @@ internal sealed partial class DiskMonitor(
         public Action<IReadOnlySet<BrokerId>>? AvoidLeaders { get; set; }
 
         public ImmutableSortedSet<BrokerId> Avoided { get; set; } = [];
+
+        public ImmutableSortedSet<BrokerId> SlowBrokers { get; set; } = [];
 
         public Action? WhileHung { get; set; }
 

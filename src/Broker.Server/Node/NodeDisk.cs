@@ -1,10 +1,11 @@
 using Broker.Model;
+using Broker.Server.Configuration;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 
 namespace Broker.Server.Node;
 
-/// <summary>Connects the disk monitor to the broker's leaderships and metrics.</summary>
+/// <summary>Connects the disk and speed monitors to the broker's leaderships and metrics.</summary>
 internal static class NodeDisk
 {
     public static void Join(
@@ -25,6 +26,35 @@ internal static class NodeDisk
             replicas.AvoidLeaders(brokers);
             parts.Log.AvoidLeaders(brokers);
         }
+    }
+
+    public static void MonitorSpeed(
+        DiskMonitor disk,
+        NodeParts parts,
+        NodeReplicas replicas,
+        BrokerOptions options,
+        BrokerEnvironment environment,
+        NodeWork work)
+    {
+        var speed = new SpeedMonitor(
+            parts.Peers.Mesh, () => parts.Log.Image, environment.Time, environment.Loggers.CreateLogger("Broker.Node"))
+        {
+            // Both defaults belong to the clusters that were created at the same feature level.
+            IsEnabled = () => options.DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
+            ClientBytes = () => replicas.Partitions.All().Sum(partition => partition.ClientBytes),
+            Changed = slow =>
+            {
+                disk.AvoidAlso(slow);
+                replicas.Host.ReplaceLeaders(slow);
+            },
+        };
+        parts.Health.Add("broker_slow", Severity.Warning, () => speed.Problem);
+        parts.Metrics.Meter.Gauge(
+            "broker.demoted", null, "1 while the network or CPU makes this broker too slow to lead.",
+            () => speed.Problem is null ? 0 : 1);
+        parts.Metrics.Meter.Counter("broker.demotions", "Times that this broker was demoted.", () => speed.Demotions);
+        if (disk.IsEnabled)
+            work.Add(speed.RunAsync);
     }
 
     public static void Observe(DiskMonitor disk, BrokerMeter meter)
