@@ -11,6 +11,9 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
     private readonly Queue<Packet> _underway = new();
     private bool _isScheduled;
 
+    /// <summary>The bytes that have passed a limited link, and whose frames are not delivered yet.</summary>
+    private long _transmitted;
+
     public readonly record struct Packet(long Due, byte[]? Frame, bool IsReset);
 
     public long BytesUnderway { get; private set; }
@@ -29,7 +32,7 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
     public void Lose()
     {
         _underway.Clear();
-        BytesUnderway = 0;
+        BytesUnderway = _transmitted = 0;
     }
 
     public void Schedule()
@@ -48,7 +51,17 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
         if (_underway.Count == 0 || network.HoldsBack(from, to.Local))
             return;
 
+        if (network.SlowHostBetween(from.Local, to.Local) is { IsLimited: true } host
+            && _transmitted < _underway.Peek().Frame?.Length)
+        {
+            int bytes = (int)Math.Min(SlowHost.PacketBytes, BytesUnderway - _transmitted);
+            (_isScheduled, _transmitted) = (true, _transmitted + bytes);
+            network.Queue.After(host.Transmit(bytes), network.Queue.World, "packet", Deliver);
+            return;
+        }
+
         Packet packet = _underway.Dequeue();
+        _transmitted = Math.Max(0, _transmitted - (packet.Frame?.Length ?? 0));
         BytesUnderway -= packet.Frame?.Length ?? 0;
         network.Arrived(this, packet);
         from.Sent();

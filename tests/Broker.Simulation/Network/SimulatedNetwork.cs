@@ -33,6 +33,15 @@ public sealed class SimulatedNetwork(EventQueue queue)
     /// <summary>Hears of every frame as it leaves a broker.</summary>
     public Action<BrokerId, BrokerId, byte[]>? FrameSent { get; set; }
 
+    /// <summary>The hosts that send slowly, until <see cref="MendAll"/>.</summary>
+    internal Dictionary<BrokerId, SlowHost> Outbound { get; } = [];
+
+    /// <summary>Likewise, those that receive slowly.</summary>
+    internal Dictionary<BrokerId, SlowHost> Inbound { get; } = [];
+
+    /// <summary>If set, <see cref="Distance"/> applies only to this broker's links.</summary>
+    internal BrokerId? DistantBroker { get; set; }
+
     /// <summary>The network as one process sees it.</summary>
     public IPeerNetwork For(BrokerId broker, Life life) => new Seat(this, broker, life);
 
@@ -73,6 +82,8 @@ public sealed class SimulatedNetwork(EventQueue queue)
 
     public void MendAll()
     {
+        Outbound.Clear();
+        Inbound.Clear();
         foreach ((BrokerId from, BrokerId to) in _cut.ToList())
             Mend(from, to);
         if (_blocked.Count == 0)
@@ -119,10 +130,15 @@ public sealed class SimulatedNetwork(EventQueue queue)
     internal bool HoldsBack(SimulatedConnection sender, BrokerId to) =>
         IsCut(sender.Local, to) || _blocked.ContainsKey(sender.Dial);
 
+    internal SlowHost? SlowHostBetween(BrokerId from, BrokerId to) =>
+        Outbound.GetValueOrDefault(from) ?? Inbound.GetValueOrDefault(to);
+
     internal long DrawDelay(BrokerId from, BrokerId to)
     {
         long delay = queue.Draw(Delay / 4, Delay * 2);
-        return Distance.Ticks + (queue.Chance(0.02) ? delay * 10 : delay);
+        bool isDistant = DistantBroker is not { } distant || distant == from || distant == to;
+        return (isDistant ? Distance.Ticks : 0) + (queue.Chance(0.02) ? delay * 10 : delay)
+            + (SlowHostBetween(from, to)?.DrawRetransmissionDelay() ?? 0);
     }
 
     internal void Sends(BrokerId from, BrokerId to, byte[] frame)

@@ -55,6 +55,7 @@ public sealed record WorldOptions
     public static readonly WorldOptions Liveness = new()
     {
         ChecksLiveness = true,
+        HasQueues = true,
         MonitorsDisks = true,
         HasGroups = true,
         HasTransactions = true,
@@ -64,9 +65,9 @@ public sealed record WorldOptions
 
     public static readonly WorldOptions LivenessOfFive = Liveness with { Brokers = 5 };
 
-    /// <summary>Without groups, whose simulated sessions are only a few such round trips long.</summary>
+    /// <summary>Without groups and queues, whose simulated sessions are only a few such round trips long.</summary>
     public static readonly WorldOptions Distant =
-        Liveness with { IsDistant = true, HasNemesis = false, HasGroups = false };
+        Liveness with { IsDistant = true, HasNemesis = false, HasGroups = false, HasQueues = false };
 
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };

@@ -28,6 +28,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
     private readonly EventQueue _queue = world.Queue;
     private readonly KafkaClient _clock = world.Workload.Add("trial");
     private readonly List<PartitionLedger> _partitions = world.Workload.Live();
+    private readonly SlowFaults _slow = new(world);
     private int _clients;
     private bool _isOver;
 
@@ -41,6 +42,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         if (world.Findings.First is { } finding)
             return finding;
 
+        _slow.End();
         world.Faults.Heal();
         if (faults.Fault == BrokerFault.Paused)
             world.RunUntil(LongestPause, () => world.Seats.All(seat => seat.MetadataIndex == world.Metadata.Last));
@@ -63,8 +65,12 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
     {
         Pair[] running = [.. world.Seats.Select(seat => NewPair("running", seat.Id))];
         await ExchangeAsync(running, _partitions);
+        if (faults.HasSlowBroker)
+            await _slow.StartLoadAsync(world.Seats.Count);
         long began = _queue.Now;
         faults.Apply(world);
+        _slow.Apply(new BrokerId(faults.Victim), faults.Fault);
+        Task demotions = CheckDemotionsAsync();
         await ExchangeAsync([.. running, .. Running.Select(seat => NewPair("early", seat.Id))], _partitions);
 
         await Task.Delay(TimeSpan.FromTicks(Math.Max(0, began + Timers.Ticks - _queue.Now)), _clock.Time);
@@ -75,11 +81,12 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
             client => (client, "commit", (Func<Task>)(() => client.CommitAsync(client.Client.Name, _partitions[0])))));
 
         // These clients compare what they read with what was acknowledged, which an isolated broker does not know.
-        world.Workload.UseOnly(world.Seats.Select(seat => seat.Id).Where(faults.IsWithQuorum));
+        world.Workload.UseOnly(world.Seats.Select(seat => seat.Id).Where(faults.IsWithQuorum).Where(id => !IsSlow(id)));
         if (faults.AreMajoritiesConnected(world))
             await WithinAsync(world.Workload.Verify(), () => $"{world.Workload.Doing} does not finish", Deadline);
         world.Workload.UseOnly(world.Seats.Select(seat => seat.Id));
         CheckReports();
+        await demotions;
         await CheckRestAsync();
         await CheckNewTopicAsync();
     }
@@ -133,9 +140,33 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
             Fail($"{what()} within {limit.TotalSeconds} s");
     }
 
+    private bool IsSlow(BrokerId broker) => faults.HasSlowBroker && broker.Value == faults.Victim;
+
+    /// <summary>No healthy broker is ever demoted. After the deadline, a slow one is, and leads nothing.</summary>
+    private async Task CheckDemotionsAsync()
+    {
+        for (long end = _queue.Now + (faults.HasSlowBroker ? Deadline : Timers).Ticks; _queue.Now < end;)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), _clock.Time);
+            if (Running.FirstOrDefault(seat => !IsSlow(seat.Id) && SlowFaults.IsDemoted(seat)) is { } healthy)
+                Fail($"{healthy.Name} is demoted");
+        }
+
+        foreach (BrokerSeat slow in Running.Where(seat => IsSlow(seat.Id)))
+        {
+            if (!SlowFaults.IsDemoted(slow))
+                Fail($"health does not name {slow.Name}");
+            if (world.MetadataLeader == slow.Id || world.Metadata.Image.Topics.Values.Any(
+                topic => topic.Partitions.Any(partition => partition.Leader == slow.Id)))
+            {
+                Fail($"{slow.Name} still leads");
+            }
+        }
+    }
+
     private void CheckReports()
     {
-        foreach (BrokerSeat seat in Running)
+        foreach (BrokerSeat seat in Running.Where(seat => !IsSlow(seat.Id)))
         {
             bool isLinked = world.Seats.Any(other => other != seat && faults.AreLinked(seat.Id, other.Id));
             if (seat.Node!.IsCaughtUp && (!faults.IsHealthy(seat.Id) || (!isLinked && !faults.IsRefused(seat.Id))))
@@ -191,7 +222,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         ',', world.Metadata.Image.Topics.Values.SelectMany(topic => topic.Partitions).Select(each => each.Term));
 
     private static bool IsOfLinks(HealthCondition condition) =>
-        condition.Kind is "link_down" or "link_slow" or "broker_isolated";
+        condition.Kind is "link_down" or "link_slow" or "broker_isolated" or "broker_slow";
 
     private static IReadOnlyList<HealthCondition> ConditionsOf(BrokerSeat seat) =>
         seat.Node?.Services?.Health.Current() ?? [];

@@ -22,9 +22,15 @@ public enum BrokerFault
 {
     None,
     Killed,
+
+    /// <summary>The host dies silently: it resets no connection of a broker or a client.</summary>
     PoweredOff,
     Paused,
     HungDisk,
+    SlowOutbound,
+    SlowInbound,
+    PacketLoss,
+    StarvedCpu,
 }
 
 /// <summary>Faults that do not heal: broken links, and a fault of at most one broker.</summary>
@@ -32,6 +38,12 @@ public sealed record PermanentFaults(
     IReadOnlyList<(int From, int To, LinkFault Fault)> Links, int Victim = 0, BrokerFault Fault = BrokerFault.None)
 {
     public int Brokers { get; init; } = 3;
+
+    /// <summary>The longest flush on every broker; zero leaves the disks fast.</summary>
+    public TimeSpan SlowFlush { get; init; }
+
+    /// <summary>Whether the victim has one of the <see cref="SlowFaults"/>.</summary>
+    internal bool HasSlowBroker => Fault is >= BrokerFault.SlowOutbound and <= BrokerFault.StarvedCpu;
 
     private static BrokerId[] Voters => [.. Enumerable.Range(1, ClusterWorld.Voters).Select(id => new BrokerId(id))];
 
@@ -53,11 +65,12 @@ public sealed record PermanentFaults(
 
     public override string ToString() => string.Join(", ", Links
         .Select(link => $"{link.From}→{link.To} {link.Fault}")
+        .Concat(SlowFlush == TimeSpan.Zero ? [] : [$"flushes of {SlowFlush.TotalMilliseconds} ms"])
         .Concat(Fault == BrokerFault.None ? [] : [$"broker {Victim} {Fault}"]));
 
     /// <summary>Whether the process runs. Its disk may be hung.</summary>
     internal bool IsRunning(BrokerId broker) =>
-        broker.Value != Victim || Fault is BrokerFault.None or BrokerFault.HungDisk;
+        broker.Value != Victim || Fault is BrokerFault.None or BrokerFault.HungDisk || HasSlowBroker;
 
     internal bool IsHealthy(BrokerId broker) => broker.Value != Victim || Fault == BrokerFault.None;
 
@@ -111,6 +124,9 @@ public sealed record PermanentFaults(
                 network.Block(new BrokerId(from), new BrokerId(to), rejects: fault == LinkFault.Rejected);
         }
 
+        foreach (BrokerSeat seat in world.Seats.Where(_ => SlowFlush > TimeSpan.Zero))
+            (seat.Pace.SlowUntil, seat.Pace.SlowFlush) = (long.MaxValue, SlowFlush.Ticks);
+
         BrokerSeat? victim = Victim == 0 ? null : world.Seat(new BrokerId(Victim));
         if (Fault == BrokerFault.Killed)
             victim!.Kill();
@@ -127,6 +143,13 @@ public sealed record PermanentFaults(
 
     private static PermanentFaults DrawAny(EventQueue queue, int brokers)
     {
+        // Alone, because a slow broker is recognized by comparing it with two peers that it reaches.
+        if (queue.Chance(0.1))
+        {
+            BrokerFault slow = BrokerFault.SlowOutbound + queue.Random.Next(4);
+            return new([], 1 + queue.Random.Next(brokers), slow) { Brokers = brokers };
+        }
+
         double share = 0.1 * queue.Random.Next(0, 7);
         int kinds = queue.Random.Next(4);
 
