@@ -314,7 +314,7 @@ public sealed class BrokerNode
         {
             _replicas = replicas;
             NodeDisk.Join(Disk, parts, replicas, _environment, Fail);
-            NodeDisk.MonitorSpeed(Disk, parts, replicas, _options, _environment, work);
+            NodeDisk.MonitorSpeed(Disk, parts, replicas, control.LiveOptions, _environment, work);
             work.Add(control.LeadAsync);
             work.Add(control.RebuildAsync);
             control.StartBalancer(work);

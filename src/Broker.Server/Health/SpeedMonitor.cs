@@ -22,25 +22,30 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
     private (long Sent, long Received, long Clients)? _traffic;
     private long _slowWindows;
     private volatile string? _problem;
+    private volatile bool _isDemoted;
     private volatile int _demotions;
 
-    /// <summary>Whether this broker may demote itself. It serves as a witness either way.</summary>
+    /// <summary>Whether this broker may demote itself. It reports that it is slow either way.</summary>
     public required Func<bool> IsEnabled { get; init; }
 
     /// <summary>The bytes that clients have written and read so far.</summary>
     public required Func<long> ClientBytes { get; init; }
 
-    /// <summary>Receives every change of the slow brokers, this one included. Must not block.</summary>
+    /// <summary>Receives every change of the demoted brokers, this one included. Must not block.</summary>
     public required Action<ImmutableSortedSet<BrokerId>> Changed { get; init; }
 
-    /// <summary>Why this broker is demoted; null if it is not. Any thread.</summary>
-    public string? Problem => _problem;
+    /// <summary>Why this broker counts as slow; null if it does not. Any thread.</summary>
+    public string? Problem => _problem is not { } problem ? null
+        : IsEnabled() ? $"{problem} Until it recovers, it gives up every leadership that another broker can take."
+        : $"{problem} To move its leaderships, set slow.broker.demotion.enable=true.";
+
+    public bool IsDemoted => _isDemoted;
 
     public int Demotions => _demotions;
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        var peers = new PeerSpeeds(mesh, () => _problem is not null);
+        var peers = new PeerSpeeds(mesh, () => _isDemoted);
         var probe = new SpeedProbe(mesh, peers.DelayTo, time);
         peers.Serve();
         probe.Serve();
@@ -73,7 +78,7 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
     private Task<SpeedComparison?>? CompareIfDue(SpeedProbe probe, BrokerRegistration[] others)
     {
         bool leavesMajority = 2 * (_slow.Count + 1) <= others.Length;
-        if (!_assessment.IsComparisonDue || !(_assessment.IsSlow || (leavesMajority && IsEnabled())))
+        if (!_assessment.IsComparisonDue || !(_assessment.IsSlow || leavesMajority))
             return null;
         return probe.CompareAsync(
             [.. others.Where(each => !_slow.Contains(each.Id) && mesh.SessionWith(each.Id) is not null)],
@@ -107,29 +112,30 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
         }
         else if (!wasSlow && _assessment.IsSlow)
         {
-            _demotions++;
             _problem = string.Create(
                 CultureInfo.InvariantCulture,
                 $"The broker is far slower than its peers: exchanging {comparison.Bytes >> 10} KiB took at least "
                 + $"{comparison.Own.TotalMilliseconds:0} ms with it, and {comparison.Peers.TotalMilliseconds:0} ms "
-                + $"between two others. Until it recovers, it gives up every leadership that another broker can take. "
-                + $"Check its bandwidth, packet loss and CPU limits.");
-            LogSlow(logger, _problem);
+                + $"between two others. Check its bandwidth, packet loss and CPU limits.");
+            LogSlow(logger, Problem);
         }
     }
 
     private void Publish(ImmutableSortedSet<BrokerId> slowPeers)
     {
-        ImmutableSortedSet<BrokerId> slow = _assessment.IsSlow ? slowPeers.Add(mesh.Self.Broker) : slowPeers;
+        _isDemoted = _assessment.IsSlow && IsEnabled();
+        ImmutableSortedSet<BrokerId> slow = _isDemoted ? slowPeers.Add(mesh.Self.Broker) : slowPeers;
         if (!slow.SetEquals(_slow))
             Changed(_slow = slow);
-        _slowWindows = _assessment.IsSlow ? _slowWindows + 1 : 0;
+        _slowWindows = _isDemoted ? _slowWindows + 1 : 0;
+        if (_slowWindows == 1)
+            _demotions++;
         if (_slowWindows == WindowsToDropBacklog)
             mesh.DropBacklogs(2 * SpeedAssessment.Window);
     }
 
     [LoggerMessage(2385, LogLevel.Warning, "{Problem}")]
-    private static partial void LogSlow(ILogger logger, string problem);
+    private static partial void LogSlow(ILogger logger, string? problem);
 
     [LoggerMessage(2386, LogLevel.Information, "The broker is as fast as its peers, and may lead again.")]
     private static partial void LogRecovered(ILogger logger);

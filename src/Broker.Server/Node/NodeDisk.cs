@@ -1,5 +1,5 @@
 using Broker.Model;
-using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 
@@ -32,7 +32,7 @@ internal static class NodeDisk
         DiskMonitor disk,
         NodeParts parts,
         NodeReplicas replicas,
-        BrokerOptions options,
+        LiveOptions options,
         BrokerEnvironment environment,
         NodeWork work)
     {
@@ -40,7 +40,7 @@ internal static class NodeDisk
             parts.Peers.Mesh, () => parts.Log.Image, environment.Time, environment.Loggers.CreateLogger("Broker.Node"))
         {
             // Both defaults belong to the clusters that were created at the same feature level.
-            IsEnabled = () => options.DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
+            IsEnabled = () => options.At(parts.Log.Image).DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
             ClientBytes = () => replicas.Partitions.All().Sum(partition => partition.ClientBytes),
             Changed = slow =>
             {
@@ -51,7 +51,7 @@ internal static class NodeDisk
         parts.Health.Add("broker_slow", Severity.Warning, () => speed.Problem);
         parts.Metrics.Meter.Gauge(
             "broker.demoted", null, "1 while the network or CPU makes this broker too slow to lead.",
-            () => speed.Problem is null ? 0 : 1);
+            () => speed.IsDemoted ? 1 : 0);
         parts.Metrics.Meter.Counter("broker.demotions", "Times that this broker was demoted.", () => speed.Demotions);
         if (disk.IsEnabled)
             work.Add(speed.RunAsync);

@@ -39,6 +39,13 @@ public sealed class SpeedAssessmentTests
     }
 
     [Fact]
+    public void A_very_busy_broker_is_demoted_when_its_throughput_collapses()
+    {
+        Assert.Null(WindowsToChange(own: 1000, traffic: 1 << 30));
+        Assert.NotNull(WindowsToChange(own: 1000, windows: 15));
+    }
+
+    [Fact]
     public void A_demoted_broker_is_tested_with_its_former_load_until_it_or_its_peers_change()
     {
         WindowsToChange(own: 1000);

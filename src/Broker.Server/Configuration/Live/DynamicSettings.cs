@@ -33,6 +33,9 @@ public static class DynamicSettings
             Settings.RebuildReplicas,
             (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
             isOfCluster: true),
+        DynamicSetting.Of(Settings.DemotesSlowBroker, (options, value) =>
+            options with { DemotesSlowBroker = bool.TryParse(value, out bool isOn) ? isOn : null })
+            .From(FeatureLevel.SlowBrokers),
         .. BalancerSettings.Dynamic,
         .. BudgetSettings.Dynamic,
         .. BackupSettings.Dynamic,

@@ -70,6 +70,7 @@ public sealed class DynamicSettingsTests
             options.Moves, options.Scrub, options.Compaction, options.Leadership, options.Rebuilds, options.Balancer,
             options.RemoteLog, options.Offsets, options.Transactions, options.Groups.Share.MaxSessions,
             options.Backup, options.SchemaRegistry, string.Join(',', options.BudgetBytes!),
+            $"{options.DemotesSlowBroker}",
         ];
     }
 }

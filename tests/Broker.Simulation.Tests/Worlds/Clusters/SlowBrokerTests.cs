@@ -1,4 +1,6 @@
 using Broker.Model;
+using Broker.Protocol.Messages;
+using Broker.Simulation.Clients;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
 using Xunit;
@@ -51,6 +53,29 @@ public sealed class SlowBrokerTests
         world.Network.MendAll();
         Assert.True(world.RunUntil(TimeSpan.FromSeconds(60), () => LeaderOfLoad(world) == victim));
         Assert.Empty(Demoted(world));
+    });
+
+    [Fact]
+    public void Switching_demotion_off_returns_the_leadership_and_keeps_the_warning() => UnderLoad(1, (world, slow) =>
+    {
+        BrokerId victim = LeaderOfLoad(world);
+        slow.Apply(victim, SlowOutbound);
+        world.RunFor(TimeSpan.FromSeconds(25));
+        slow.End();
+        Assert.NotEqual(victim, LeaderOfLoad(world));
+
+        var request = new IncrementalAlterConfigsRequest();
+        request.Resources.Add(new()
+        {
+            ResourceType = 4,
+            ResourceName = "",
+            Configs = { new() { Name = "slow.broker.demotion.enable", Value = "false" } },
+        });
+        KafkaClient admin = world.Workload.Add("operator");
+        _ = admin.Begin(() => admin.TryAskAsync(world.MetadataLeader, request, 1));
+
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(60), () => LeaderOfLoad(world) == victim));
+        Assert.Equal([victim], Demoted(world));
     });
 
     [Theory]

@@ -76,6 +76,8 @@ internal sealed class QueueWorkload
             await RetryAsync(ReadResultsAsync);
         await RetryAsync(async () =>
         {
+            // The leader of an earlier verification may be a lagging follower by now.
+            _client.Forget(new(_deadLetters!.Value, 0));
             if (await new KeyedReader(_client, DeadLetters).ReadAsync(new(_deadLetters!.Value, 0)) is not { } read)
                 return false;
             Ledger.Drained(read.Records.Select(record => record.Key).ToHashSet());
