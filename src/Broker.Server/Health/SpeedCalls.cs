@@ -9,22 +9,23 @@ internal static class SpeedCalls
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = Define(
+    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = OnBulkLane<SpeedStatus, SpeedStatus>(new(
         PeerMethods.SpeedStatus,
         PeerCodec.Json(SpeedJson.Default.SpeedStatus),
-        PeerCodec.Json(SpeedJson.Default.SpeedStatus));
+        PeerCodec.Json(SpeedJson.Default.SpeedStatus)));
 
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Echo =
-        Define(PeerMethods.SpeedEcho, PeerCodec.Bytes, PeerCodec.Bytes);
+        OnBulkLane<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(
+            new(PeerMethods.SpeedEcho, PeerCodec.Bytes, PeerCodec.Bytes));
 
-    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = Define(
-        PeerMethods.SpeedWitness,
-        PeerCodec.Json(SpeedJson.Default.WitnessRequest),
-        PeerCodec.Json(SpeedJson.Default.WitnessResponse));
+    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = OnBulkLane(
+        new PeerCall<WitnessRequest, WitnessResponse>(
+            PeerMethods.SpeedWitness,
+            PeerCodec.Json(SpeedJson.Default.WitnessRequest),
+            PeerCodec.Json(SpeedJson.Default.WitnessResponse)));
 
-    private static PeerCall<TRequest, TResponse> Define<TRequest, TResponse>(
-        PeerMethod method, PeerCodec<TRequest> request, PeerCodec<TResponse> response) =>
-        new(method, request, response) { Path = PeerCallPath.Bulk, RequiredLevel = FeatureLevel.SlowBrokers };
+    private static PeerCall<TRequest, TResponse> OnBulkLane<TRequest, TResponse>(PeerCall<TRequest, TResponse> call) =>
+        call with { Path = PeerCallPath.Bulk, RequiredLevel = FeatureLevel.SlowBrokers };
 }
 
 /// <param name="IsSlow">The sender's verdict on itself.</param>
