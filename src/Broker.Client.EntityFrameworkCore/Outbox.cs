@@ -25,7 +25,7 @@ internal sealed class Outbox(
     public void Add<TKey, TValue>(DbContext context, ProducerRecord<TKey, TValue> record)
     {
         OutboxState outbox = Check(context, record);
-        byte[]? key = Serialize(record.Key, record.Topic);
+        byte[]? key = Serialize(record.Key, record.Topic, isKey: true);
         Store(outbox, context, record, key, record.AsTombstone ? null : Serialize(record.Value, record.Topic));
     }
 
@@ -127,7 +127,7 @@ internal sealed class Outbox(
         return BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData([.. prefix, .. key ?? []]));
     }
 
-    private byte[]? Serialize<T>(T? item, string topic)
+    private byte[]? Serialize<T>(T? item, string topic, bool isKey = false)
     {
         if (item is null)
             return null;
@@ -137,14 +137,14 @@ internal sealed class Outbox(
         if (serde is IAsyncSerde<T>)
             throw new InvalidOperationException($"the serde for {typeof(T).Name} is asynchronous; call AddAsync");
         ArrayBufferWriter<byte> bytes = new();
-        serde.Serialize(item, bytes);
+        (isKey ? Serdes.ForKeys(serde) : serde).Serialize(item, bytes);
         return bytes.WrittenSpan.ToArray();
     }
 
     private async ValueTask<byte[]?> SerializeAsync<T>(T? item, SerdeContext field, CancellationToken token)
     {
         if (item is null || BrokerBuilder.SerdeOf<T>(serdes) is not IAsyncSerde<T> serde || serde.IsNull(item))
-            return Serialize(item, field.Topic);
+            return Serialize(item, field.Topic, field.IsKey);
         ArrayBufferWriter<byte> bytes = new();
         await serde.SerializeAsync(item, bytes, field, token).ConfigureAwait(false);
         return bytes.WrittenSpan.ToArray();

@@ -7,8 +7,9 @@ namespace Broker.Client.Hosting;
 public sealed record CircuitBreakerOptions
 {
     /// <summary>
-    /// The consecutive failed calls that open the circuit. Unless it is 1, they must involve at least two records. At
-    /// least 1; default 5.
+    /// The consecutive failed calls that open the circuit. Unless it is 1, they must involve at least two records. A
+    /// record also opens it before it is dead-lettered, if no call has succeeded since it first failed. At least 1;
+    /// default 5.
     /// </summary>
     public int FailureThreshold { get; init; } = 5;
 

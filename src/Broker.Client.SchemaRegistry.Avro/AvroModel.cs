@@ -20,7 +20,7 @@ internal class AvroModel
         [Schema.Type.String] = typeof(string),
     };
 
-    public virtual DefaultWriter WriterFor(Schema schema) => new(schema);
+    public virtual DefaultWriter WriterFor(Schema schema, bool isKey) => new(schema);
 
     public virtual object NewRecord(RecordSchema schema) => new GenericRecord(schema);
 

@@ -32,12 +32,12 @@ internal sealed class AvroSerde<T>(
         LocalSchema local = _local.GetValue(own, Describe);
 
         // Before the registry is called, so that an invalid value registers nothing.
-        ReadOnlyMemory<byte> payload = Encode(value, own, model);
+        ReadOnlyMemory<byte> payload = Encode(value, own, model, context.IsKey);
         var target = await _schemas.ForWritingAsync(context, local, token).ConfigureAwait(false);
         if (target.Parsed is { } latest && !latest.IsSameAs(local))
         {
             object? converted = AvroReader.Read(payload.Span, own, latest.Schema, AvroModel.Generic);
-            payload = Encode(converted, latest.Schema, AvroModel.Generic);
+            payload = Encode(converted, latest.Schema, AvroModel.Generic, context.IsKey);
         }
 
         SchemaIdPrefix.Write(target.Id, output);
@@ -59,13 +59,13 @@ internal sealed class AvroSerde<T>(
     // Apache.Avro prints a primitive as an object, and Confluent's serializers register its bare name.
     private static string TextOf(Schema schema) => schema is PrimitiveSchema ? $"\"{schema.Name}\"" : schema.ToString();
 
-    private static ReadOnlyMemory<byte> Encode(object? value, Schema schema, AvroModel model)
+    private static ReadOnlyMemory<byte> Encode(object? value, Schema schema, AvroModel model, bool isKey)
     {
         // Confluent's serializers write a whole key or value of type bytes without its length.
         if (schema.Tag == Schema.Type.Bytes)
             return (byte[])value!;
         MemoryStream stream = new();
-        model.WriterFor(schema).Write(schema, value, new BinaryEncoder(stream));
+        model.WriterFor(schema, isKey).Write(schema, value, new BinaryEncoder(stream));
         return stream.GetBuffer().AsMemory(0, (int)stream.Length);
     }
 

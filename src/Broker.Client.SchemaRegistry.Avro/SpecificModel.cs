@@ -12,8 +12,9 @@ internal sealed class SpecificModel(Schema root, Type rootType) : AvroModel
 {
     private readonly ConcurrentDictionary<Schema, Type> _classes = new(ReferenceEqualityComparer.Instance);
     private readonly WholeRecordWriter _writer = new(root);
+    private readonly SpecificDefaultWriter _keyWriter = new(root);
 
-    public override DefaultWriter WriterFor(Schema schema) => _writer;
+    public override DefaultWriter WriterFor(Schema schema, bool isKey) => isKey ? _keyWriter : _writer;
 
     public override object NewRecord(RecordSchema schema) => New(schema);
 

@@ -29,6 +29,7 @@ internal sealed class WholeRecordWriter(Schema root) : SpecificDefaultWriter(roo
         IEnumerable<string> added =
             from property in key.Class.GetProperties()
             where property.CanWrite && property.DeclaringType!.IsSubclassOf(SchemaOwner(key.Class))
+                && !property.DeclaringType.Assembly.IsDynamic && !property.PropertyType.IsAssignableTo(typeof(Delegate))
             select property.Name;
         return fields.Concat(added).FirstOrDefault(name => !write.Schema.Contains(name));
     }

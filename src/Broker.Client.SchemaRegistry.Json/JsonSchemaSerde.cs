@@ -19,7 +19,7 @@ internal sealed class JsonSchemaSerde<T>(
         T value, IBufferWriter<byte> output, SerdeContext context, CancellationToken token)
     {
         ArrayBufferWriter<byte> payload = new();
-        _json.Serialize(value, payload);
+        (context.IsKey ? Serdes.ForKeys(_json) : _json).Serialize(value, payload);
         var target = await _schemas.ForWritingAsync(context, _local, token).ConfigureAwait(false);
         if (target.Parsed!.Validate(payload.WrittenSpan) is { } error)
             throw new InvalidDataException($"the {value?.GetType().Name} does not match schema {target.Id}: {error}");

@@ -41,7 +41,7 @@ public sealed class HandlerOutageTests
     {
         await using Scenario test = await CreateAsync();
         Workload work = await WorkAsync(test, kind, 20);
-        HandlerOptions options = new() { CircuitBreaker = Breaker with { FailureThreshold = 1 } };
+        HandlerOptions options = new() { CircuitBreaker = Breaker };
         IHost host = await work.StartAsync(options);
         await Until(() => _failures > 20 * options.MaxAttempts);
         await host.StopAsync(Token);
@@ -56,9 +56,9 @@ public sealed class HandlerOutageTests
     }
 
     [Theory]
-    [InlineData(HandlerKind.Record, 8, 12, int.MaxValue)]
-    [InlineData(HandlerKind.Routed, 8, 12, int.MaxValue)]
-    [InlineData(HandlerKind.Batch, 1, 12, int.MaxValue)]
+    [InlineData(HandlerKind.Record, 8, 12, 2)]
+    [InlineData(HandlerKind.Routed, 8, 12, 2)]
+    [InlineData(HandlerKind.Batch, 1, 12, 2)]
     [InlineData(HandlerKind.Batch, 4, 12, 2)]
     [InlineData(HandlerKind.Record, 4, 4, 2)]
     [InlineData(HandlerKind.Queue, 4, 4, 2)]
@@ -76,6 +76,20 @@ public sealed class HandlerOutageTests
         Assert.Equal(poison, (await test.DeadLettersAsync()).Count);
     }
 
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_single_record_opens_the_circuit_before_it_is_dead_lettered(HandlerKind kind)
+    {
+        await using Scenario test = await CreateAsync();
+        Workload work = await WorkAsync(test, kind, 1);
+        await work.StartAsync(new() { CircuitBreaker = Breaker });
+        await Until(() => _failures > 20);
+        _firstGood = 0;
+
+        await work.UntilFinished(1);
+        Assert.Equal([0], _handled.Keys);
+    }
+
     [Fact]
     public async Task A_queue_probes_with_new_jobs_while_it_holds_failed_ones()
     {
@@ -84,7 +98,7 @@ public sealed class HandlerOutageTests
         _firstGood = 4;
         await work.StartAsync(new() { MaxConcurrency = 1, CircuitBreaker = Breaker with { FailureThreshold = 1 } });
 
-        await work.UntilFinished(5);
+        await Until(() => !_handled.IsEmpty);
         Assert.Equal([4], _handled.Keys);
     }
 

@@ -54,16 +54,17 @@ public sealed class MessageTypesTests
         await SendAsync(Of(new Box<Refund>(new(2))).WithMessageType());
         await SendAsync(Of(new Box<Order>(new(3))).WithMessageType());
         await SendAsync(Bare(Of(new Box<Order>(new(3))), "Box`1"));
+        await SendAsync(Of(new Box<object>(new Order(3))).WithMessageType());
         await SendAsync(Of(new Order(4)).WithMessageType("order.v2"));
 
         await test.StartHostAsync(builder);
-        await test.UntilCommitted(6);
+        await test.UntilCommitted(7);
 
         (string refund, string order) = ($"{new Box<Refund>(new(2))}", $"{new Box<Order>(new(3))}");
         string[] expected =
-            handlesAll ? [$"{new Rush(1, 2)}", refund, refund, order] : [$"{new Order(1)}", order, order];
+            handlesAll ? [$"{new Rush(1, 2)}", refund, refund, order] : [$"{new Order(1)}", order, order, order];
         Assert.Equal(expected, handled);
-        Assert.Equal(handlesAll ? 1 : 0, (await test.DeadLettersAsync()).Count);
+        Assert.Equal(handlesAll ? 2 : 0, (await test.DeadLettersAsync()).Count);
         Assert.Equal(handlesAll ? 0 : 1, log.Containing("skipping type 'Box`1(Refund)'").Length);
         Assert.Equal(handlesAll ? 0 : 2, skipped.Count(type => type is "Box`1(Refund)"));
 

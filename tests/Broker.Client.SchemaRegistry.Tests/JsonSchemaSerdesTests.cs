@@ -61,8 +61,9 @@ public sealed class JsonSchemaSerdesTests : SerdeTest
         byte[] sent = await WriteAsync(JsonSchemaSerdes.For<Order>(Registry, open), rush);
 
         Assert.Equal(rush, await ReadAsync(JsonSchemaSerdes.For<Rush>(Registry), sent));
-        await Assert.ThrowsAsync<InvalidDataException>(
-            () => WriteAsync(JsonSchemaSerdes.For<Order>(Registry), rush, isKey: true));
+        var closed = JsonSchemaSerdes.For<Order>(Registry, options: new() { Subject = "closed" });
+        await Assert.ThrowsAsync<InvalidDataException>(() => WriteAsync(closed, rush));
+        Assert.Equal(await WriteAsync(closed, new Order("a", 1)), await WriteAsync(closed, rush, isKey: true));
     }
 
     private record Order(string Id, int Count);

@@ -82,9 +82,14 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
         lock (_lock)
         {
             _failed.Remove(record);
+            long earlierSuccess = _lastSuccess;
             (_streak, _lastSuccess) = (default, Math.Max(_lastSuccess, call.Number));
             if (!IsOpen || call.Number <= _lastBeforeChange)
                 return;
+
+            // The dependency may fail again at once, so this success costs the held records only one of their probes.
+            foreach (var (id, held) in _failed.Where(each => each.Value.LastBeforeFailure >= earlierSuccess).ToArray())
+                _failed[id] = new(_admitted, held.Probes + 1);
             (_cause, _lastBeforeChange, _probe) = (null, _admitted, 0);
             _timer?.Dispose();
             _waiters.ForEach(waiter => waiter.SetResult(new(++_admitted, IsProbe: false)));
@@ -95,7 +100,8 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
     }
 
     /// <summary>Returns true if the failure is part of an outage, and must not count against the record.</summary>
-    public bool Failed(CallPermit call, RecordId record, Exception error)
+    /// <param name="isAtLimit">The record is about to be dead-lettered, so it gets its probes first.</param>
+    public bool Failed(CallPermit call, RecordId record, Exception error, bool isAtLimit = false)
     {
         lock (_lock)
         {
@@ -114,7 +120,7 @@ internal sealed class CircuitBreaker(CircuitBreakerOptions options, string group
             if (isPoison || _lastSuccess > history.LastBeforeFailure)
                 return false;
             _streak = _streak.With(record);
-            if (!_streak.Reaches(options.FailureThreshold))
+            if (!isAtLimit && !_streak.Reaches(options.FailureThreshold))
                 return false;
             (_cause, _lastBeforeChange) = (error, _admitted);
             Pause(options.BreakDuration);

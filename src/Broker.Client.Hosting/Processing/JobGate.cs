@@ -9,6 +9,7 @@ namespace Broker.Client.Hosting.Processing;
 internal sealed class JobGate(CircuitBreaker breaker, int maxConcurrency, TimeProvider clock)
 {
     private const int MaxExtraDetached = 256;
+    private const int KafkaDeliveryLimit = 5;
 
     /// <summary>A job then returns to its queue, because another instance may be able to process it.</summary>
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(30);
@@ -69,6 +70,14 @@ internal sealed class JobGate(CircuitBreaker breaker, int maxConcurrency, TimePr
             return permit;
         Exit(permit);
         return null;
+    }
+
+    /// <summary>Returns true if the job must wait for the circuit instead of being released.</summary>
+    public bool Failed(CallPermit permit, RecordId id, RecordLock job, Exception error)
+    {
+        // One delivery early, because the last one runs alone, so that no other job could be a probe.
+        int limit = job.Partition.State.DeliveryLimit is > 0 and var known ? known : KafkaDeliveryLimit;
+        return breaker.Failed(permit, id, error, isAtLimit: job.DeliveryCount >= limit - 1);
     }
 
     public void Exit(CallPermit permit)

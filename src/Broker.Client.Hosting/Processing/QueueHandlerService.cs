@@ -261,7 +261,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             if (!isOutage && !token.IsCancellationRequested)
             {
                 _recent.Add(IdOf(record), error);
-                bool isExcused = retries && _gate?.Breaker.Failed(permit, IdOf(record), error) == true;
+                bool isExcused = retries
+                    && _gate?.Failed(permit, IdOf(record), (RecordLock)record.Lock, error) == true;
                 if (isExcused && !record.Lock.IsAcknowledged)
                     return (error, true);
             }
@@ -277,7 +278,11 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 return (error, false);
             record.Lock.SetError($"{error.GetType().FullName}: {error.Message}");
         }
-        else if (record.Lock is not RecordLock { Type: AckType.Release or AckType.Reject })
+        else if (record.Lock is RecordLock { Type: AckType.Release } released)
+        {
+            _recent.Add(IdOf(record), new InvalidOperationException(released.Error ?? "the handler released its job"));
+        }
+        else if (record.Lock is not RecordLock { Type: AckType.Reject })
         {
             _recent.Add(IdOf(record), null);
             if (!record.Record.IsTombstone)

@@ -45,7 +45,7 @@ internal sealed class RecordProcessor(
         try
         {
             int attempt = 0, outages = 0;
-            while (await AttemptAsync(batch, permit).ConfigureAwait(false) is { } failure)
+            while (await AttemptAsync(batch, permit, attempt + 1).ConfigureAwait(false) is { } failure)
             {
                 CancellationToken token = record.Window.Closed;
                 token.ThrowIfCancellationRequested();
@@ -124,7 +124,7 @@ internal sealed class RecordProcessor(
             ? new(QueueHeaders.DeadLetterOriginalPrefix + header.Key, header.Value)
             : header;
 
-    private async Task<Failure?> AttemptAsync(PendingRecord[] batch, CallPermit permit)
+    private async Task<Failure?> AttemptAsync(PendingRecord[] batch, CallPermit permit, int attempt)
     {
         PendingRecord record = batch[0];
 
@@ -150,12 +150,12 @@ internal sealed class RecordProcessor(
         HandlerTelemetry.Duration.Record(
             clock.GetElapsedTime(started).TotalSeconds, HandlerTelemetry.Tags(Group, record, failure?.Error));
         if (handle != RoutedBinding.Skip && !record.Window.Closed.IsCancellationRequested)
-            failure = Report(batch, permit, failure);
+            failure = Report(batch, permit, attempt, failure);
         Breaker?.Return(permit);
         return failure;
     }
 
-    private Failure? Report(PendingRecord[] batch, CallPermit permit, Failure? failure)
+    private Failure? Report(PendingRecord[] batch, CallPermit permit, int attempt, Failure? failure)
     {
         PendingRecord record = batch[0];
         if (SerdeUnavailableException.IsCauseOf(failure?.Error))
@@ -165,7 +165,8 @@ internal sealed class RecordProcessor(
         // Many handlers ignore tombstones, so those do not show that an outage has ended.
         if (failure is null && Array.Exists(batch, each => !each.Raw.IsTombstone))
             Breaker?.Succeeded(permit, record.Id);
-        return failure is { IsRetriable: true } && Breaker?.Failed(permit, record.Id, failure.Error) == true
+        bool isAtLimit = batch.Length == 1 && attempt >= options.MaxAttempts && options.DeadLetterTopic is not null;
+        return failure is { IsRetriable: true } && Breaker?.Failed(permit, record.Id, failure.Error, isAtLimit) == true
             ? failure with { IsExcused = true }
             : failure;
     }

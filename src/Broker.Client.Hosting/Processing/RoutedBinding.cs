@@ -41,13 +41,21 @@ internal sealed class RoutedBinding(string header, Dictionary<string, IHandlerBi
         return new(Skip);
     }
 
+    /// <summary>Whether a type argument, as in <c>Envelope&lt;JsonElement&gt;</c>, stands for any class.</summary>
+    private static bool IsUntyped(string name) => name.Split('(', ',', ')').Skip(1)
+        .Any(argument => argument is "Object" or "JsonElement" or "JsonNode" or "JsonObject" or "JsonDocument");
+
     /// <summary>The routes that may take a record, the most specific first.</summary>
     private string[] NamesOf(ConsumedRecord<byte[], byte[]> raw)
     {
         string type = Encoding.UTF8.GetString(raw.Headers.LastOrDefault(each => each.Key == header).Value
             ?? throw new FormatException($"the record has no header '{header}'; send it with WithMessageType"));
         if (MessageClasses.Read(raw.Headers) is [var own, .. var bases] && MessageClasses.WithoutArguments(own) == type)
-            return [own, type, .. bases];
+        {
+            if (routes.ContainsKey(own) || !IsUntyped(own))
+                return [own, type, .. ByClassName[type].Where(IsUntyped), .. bases];
+        }
+
         if (routes.ContainsKey(type))
             return [type];
         return ByClassName[type].Count() <= 1 ? [type, .. ByClassName[type]] : throw new FormatException(

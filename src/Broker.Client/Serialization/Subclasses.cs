@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
 using MessagePack;
@@ -24,10 +23,17 @@ internal sealed class Subclasses(Func<MemberInfo, bool> isSerialized)
         (IsPublic(member) || member.IsDefined(typeof(KeyAttribute)) || member.IsDefined(typeof(DataMemberAttribute)))
         && !member.IsDefined(typeof(IgnoreMemberAttribute)) && !member.IsDefined(typeof(IgnoreDataMemberAttribute)));
 
-    /// <summary>Native AOT may have removed the evidence, so there every subclass counts as adding data.</summary>
+    /// <summary>Under Native AOT, it sees only the members whose reflection metadata was kept.</summary>
     public bool AddsData(Type declared, Type actual) => declared != actual
-        && (!RuntimeFeature.IsDynamicCodeSupported
-            || _known.GetOrAdd((declared, actual), static (key, self) => self.Inspect(key.Declared, key.Actual), this));
+        && _known.GetOrAdd((declared, actual), static (key, self) => self.Inspect(key.Declared, key.Actual), this);
+
+    /// <summary>False for a delegate, and for a get-only property without a field of its name.</summary>
+    private static bool HoldsData(MemberInfo member, FieldInfo[] fields) => member switch
+    {
+        PropertyInfo property => !property.PropertyType.IsAssignableTo(typeof(Delegate)) && fields.Any(
+            each => property.CanWrite || each.Name.Contains(property.Name, StringComparison.OrdinalIgnoreCase)),
+        _ => !((FieldInfo)member).FieldType.IsAssignableTo(typeof(Delegate)),
+    };
 
     private static bool IsPublic(MemberInfo member) =>
         member is FieldInfo { IsPublic: true } or PropertyInfo { GetMethod.IsPublic: true };
@@ -36,6 +42,9 @@ internal sealed class Subclasses(Func<MemberInfo, bool> isSerialized)
     [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed holds no data.")]
     private bool Inspect(Type declared, Type actual)
     {
+        // A mock or proxy of an interface, whose base class belongs to its library.
+        if (actual.Assembly.IsDynamic && !declared.IsAssignableFrom(actual.BaseType))
+            return false;
         Type[] contracts = declared.IsInterface ? [declared, .. declared.GetInterfaces()] : [declared];
         HashSet<string> written = [.. contracts.SelectMany(type => type.GetProperties()).Select(each => each.Name)];
         List<MemberInfo> added = [];
@@ -46,7 +55,7 @@ internal sealed class Subclasses(Func<MemberInfo, bool> isSerialized)
                 added.AddRange([.. type.GetFields(Own), .. type.GetProperties(Own)]);
         }
 
-        return added.Exists(member => member is FieldInfo)
-            && added.Exists(member => isSerialized(member) && !written.Contains(member.Name));
+        FieldInfo[] fields = [.. added.OfType<FieldInfo>()];
+        return added.Exists(each => isSerialized(each) && !written.Contains(each.Name) && HoldsData(each, fields));
     }
 }

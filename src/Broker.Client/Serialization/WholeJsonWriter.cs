@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -18,6 +19,10 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _scratch;
 
+    // The first unlisted subclass of the current pass.
+    [ThreadStatic]
+    private static (Type Declared, Type Actual)? _found;
+
     private readonly Subclasses _subclasses = Subclasses.ForJson();
 
     // A lost update only makes a later write find its subclass again.
@@ -28,17 +33,15 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
     public void Write(T value, IBufferWriter<byte> output)
     {
         Contract contract = _contract ??= IsExtensible() ? Extend([]) : new(null, []);
+        JsonElement? earlier = null;
         while (contract.Checked is { } type)
         {
             try
             {
-                WriteAtomically(value, type, output);
-                return;
-            }
-            catch (NewSubclassException found)
-            {
+                if (WriteAtomically(value, type, output, ref earlier) is not { } found)
+                    return;
                 RequireSubclass(Options.GetTypeInfo(found.Declared), found.Actual);
-                _contract = contract = Extend([.. contract.Listed, (found.Declared, found.Actual)]);
+                _contract = contract = Extend([.. contract.Listed, found]);
             }
             catch (InvalidOperationException) when (contract.Listed.Count == 0 && Reachable().Any(MayLackMetadata))
             {
@@ -51,6 +54,12 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
         WriteCheckingRoot(value, output);
     }
 
+    public void WriteDeclared(T value, IBufferWriter<byte> output)
+    {
+        using Utf8JsonWriter writer = WriterFor(output);
+        JsonSerializer.Serialize(writer, value, declared);
+    }
+
     private static bool IsOpen(JsonTypeInfo type) =>
         type is { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null };
 
@@ -61,24 +70,71 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
     private static IEnumerable<string> NamesIn(JsonTypeInfo type) =>
         type.Properties.Where(member => member.Get is not null).Select(member => member.Name);
 
+    private bool AddsData(Type parent, Type actual) => _subclasses.AddsData(parent, actual)
+        || (!RuntimeFeature.IsDynamicCodeSupported && parent != actual && Options.TryGetTypeInfo(actual, out var own)
+            && NamesIn(own).Except(NamesIn(Options.GetTypeInfo(parent))).Any());
+
+    /// <summary>Removes delegates, and the members that a generated proxy adds to its class.</summary>
+    private void KeepOnlyData(JsonTypeInfo type)
+    {
+        string[] own = [.. NamesIn(type.Type.Assembly.IsDynamic ? Options.GetTypeInfo(type.Type.BaseType!) : type)];
+        foreach (JsonPropertyInfo member in type.Properties)
+        {
+            if (member.PropertyType.IsAssignableTo(typeof(Delegate)) || !own.Contains(member.Name))
+                member.Get = null;
+        }
+    }
+
     private Utf8JsonWriter WriterFor(IBufferWriter<byte> output) =>
         new(output, new() { Encoder = Options.Encoder, Indented = Options.WriteIndented });
 
-    private void WriteAtomically(T value, JsonTypeInfo<T> type, IBufferWriter<byte> output)
+    /// <summary>Writes the value, or else returns a subclass that the contract lacks.</summary>
+    /// <param name="earlier">The JSON of the previous pass over this value.</param>
+    private (Type Declared, Type Actual)? WriteAtomically(
+        T value, JsonTypeInfo<T> type, IBufferWriter<byte> output, ref JsonElement? earlier)
     {
         ArrayBufferWriter<byte> scratch = _scratch ?? new();
-        _scratch = null;
+        var outer = _found;
+        (_scratch, _found) = (null, null);
         scratch.ResetWrittenCount();
-        using (Utf8JsonWriter writer = WriterFor(scratch))
-            JsonSerializer.Serialize(writer, value, type);
-        output.Write(scratch.WrittenSpan);
-        _scratch = scratch.Capacity <= MaxKeptScratch ? scratch : null;
+        try
+        {
+            using (Utf8JsonWriter writer = WriterFor(scratch))
+                JsonSerializer.Serialize(writer, value, type);
+            if (earlier is { } before && HasLostItems(before, Parse()))
+            {
+                throw new NotSupportedException(
+                    $"a {typeof(T).Name} would lose data, because it has a subclass and a sequence that can be "
+                    + "enumerated only once; copy the sequence to a list");
+            }
+
+            if (_found is null)
+                output.Write(scratch.WrittenSpan);
+            else
+                earlier = Parse();
+            return _found;
+        }
+        finally
+        {
+            (_scratch, _found) = (scratch.Capacity <= MaxKeptScratch ? scratch : null, outer);
+        }
+
+        JsonElement Parse() => JsonElement.Parse(scratch.WrittenSpan, new() { MaxDepth = Options.MaxDepth });
     }
+
+    private static bool HasLostItems(JsonElement before, JsonElement now) => (before.ValueKind, now.ValueKind) switch
+    {
+        (JsonValueKind.Array, JsonValueKind.Array) => now.GetArrayLength() < before.GetArrayLength()
+            || before.EnumerateArray().Zip(now.EnumerateArray(), HasLostItems).Contains(true),
+        (JsonValueKind.Object, JsonValueKind.Object) => before.EnumerateObject()
+            .Any(member => now.TryGetProperty(member.Name, out JsonElement same) && HasLostItems(member.Value, same)),
+        _ => false,
+    };
 
     private void WriteCheckingRoot(T value, IBufferWriter<byte> output)
     {
         using Utf8JsonWriter writer = WriterFor(output);
-        if (IsOpen(declared) && value is not null && _subclasses.AddsData(typeof(T), value.GetType()))
+        if (IsOpen(declared) && value is not null && AddsData(typeof(T), value.GetType()))
             JsonSerializer.Serialize(writer, value, RequireSubclass(declared, value.GetType()));
         else
             JsonSerializer.Serialize(writer, value, declared);
@@ -121,11 +177,16 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
     {
         JsonSerializerOptions options =
             new(Options) { TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(Modify) };
+
+        // A subclass may add a reference back to its owner, which is already being written.
+        options.ReferenceHandler ??= listed.Count > 0 ? ReferenceHandler.IgnoreCycles : null;
         options.MakeReadOnly();
         return new((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), listed);
 
         void Modify(JsonTypeInfo type)
         {
+            if (listed.Any(each => each.Actual == type.Type))
+                KeepOnlyData(type);
             if (!IsOpen(type))
                 return;
             foreach ((_, Type actual) in listed.Where(each => each.Declared == type.Type))
@@ -137,20 +198,13 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
 
             type.OnSerializing += value =>
             {
-                if (_subclasses.AddsData(type.Type, value.GetType()) && !listed.Contains((type.Type, value.GetType())))
-                    throw new NewSubclassException(type.Type, value.GetType());
+                if (AddsData(type.Type, value.GetType()) && !listed.Contains((type.Type, value.GetType())))
+                    _found ??= (type.Type, value.GetType());
             };
         }
     }
 
-    /// <param name="Checked">Throws for a subclass that is not listed. Null if only the root is checked.</param>
+    /// <param name="Checked">Reports a subclass that is not listed. Null if only the root is checked.</param>
     /// <param name="Listed">The subclasses found so far. Never changed.</param>
     private sealed record Contract(JsonTypeInfo<T>? Checked, HashSet<(Type Declared, Type Actual)> Listed);
-
-    private sealed class NewSubclassException(Type declared, Type actual) : Exception
-    {
-        public Type Declared => declared;
-
-        public Type Actual => actual;
-    }
 }

@@ -16,6 +16,7 @@ internal sealed class TypedProducer<TKey, TValue>(
     private static ArrayBufferWriter<byte>? _scratch;
 
     private readonly bool _isAsync = keySerde is IAsyncSerde<TKey> || valueSerde is IAsyncSerde<TValue>;
+    private readonly ISerde<TKey> _keys = Serdes.ForKeys(keySerde);
     private int[]? _spareLinks;
 
     public Task<RecordPosition> SendAsync(string topic, TKey? key, TValue? value, CancellationToken token = default) =>
@@ -140,7 +141,7 @@ internal sealed class TypedProducer<TKey, TValue>(
     {
         ArgumentNullException.ThrowIfNull(record.Topic);
         SerdeContext context = new(record.Topic, IsKey: true) { Headers = record.Headers ?? [] };
-        ValueTask<ReadOnlyMemory<byte>?> key = SerializeAsync(keySerde, record.Key, scratch, context, token);
+        ValueTask<ReadOnlyMemory<byte>?> key = SerializeAsync(_keys, record.Key, scratch, context, token);
         bool isKeyDone = key.IsCompletedSuccessfully;
         ValueTask<ReadOnlyMemory<byte>?> value = record.AsTombstone
             ? default
@@ -191,7 +192,7 @@ internal sealed class TypedProducer<TKey, TValue>(
         else
         {
             fields = new(
-                Serialize(keySerde, record.Key, scratch, record.Topic, "key"),
+                Serialize(_keys, record.Key, scratch, record.Topic, "key"),
                 record.AsTombstone ? null : Serialize(valueSerde, record.Value, scratch, record.Topic, "value"));
         }
 

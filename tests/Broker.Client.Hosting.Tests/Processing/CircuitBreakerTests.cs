@@ -31,6 +31,9 @@ public sealed class CircuitBreakerTests
         Assert.True(breaker.Failed(hung, Id(0), Down));
         Assert.False(breaker.IsOpen);
 
+        // The dependency fails again after that one success.
+        Assert.True(breaker.Failed(await breaker.EnterAsync(Id(1), Never), Id(1), Down, isAtLimit: true));
+
         async Task<CallPermit> ProbeAfterAsync(int seconds)
         {
             clock.Advance((seconds - 0.1) * Second);

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Reflection;
+using System.Reflection.Emit;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -51,6 +53,8 @@ public sealed partial class SubclassesTests
         AssertRefused(Serdes.Json(WriteOnly.Default.Order), Urgent);
         AssertRefused(Serdes.Json<Order>(closed), Urgent);
         AssertRefused(Serdes.Json<IHidden>(), new Gift(1, "x"));
+        Queue<Order> once = new([Urgent]);
+        AssertRefused(Serdes.Json<IEnumerable<Order>>(), once.ToArray().Where(each => once.TryDequeue(out _)));
     }
 
     [Fact]
@@ -72,6 +76,42 @@ public sealed partial class SubclassesTests
             Bytes(Serdes.MessagePack<T>(options), value));
     }
 
+    [Fact]
+    public void Keys_have_the_bytes_of_their_declared_type() => Assert.All(
+        [
+            Serdes.Json<Order>(), Serdes.StrictJson(OrderJson.Default.Order),
+            Serdes.MessagePack<Order>(ContractlessStandardResolver.Options),
+        ],
+        serde => Assert.Equal(Bytes(serde, new(1)), Bytes(Serdes.ForKeys(serde), new Gift(1, "x"))));
+
+    [Fact]
+    public void Members_that_hold_no_data_are_not_sent_and_fail_no_send()
+    {
+        var json = Serdes.StrictJson<Entity>(new JsonSerializerOptions { IncludeFields = true });
+        var packed = Serdes.MessagePack<Entity>(ContractlessStandardResolver.Options);
+        foreach (Entity value in (Entity[])[new Computed(), ProxyOf<Entity>(typeof(Entity))])
+        {
+            Assert.Equal("{'Id':0}", Json(json, value));
+            Assert.Equal(Bytes(packed, new()), Bytes(packed, value));
+        }
+
+        Cycle cycle = new();
+        cycle.Owner = cycle;
+        Assert.Equal("{'Owner':null,'Id':0}", Json(json, cycle));
+        Assert.Equal("{'Owner':null,'Id':0}", Json(json, ProxyOf<Entity>(typeof(Linked))));
+        Assert.Equal("{}", Json(Serdes.Json<IEvent>(), ProxyOf<IEvent>(typeof(Entity), typeof(IEvent))));
+        Assert.Equal("[1]", Json(Serdes.Json<IEnumerable<int>>(), [1]));
+    }
+
+    /// <summary>A generated class with a member of its own, as a proxy or a mock has.</summary>
+    private static T ProxyOf<T>(Type parent, params Type[] interfaces)
+    {
+        TypeBuilder proxy = AssemblyBuilder.DefineDynamicAssembly(new("Proxies"), AssemblyBuilderAccess.Run)
+            .DefineDynamicModule("Proxies").DefineType("Proxy", TypeAttributes.Public, parent, interfaces);
+        proxy.DefineField("LazyLoader", typeof(object), FieldAttributes.Public);
+        return (T)Activator.CreateInstance(proxy.CreateType())!;
+    }
+
     private static void AssertRefused<T>(ISerde<T> serde, T value) => Assert.Contains(
         "would lose data", Assert.ThrowsAny<Exception>(() => Bytes(serde, value)).ToString(), StringComparison.Ordinal);
 
@@ -84,6 +124,27 @@ public sealed partial class SubclassesTests
         serde.Serialize(value, output);
         return output.WrittenSpan.ToArray();
     }
+
+    public class Entity
+    {
+        public int Id { get; set; }
+    }
+
+    public sealed class Computed : Entity
+    {
+        public int Next => Id + 1;
+
+        public Action Changed { get; set; } = () => { };
+    }
+
+    public class Linked : Entity
+    {
+        public Entity? Owner { get; set; }
+
+        public Action Changed { get; set; } = () => { };
+    }
+
+    public sealed class Cycle : Linked;
 
     public record Order(int Id) : IEvent;
 
