@@ -41,7 +41,12 @@ public static class BrokerClusterExtensions
         string servers = string.Join(',', brokers.Select(broker => $"{BrokerResource.Host}:{broker.Ports.Kafka}"));
         IResourceBuilder<BrokerClusterResource> cluster = builder
             .AddResource(new BrokerClusterResource(name, brokers, ReferenceExpression.Create($"{servers}")))
-            .WithInitialState(new() { ResourceType = "Broker", State = KnownResourceStates.Starting, Properties = [] })
+            .WithInitialState(new()
+            {
+                ResourceType = "Broker",
+                State = KnownResourceStates.Starting,
+                Properties = [new(CustomResourceKnownProperties.Source, servers)],
+            })
             .OnInitializeResource(async (resource, start, token) =>
             {
                 CancellationToken stopping = start.Services

@@ -28,6 +28,8 @@ internal static class BrokerLaunch
             .WithListener("amqp", "amqp", broker.Ports.Amqp)
             .WithListener("schema-registry", "http", broker.Ports.SchemaRegistry)
             .WithUrlForEndpoint("http", url => url.DisplayText = "Console")
+            .WithUrlForEndpoint("amqp", url => url.DisplayLocation = UrlDisplayLocation.DetailsOnly)
+            .WithUrlForEndpoint("schema-registry", url => url.DisplayLocation = UrlDisplayLocation.DetailsOnly)
             .WithHttpHealthCheck("/health/ready", endpointName: "http")
             .WithOtlpExporter()
             .WithEnvironment(context =>
@@ -41,7 +43,8 @@ internal static class BrokerLaunch
             })
             .WithCommand(BrokerResource.KillCommand, "Kill", BrokerProcess.KillAsync, new CommandOptions
             {
-                Description = "End the process without a controlled shutdown. Start brings it back with its data.",
+                // The button's only label.
+                Description = "Kill the process without a controlled shutdown. Start brings it back with its data.",
                 IconName = "Flash",
                 IsHighlighted = true,
                 UpdateState = context => context.ResourceSnapshot.State?.Text == KnownResourceStates.Running

@@ -43,9 +43,17 @@ internal sealed partial class ClusterMonitor(
             LogStopped(log, broker.Name);
 
         string state = await NextStateAsync(token);
+        if (state == Unavailable)
+            LogUnavailable(log, _ready.Count, cluster.Brokers.Count);
+        else
+            LogReady(log, _ready.Count, cluster.Brokers.Count);
+        string? style = state == Unavailable ? KnownResourceStateStyles.Error
+            : _hasStarted && _ready.Count < cluster.Brokers.Count ? KnownResourceStateStyles.Warn
+            : null;
         await notifications.PublishUpdateAsync(cluster, last => last with
         {
-            State = new(state, state == Unavailable ? KnownResourceStateStyles.Error : null),
+            State = new(state, style),
+            StartTimeStamp = last.StartTimeStamp ?? snapshot.StartTimeStamp,
             Urls = [.. cluster.Brokers.Where(_ready.Contains).Take(1).Select(ConsoleOf)],
         });
     }
@@ -96,6 +104,12 @@ internal sealed partial class ClusterMonitor(
         {
             DisplayProperties = new("Console"),
         };
+
+    [LoggerMessage(LogLevel.Information, "{Ready} of {Brokers} brokers are ready.")]
+    private static partial void LogReady(ILogger log, int ready, int brokers);
+
+    [LoggerMessage(LogLevel.Error, "{Ready} of {Brokers} brokers are ready: no majority. Start the stopped brokers.")]
+    private static partial void LogUnavailable(ILogger log, int ready, int brokers);
 
     [LoggerMessage(LogLevel.Error, "{Broker} stopped before the cluster was ready. Its log has the cause.")]
     private static partial void LogStopped(ILogger log, string broker);

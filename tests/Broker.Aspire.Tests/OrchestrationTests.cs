@@ -46,6 +46,8 @@ public sealed class OrchestrationTests : IDisposable
                 await producer.SendAsync("orders", "key", "value", Token);
             ResourceEvent moved = await app.ResourceNotifications.WaitForResourceAsync(
                 "events", e => e.Snapshot.Urls is [var url] && new Uri(url.Url).Port != http.BaseAddress!.Port, Token);
+            Assert.Equal(new(KnownResourceStates.Running, KnownResourceStateStyles.Warn), moved.Snapshot.State);
+            Assert.NotNull(moved.Snapshot.StartTimeStamp);
             Assert.Contains("<html", await http.GetStringAsync(moved.Snapshot.Urls[0].Url, Token));
 
             Assert.True(await RunAsync(app, "events-2", BrokerResource.KillCommand));

@@ -35,16 +35,7 @@ public sealed class ConsoleFixture : IAsyncLifetime
             return;
 
         _playwright = await Playwright.CreateAsync();
-        Browser = await _playwright.Chromium.LaunchAsync(new()
-        {
-            ExecutablePath = chromium,
-            Args =
-            [
-                "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-                "--disable-component-update", "--disable-sync", "--no-proxy-server",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-            ],
-        });
+        Browser = await OfflineChromium.LaunchAsync(_playwright, chromium);
         Assertions.SetDefaultExpectTimeout(30_000);
         Address = await _dev.Address;
     }
