@@ -14,6 +14,7 @@ public sealed class InternalsTests
         ("Broker.Server", "Broker.HttpApi", "uses the internal extension host"),
         ("Broker.Client", "Broker.Client.Hosting", "controls consumers; its 1.0.0 package needs the grant"),
         ("Broker.Client", "Broker.Client.SchemaRegistry", "shares TLS and OAuth; its 1.0.0 package needs the grant"),
+        ("Broker.Client.Analyzers", "Broker.Client.CodeFixes", "one component, which the compiler needs in two parts"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];

@@ -23,7 +23,10 @@ internal static class ProjectTable
             "Broker.Model", "Broker.Protocol", "Broker.Storage", "Broker.Raft", "Broker.Replication",
             "Broker.Metadata", "Broker.MetadataQuorum",
         ],
-        ["Broker.Client"] = ["Broker.Model", "Broker.Protocol"],
+        ["Broker.Client"] = ["Broker.Model", "Broker.Protocol", "Broker.Client.CodeFixes"],
+        ["Broker.Client.Analyzers"] = [],
+        ["Broker.Client.CodeFixes"] = ["Broker.Client.Analyzers"],
+        ["Broker.Templates"] = [],
         ["Broker.Client.Hosting"] = ["Broker.Client", "Broker.Model", "Broker.Protocol"],
         ["Broker.Client.EntityFrameworkCore"] =
             ["Broker.Client", "Broker.Client.Hosting", "Broker.Model", "Broker.Protocol"],
@@ -92,6 +95,8 @@ internal static class ProjectTable
             "Microsoft.Extensions.Hosting",
         ],
         ["Broker.Client"] = ["MessagePack", "Microsoft.Extensions.Logging.Abstractions"],
+        ["Broker.Client.Analyzers"] = ["Microsoft.CodeAnalysis.CSharp"],
+        ["Broker.Client.CodeFixes"] = ["Microsoft.CodeAnalysis.CSharp.Workspaces"],
         ["Broker.Client.Hosting"] =
             ["Microsoft.Extensions.Configuration.Binder", "Microsoft.Extensions.Diagnostics.HealthChecks"],
         ["Broker.Client.EntityFrameworkCore"] = ["Microsoft.EntityFrameworkCore.Relational"],

@@ -44,11 +44,16 @@ internal static class Repository
         .SelectMany(FoldersFrom)
         .Prepend(start);
 
+    // The templates' content is a user's solution, and not part of this one.
+    private static IEnumerable<string> BuiltFiles(string pattern) => Folders
+        .SelectMany(folder => FilesBelow(folder, pattern))
+        .Where(path => !path.StartsWith("src/Broker.Templates/content/", StringComparison.Ordinal));
+
     private static IReadOnlyList<ProjectFile> LoadProjects() =>
-        [.. Folders.SelectMany(folder => FilesBelow(folder, "*.csproj")).Select(ProjectFile.Load)];
+        [.. BuiltFiles("*.csproj").Select(ProjectFile.Load)];
 
     private static IReadOnlyList<SourceFile> LoadSources() =>
-        [.. Folders.SelectMany(folder => FilesBelow(folder, "*.cs")).AsParallel().AsOrdered().Select(SourceFile.Load)];
+        [.. BuiltFiles("*.cs").AsParallel().AsOrdered().Select(SourceFile.Load)];
 
     private static string FindRoot()
     {

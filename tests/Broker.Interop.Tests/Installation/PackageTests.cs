@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
 using Xunit;
+using static Broker.Interop.Tests.Installation.Distribution;
 
 namespace Broker.Interop.Tests.Installation;
 
@@ -12,17 +13,7 @@ public sealed class PackageTests : IDisposable
 {
     private const string Notices = "THIRD-PARTY-NOTICES.txt";
 
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(60);
-    private static readonly string Version = typeof(PackageTests).Assembly.GetName().Version!.ToString(3);
-
-    private static readonly Lazy<Task<string>> Dist = new(async () =>
-    {
-        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built)
-            return built;
-        string output = Path.Combine(Tree.Root, ".build", "dist");
-        await ChildProcess.RunAsync(Path.Combine(Tree.Scripts, "package"), ["--output", output], "", BuildLimit);
-        return output;
-    });
+    private static readonly string Version = PackageVersion;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("install-").FullName;
 
@@ -118,7 +109,8 @@ public sealed class PackageTests : IDisposable
     {
         string dist = await Dist.Value;
         IEnumerable<string?> projects = Directory.GetDirectories(Path.Combine(Tree.Root, "src"))
-            .Select(Path.GetFileName).Except(["Broker.Generators"]);
+            .Select(Path.GetFileName)
+            .Except(["Broker.Generators", "Broker.Client.Analyzers", "Broker.Client.CodeFixes", "Broker.Templates"]);
         Assert.All(projects, project =>
         {
             string assembly = project == "Broker.Cli" ? "broker" : project!;

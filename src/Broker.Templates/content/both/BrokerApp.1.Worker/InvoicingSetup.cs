@@ -1,0 +1,27 @@
+using Broker.Client;
+using Broker.Client.Hosting;
+
+namespace BrokerApp._1.Worker;
+
+public static class InvoicingSetup
+{
+    /// <summary>Instances in one group share the records, so another application needs another name.</summary>
+    public const string Group = "BrokerApp.1";
+
+    public static BrokerBuilder AddInvoicing(this BrokerBuilder broker) => broker
+        .AddSerde(Serdes.StrictJson(MessageJson.Default.OrderPlaced))
+        .AddSerde(Serdes.StrictJson(MessageJson.Default.InvoiceIssued))
+        .AddProducer<string, InvoiceIssued>()
+        .AddHandler<string, OrderPlaced, OrderHandler>(TopicNames.Orders, Group, configured => configured with
+        {
+            // An invalid order is set aside at once, and does not block the others.
+            ShouldRetry = error => error is not InvalidDataException,
+            DeadLetterTopic = configured.DeadLetterTopic ?? TopicNames.DeadLetters,
+
+            // While a dependency is down, the handler pauses, and valid orders do not become dead letters.
+            CircuitBreaker = configured.CircuitBreaker ?? new(),
+
+            // A call that hangs is cancelled and retried.
+            CallTimeout = configured.CallTimeout ?? TimeSpan.FromMinutes(1),
+        });
+}

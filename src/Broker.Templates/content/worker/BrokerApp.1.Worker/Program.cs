@@ -1,0 +1,3 @@
+using BrokerApp._1.Worker;
+
+await WorkerHost.Create(args).RunAsync();

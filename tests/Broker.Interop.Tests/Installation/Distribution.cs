@@ -1,0 +1,19 @@
+using Broker.Interop.Tests.Clients;
+
+namespace Broker.Interop.Tests.Installation;
+
+/// <summary>The output of scripts/package, built once unless BROKER_DIST names it.</summary>
+internal static class Distribution
+{
+    public static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(60);
+    public static readonly string PackageVersion = typeof(Distribution).Assembly.GetName().Version!.ToString(3);
+
+    public static readonly Lazy<Task<string>> Dist = new(async () =>
+    {
+        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built)
+            return built;
+        string output = Path.Combine(Tree.Root, ".build", "dist");
+        await ChildProcess.RunAsync(Path.Combine(Tree.Scripts, "package"), ["--output", output], "", BuildLimit);
+        return output;
+    });
+}
