@@ -47,5 +47,6 @@ internal static class RecordStreams
         (Buffering.Contains(method.Name) || method.ContainingType?.Name == "Parallel") && method.IsIn("System");
 
     private static bool IsLazy(ITypeSymbol? type) =>
-        type?.Name is "IAsyncEnumerable" or "ConfiguredCancelableAsyncEnumerable" or "IAsyncEnumerator" or "IEnumerable";
+        type?.Name
+            is "IAsyncEnumerable" or "ConfiguredCancelableAsyncEnumerable" or "IAsyncEnumerator" or "IEnumerable";
 }

@@ -12,7 +12,8 @@ internal static class Sends
 
     /// <summary>A flush reports only the failures of posted records, and a transaction's commit reports all.</summary>
     public static bool IsUnawaited(IInvocationOperation send) =>
-        (TaskResults.IsDropped(send) || IsInDroppedTask(send)) && !IsMockCheck(send)
+        (TaskResults.IsDropped(send) || TaskResults.IsCollectedButUnread(send) || IsInDroppedTask(send))
+        && !IsMockCheck(send)
         && !send.Root().Calls().Any(call => call.Follows(send)
             && (IsPost(send) ? Flushes(call, send) : call.IsSdk("IBrokerTransaction", "CommitAsync")));
 

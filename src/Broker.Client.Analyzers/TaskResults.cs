@@ -22,6 +22,23 @@ internal static class TaskResults
     public static bool IsTaskRun(IInvocationOperation call) =>
         call.TargetMethod is { Name: "Run", ContainingType.Name: "Task" };
 
+    /// <summary>Whether a task goes into a local list or a query's result that nothing reads.</summary>
+    public static bool IsCollectedButUnread(IOperation task)
+    {
+        task = Outermost(task);
+        if (task.PassedTo() is { TargetMethod.Name: "Add", Instance: ILocalReferenceOperation list } add)
+        {
+            return add.TargetMethod.IsIn("System")
+                && list.Sources() is { Count: 1 } sources
+                && sources[0] is IObjectCreationOperation or ICollectionExpressionOperation
+                && task.UsesOf(list.Local).All(use => use.Parent is IInvocationOperation { TargetMethod.Name: "Add" });
+        }
+
+        return task.Parent is IReturnOperation { Parent.Parent: IAnonymousFunctionOperation selector }
+            && selector.PassedTo() is { TargetMethod.Name: "Select" } query
+            && IsDropped(query.PassedTo() is { TargetMethod.Name: "ToList" or "ToArray" } all ? all : query);
+    }
+
     public static bool IsDropped(IOperation task) => Outermost(task).Parent switch
     {
         IExpressionStatementOperation or ISimpleAssignmentOperation { Target: IDiscardOperation } => true,

@@ -28,8 +28,6 @@ internal sealed class Fix(string title, params TextChange[] changes)
         return Insert(EndOf(statement), line + added);
     }
 
-    public SourceText ApplyTo(SourceText text) => text.WithChanges(changes.OrderBy(change => change.Span));
-
     // Includes a trailing comment.
     private static int EndOf(SyntaxNode node) => node.FullSpan.Start + node.ToFullString().TrimEnd().Length;
 

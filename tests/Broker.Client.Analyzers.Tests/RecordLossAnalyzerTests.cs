@@ -63,6 +63,8 @@ public sealed class RecordLossAnalyzerTests
     [InlineData("_ = Task.Run(() => p.SendAsync(name, null, name));")]
     [InlineData("_ = Task.Run(async () => { await p.SendAsync(name, null, name); });")]
     [InlineData("await foreach (var r in c.ReadAsync()) _ = p.SendAsync(name, r.Key, r.Value);")]
+    [InlineData("List<Task> sent = []; sent.Add(p.SendAsync(name, null, name));")]
+    [InlineData("list.Select(x => p.SendAsync(name, null, name)).ToList();")]
     [InlineData("void Send() => p.SendAsync(name, null, name);")]
     public Task Unawaited_sends_are_reported(string code) => ExpectAsync(code, "BRK0003");
 
@@ -121,6 +123,7 @@ public sealed class RecordLossAnalyzerTests
         """)]
     [InlineData("var sent = p.SendAsync(name, null, name); await sent; await await raw.EnqueueAsync(null);")]
     [InlineData("await Task.WhenAll(list.Select(x => p.SendAsync(name, null, name)));")]
+    [InlineData("List<Task> sent = []; sent.Add(p.SendAsync(name, null, name)); await Task.WhenAll(sent);")]
     [InlineData("p.SendAsync(name, null, name).GetAwaiter().GetResult();")]
     [InlineData("await Task.Run(async () => await p.SendAsync(name, null, name));")]
     [InlineData("_ = Task.Run(async () => { try { await p.SendAsync(name, null, name); } catch { save(name); } });")]

@@ -18,8 +18,9 @@ public static class InvoicingSetup
             ShouldRetry = error => error is not InvalidDataException,
             DeadLetterTopic = configured.DeadLetterTopic ?? TopicNames.DeadLetters,
 
-            // While a dependency is down, the handler pauses, and valid orders do not become dead letters.
-            CircuitBreaker = configured.CircuitBreaker ?? new(),
+            // Any other error counts as an outage: the handler reports Degraded, and probes for as long as it lasts.
+            CircuitBreaker = configured.CircuitBreaker
+                ?? new() { FailureThreshold = 1, MaxProbesPerRecord = int.MaxValue },
 
             // A call that hangs is cancelled and retried.
             CallTimeout = configured.CallTimeout ?? TimeSpan.FromMinutes(1),
