@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Broker.Client;
+using Broker.Protocol.Records;
 using Broker.Schemas;
 using Broker.Schemas.Records;
 
@@ -12,6 +13,8 @@ namespace Broker.Cli.Input;
 /// </summary>
 internal static class JsonRecord
 {
+    private const long MaxDurationMs = 999_999_999_999_999_999;
+
     private static readonly JsonDocumentOptions Strict =
         new() { AllowDuplicateProperties = false, MaxDepth = SchemaLimits.MaxJsonDepth + 3 };
 
@@ -19,7 +22,10 @@ internal static class JsonRecord
     private static readonly string[] PageFields = ["records", "cursor", "caughtUp", "unavailable", "lockDurationMs"];
     private static readonly PayloadFields Key = new("key"), Value = new("value");
     private static readonly string[] Fields =
-        [.. Key.All, .. Value.All, "headers", "timestamp", "partition", "topic", "offset", "deliveryCount", "receipt"];
+    [
+        .. Key.All, .. Value.All, "headers", "timestamp", "partition", "groupId", "priority", "delayMs", "ttlMs",
+        "topic", "offset", "deliveryCount", "receipt",
+    ];
 
     /// <exception cref="FormatException">The line is not such a record.</exception>
     public static InputRecord[] Parse(ReadOnlyMemory<byte> line, InputRecord template)
@@ -51,7 +57,7 @@ internal static class JsonRecord
         {
             Key = key is null ? default(ReadOnlyMemory<byte>?) : key,
             Value = value is null ? default(ReadOnlyMemory<byte>?) : value,
-            Headers = [.. Headers(json), .. template.Record.Headers ?? []],
+            Headers = AllHeaders(json, template.Record.Headers ?? []),
             Partition = template.Record.Partition ?? (int?)Number(json, "partition", 0, int.MaxValue),
             Timestamp = time >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(time.Value) : null,
         };
@@ -97,6 +103,28 @@ internal static class JsonRecord
         return (
             Bytes(json, names, "json") ?? "null"u8.ToArray(),
             new(choice with { Message = option?.Choice.Message ?? own.Message }, Base64(json, names.Original)));
+    }
+
+    /// <summary>A job field replaces the record's header of that name, unless the command line sets it.</summary>
+    private static List<KeyValuePair<string, byte[]?>> AllHeaders(
+        JsonElement json, IReadOnlyList<KeyValuePair<string, byte[]?>> options)
+    {
+        List<KeyValuePair<string, byte[]?>> headers = [.. Headers(json), .. options];
+        Set(QueueHeaders.GroupId, String(json, "groupId") is not "" and var group
+            ? group
+            : throw new FormatException("groupId is empty; name a group, or omit the field"));
+        Set(QueueHeaders.Priority, Number(json, "priority", 0, 9));
+        Set(QueueHeaders.Delay, Number(json, "delayMs", 0, MaxDurationMs));
+        Set(QueueHeaders.TimeToLive, Number(json, "ttlMs", 1, MaxDurationMs));
+        return headers;
+
+        void Set(string name, object? value)
+        {
+            if (value is null || options.Any(each => each.Key == name))
+                return;
+            headers.RemoveAll(each => each.Key == name);
+            headers.Add(new(name, Encoding.UTF8.GetBytes($"{value}")));
+        }
     }
 
     private static IEnumerable<KeyValuePair<string, byte[]?>> Headers(JsonElement json) => Field(json, "headers") switch

@@ -21,6 +21,11 @@ public sealed class JsonRecordTests
     [InlineData("""{"valueBase64":"YQ==","valueSchemaId":1}""", "must be schema")]
     [InlineData("""{"value":1,"valueSchemaId":1,"valueSubject":"s"}""", "excludes a subject")]
     [InlineData("""{"records":[],"value":1}""", "unknown field 'value'")]
+    [InlineData("""{"groupId":""}""", "groupId is empty")]
+    [InlineData("""{"groupId":7}""", "groupId is not a string")]
+    [InlineData("""{"priority":10}""", "from 0 to 9")]
+    [InlineData("""{"delayMs":-1}""", "delayMs is -1")]
+    [InlineData("""{"ttlMs":0}""", "ttlMs is 0")]
     [InlineData("[]", "not a JSON object")]
     public void Invalid_records_name_the_cause(string line, string cause) =>
         Assert.Contains(cause, Assert.Throws<FormatException>(() => Parse(line)).Message);
@@ -40,6 +45,18 @@ public sealed class JsonRecordTests
         InputRecord template = new(new ProducerRecord { Topic = "t" }, Value: new(new(Subject: "s")));
 
         Assert.Equal(new(Subject: "s", Message: "M"), Assert.Single(JsonRecord.Parse(line, template)).Value?.Choice);
+    }
+
+    [Fact]
+    public void Job_fields_replace_headers_and_yield_to_the_command_line()
+    {
+        byte[] line = [.. """{"headers":{"broker-ttl-ms":1},"groupId":"a","priority":9,"delayMs":5,"ttlMs":6}"""u8];
+        InputRecord template = new(new ProducerRecord { Topic = "t" }.WithPriority(2));
+
+        Assert.Equal(
+            ["broker-priority=2", "broker-group-id=a", "broker-delay-ms=5", "broker-ttl-ms=6"],
+            Assert.Single(JsonRecord.Parse(line, template)).Record.Headers!
+                .Select(each => $"{each.Key}={Encoding.UTF8.GetString(each.Value!)}"));
     }
 
     private static ProducerRecord Parse(string line) =>
