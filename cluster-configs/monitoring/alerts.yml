@@ -401,6 +401,14 @@ groups:
           summary: "An open transaction holds jobs of a queue on broker {{ $labels.broker }}"
           description: End it, or fence its producer. See queue_held in docs/runbooks.md.
 
+      - alert: QueueConsumerStalled
+        expr: broker_health_condition{condition="queue_consumer_stalled"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A consumer on broker {{ $labels.broker }} has not settled its oldest job for 10 minutes"
+          description: Run broker cluster health to find it. See queue_consumer_stalled in docs/runbooks.md.
+
       - alert: QueueJobLooping
         expr: broker_health_condition{condition="queue_looping"} == 1
         for: 5m

@@ -138,6 +138,8 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         });
     }
 
+    public void OnEvicted(RouteError reason) => Stop(LinkEnd.Failed, AmqpFault.Of(reason));
+
     public void OnClosed() => Release();
 
     protected override async Task OpenAsync(Attach response)
@@ -215,7 +217,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     /// </summary>
     private bool IsListenerFailure(Delivery released) =>
         Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null
-        && (Credit > 0 || !_consumer!.Holds(other => (int)(other.Tag - released.Tag) < 0));
+        && (Credit > 0 || !_consumer!.HoldsEarlierThan(released));
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
     private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic

@@ -94,6 +94,21 @@ public sealed class QueueClient : IQueueClient
             QueueOperations.DescribeUsage, new(group), $"share group '{group}' can't be described", token);
     }
 
+    /// <summary>
+    /// Detaches the AMQP receivers that have left their oldest job unsettled for <paramref name="heldFor"/>, which is
+    /// at least a second. Their jobs are delivered again, and the delivery counts. Needs Read on the group.
+    /// </summary>
+    /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
+    public async Task<ReleaseJobsResponse> ReleaseAsync(
+        string group, TimeSpan heldFor, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        string failed = $"the jobs of '{group}' can't be released";
+        ReleaseJobsRequest request = new(group, (long)heldFor.TotalMilliseconds);
+        return await Operations.TryRunAsync(QueueOperations.Release, request, failed, token).ConfigureAwait(false)
+            ?? throw new RequestException(ErrorCode.UnsupportedVersion, failed, "it needs brokers of 1.2.0 or later");
+    }
+
     /// <summary>The group's progress, sorted by topic and partition.</summary>
     public async Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default)
     {

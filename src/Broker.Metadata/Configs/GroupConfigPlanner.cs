@@ -14,6 +14,8 @@ public static class GroupConfigPlanner
     public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes)
     {
         string[] names = [.. changes.Where(each => each.Operation == ConfigOperation.Set).Select(each => each.Name)];
+        if (Array.Find(names, name => name == ShareConfigTable.ConsumerTimeoutMs) is { } timeout)
+            return FeatureLevelPlanner.Require(image, FeatureLevel.ConsumerTimeouts, $"Group config '{timeout}'");
         if (Array.Find(names, name => name is ShareConfigTable.Ordering or ShareConfigTable.PriorityEnable) is { } set)
             return FeatureLevelPlanner.Require(image, FeatureLevel.QueueSemantics, $"Group config '{set}'");
         return ShareConfigTable.All.Any(config => names.Contains(config.Name))

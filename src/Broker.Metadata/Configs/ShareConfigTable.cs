@@ -10,6 +10,7 @@ public static class ShareConfigTable
     public const string DeadLetterCopy = "errors.deadletterqueue.copy.record.enable";
     public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
     public const string AutoOffsetReset = "share.auto.offset.reset";
+    public const string ConsumerTimeoutMs = "share.consumer.timeout.ms";
     public const string DeliveryCountLimit = "share.delivery.count.limit";
     public const string HeartbeatIntervalMs = "share.heartbeat.interval.ms";
     public const string IsolationLevel = "share.isolation.level";
@@ -45,6 +46,7 @@ public static class ShareConfigTable
             "latest, earliest, or by_duration: and an ISO 8601 duration in days or less, such as by_duration:PT1H",
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
             "Where the group starts in a partition for which it has no delivery state."),
+        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "An AMQP receiver's time to settle its oldest job; 0: no limit."),
         Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record."),
         Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat."),
         Choice(

@@ -147,6 +147,9 @@ public static class FeatureLevel
     /// <summary>A tunnel states that its anonymous caller used a listener that needs no login.</summary>
     public const int OpenListeners = 11;
 
+    /// <summary>A share group can have a consumer timeout, and brokers report and evict stalled consumers.</summary>
+    public const int ConsumerTimeouts = 11;
+
     /// <summary>Leadership follows leader.racks. An older broker would transfer it back to the first replica.</summary>
     public const int LeaderRacks = 11;
 

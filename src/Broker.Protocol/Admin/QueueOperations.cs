@@ -30,6 +30,12 @@ public static class QueueOperations
             IsIdempotent = true,
         };
 
+    public static AdminOperation<ReleaseJobsRequest, ReleaseJobsResponse> Release { get; } =
+        new("ReleaseJobs", QueueJson.Default.ReleaseJobsRequest, QueueJson.Default.ReleaseJobsResponse)
+        {
+            IsIdempotent = true,
+        };
+
     public static AdminOperation<RedriveStepRequest, RedriveResponse> Redrive { get; } =
         new("Redrive", QueueJson.Default.RedriveStepRequest, QueueJson.Default.RedriveResponse)
         {
@@ -52,6 +58,8 @@ public static class QueueOperations
 [JsonSerializable(typeof(SafeDefaultsResponse))]
 [JsonSerializable(typeof(QueueUsageRequest))]
 [JsonSerializable(typeof(QueueUsage))]
+[JsonSerializable(typeof(ReleaseJobsRequest))]
+[JsonSerializable(typeof(ReleaseJobsResponse))]
 [JsonSerializable(typeof(RedriveStepRequest))]
 [JsonSerializable(typeof(RedriveRecordRequest))]
 [JsonSerializable(typeof(RedriveResponse))]

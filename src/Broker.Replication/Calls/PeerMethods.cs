@@ -40,6 +40,7 @@ public static class PeerMethods
     public static readonly PeerMethod SubscriptionClaim = new(169);
     public static readonly PeerMethod RegisterShareGroup = new(170);
     public static readonly PeerMethod QueueReceivers = new(171);
+    public static readonly PeerMethod StalledConsumers = new(172);
     public static readonly PeerMethod DiskState = new(180);
     public static readonly PeerMethod SpeedStatus = new(181);
     public static readonly PeerMethod SpeedEcho = new(182);

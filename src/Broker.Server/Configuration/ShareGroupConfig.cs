@@ -16,6 +16,9 @@ internal sealed record ShareGroupConfig
 
     public bool RenewEnabled { get; init; } = true;
 
+    /// <summary>How long a consumer with session locks may take to settle its oldest record. Zero: no limit.</summary>
+    public TimeSpan ConsumerTimeout { get; init; }
+
     public bool ReadCommitted { get; init; }
 
     public ShareOffsetReset OffsetReset { get; init; }

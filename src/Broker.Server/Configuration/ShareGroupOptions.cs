@@ -34,6 +34,7 @@ internal sealed record ShareGroupOptions
             LockDuration = Time(ShareConfigTable.LockDurationMs) ?? Defaults.LockDuration,
             DeliveryCountLimit = Number(ShareConfigTable.DeliveryCountLimit) ?? Defaults.DeliveryCountLimit,
             MaxRecordLocks = Number(ShareConfigTable.MaxRecordLocks) ?? Defaults.MaxRecordLocks,
+            ConsumerTimeout = Time(ShareConfigTable.ConsumerTimeoutMs) ?? TimeSpan.Zero,
             RenewEnabled = Text(ShareConfigTable.RenewEnable) != "false",
             ReadCommitted = Text(ShareConfigTable.IsolationLevel) == "read_committed",
             OffsetReset = reset switch

@@ -1,4 +1,5 @@
 using Broker.Model.Quotas;
+using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Messaging.Sources;
 using Broker.Server.Queues.State;
@@ -39,6 +40,7 @@ internal sealed class Consumer : IDisposable
     private readonly MessageSource _source;
     private readonly UnsettledMessages _unsettled;
     private readonly SettlementRounds _rounds;
+    private readonly StallWatch? _watch;
     private readonly IDisposable? _listing;
     private readonly Lease _pageMemory;
     private readonly Lease _tableMemory;
@@ -46,12 +48,14 @@ internal sealed class Consumer : IDisposable
     private readonly Signal _changed = new();
     private CancellationTokenSource? _polling;
     private long? _drainingSince;
+    private long _sent;
 
     /// <summary>The deliveries that are sent or enlisted.</summary>
     private int _outstanding;
     private int _enlisted;
     private bool _skipsMost;
     private bool _isClosing;
+    private bool _hasLeft;
 
     private Consumer(
         ClientContext client, ConsumerSpec spec, IDeliverySink sink, ICallerSession session, MessageSource source,
@@ -61,14 +65,19 @@ internal sealed class Consumer : IDisposable
         (_session, _source, _unsettled) = (session, source, unsettled);
         (_pageMemory, _tableMemory) = (new(client.Transit), client.State.NewPart());
         _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
-        if (spec.TakesLocks)
-            _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
+        if (!spec.TakesLocks)
+            return;
+        _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
+        _watch = new(client, spec.Group!, unsettled, () => _outstanding, Evict);
     }
 
     public ConsumerSpec Spec { get; }
 
     /// <summary>How many more messages it may send.</summary>
     public long Credit { get; private set; }
+
+    /// <summary>Why the broker ended it for a stall, or null. Its transactions then cannot commit.</summary>
+    public RouteError? Eviction { get; private set; }
 
     private bool IsStopped => _stop.IsCancellationRequested;
 
@@ -137,9 +146,9 @@ internal sealed class Consumer : IDisposable
         return !IsStopped && _sink.IsWritable;
     }
 
-    /// <summary>Whether the client or one of its transactions holds such a delivery.</summary>
-    public bool Holds(Predicate<Delivery> match) =>
-        _unsettled.Exists(each => each.Stage is DeliveryStage.Sent or DeliveryStage.Enlisted && match(each));
+    /// <summary>Whether a delivery that was sent before this one is still outstanding.</summary>
+    public bool HoldsEarlierThan(Delivery delivery) =>
+        _unsettled.Exists(each => each.IsOutstanding && each.Sequence < delivery.Sequence);
 
     /// <summary>Applies the client's outcome of a delivery. A second outcome is ignored.</summary>
     /// <param name="error">The worker's error, for the dead letter.</param>
@@ -195,7 +204,7 @@ internal sealed class Consumer : IDisposable
         foreach (Delivery delivery in _unsettled.FindAll(static each => each.Stage == DeliveryStage.Sent))
         {
             delivery.NeedsConfirmation = false;
-            if (end == ConsumerEnd.Lost)
+            if (end == ConsumerEnd.Lost || Eviction is not null)
                 Retire(delivery); // The end of the session releases its lock.
             else
                 Decide(delivery, end == ConsumerEnd.Interrupted ? Settlement.Interrupt : Settlement.Return);
@@ -304,8 +313,9 @@ internal sealed class Consumer : IDisposable
 
     private async ValueTask<SendResult> SendAsync(Delivery delivery)
     {
-        (delivery.Stage, delivery.WasSent) = (DeliveryStage.Sent, true);
+        (delivery.Stage, delivery.Sequence) = (DeliveryStage.Sent, ++_sent);
         (Credit, _outstanding) = (Credit - 1, _outstanding + 1);
+        _watch?.OnSent();
         SendResult result = await _sink.SendAsync(delivery);
         if (result == SendResult.Refused)
             Settle(delivery, Settlement.Release);
@@ -345,13 +355,29 @@ internal sealed class Consumer : IDisposable
             _sink.Confirm(delivery, isApplied);
     }
 
+    private void Evict(string reason)
+    {
+        Eviction = new(ErrorCode.PolicyViolation, reason);
+        _sink.OnEvicted(Eviction);
+        OnWorkEnded();
+    }
+
     private void OnWorkEnded()
     {
         _changed.Set();
-        if (!_isClosing || _enlisted > 0 || !_rounds.IsIdle)
+        if (!_isClosing || !_rounds.IsIdle)
             return;
-        _listing?.Dispose();
-        Serial.Outside(_session.Dispose);
+
+        // A client that hangs may never end its transaction.
+        if (!_hasLeft && (_enlisted == 0 || Eviction is not null))
+        {
+            _hasLeft = true;
+            _listing?.Dispose();
+            Serial.Outside(_session.Dispose);
+        }
+
+        if (_enlisted > 0)
+            return;
         _tableMemory.Set(0);
         _sink.OnClosed();
     }

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Json.Serialization;
+using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Controller;
@@ -16,13 +18,25 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
     public static readonly PeerCall<string, Claim> ClaimCall = new(
         PeerMethods.SubscriptionClaim, PeerCodec.Text, new(Write, body => Read(body.Span)));
 
+    public static readonly PeerCall<StallQuery, StallReport> StallCall = new(
+        PeerMethods.StalledConsumers,
+        PeerCodec.Json(ReceiverJson.Default.StallQuery),
+        PeerCodec.Json(ReceiverJson.Default.StallReport))
+    {
+        RequiredLevel = FeatureLevel.ConsumerTimeouts,
+    };
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public void Serve(ConsumerRegistry registry)
     {
         mesh.Serve(ListCall, (_, group) => registry.FindLocal(group));
         mesh.Serve(ClaimCall, (_, group) => registry.Describe(group));
+        mesh.Serve(StallCall, (_, query) => registry.Stalls.Query(query));
     }
+
+    public async Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query) =>
+        (await mesh.SendAsync(broker, StallCall, query, Timeout, CancellationToken.None)).Value;
 
     public async Task<QueueReceiver[]> FindAsync(string group)
     {
@@ -66,5 +80,7 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
     ];
 
     [JsonSerializable(typeof(QueueReceiver[]))]
+    [JsonSerializable(typeof(StallQuery))]
+    [JsonSerializable(typeof(StallReport))]
     private sealed partial class ReceiverJson : JsonSerializerContext;
 }

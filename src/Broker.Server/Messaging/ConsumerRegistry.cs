@@ -15,7 +15,8 @@ internal readonly record struct Claim(bool IsChanging, long? Definition);
 /// The consumers of each share group across the cluster, except its Kafka members. They send no heartbeats, so each
 /// broker remembers its own, and they end with it. Thread-safe.
 /// </summary>
-internal sealed class ConsumerRegistry(BrokerId self, IConsumerPeers peers, TimeProvider time, RandomIds random)
+internal sealed class ConsumerRegistry(
+    BrokerId self, IConsumerPeers peers, StalledConsumers stalls, TimeProvider time, RandomIds random)
 {
     private const int MaxListed = 10_000;
     private const int MaxReported = 1_000;
@@ -29,6 +30,12 @@ internal sealed class ConsumerRegistry(BrokerId self, IConsumerPeers peers, Time
     private readonly HashSet<string> _changing = [];
     private readonly Dictionary<string, (int Consumers, long Definition)> _attached = [];
     private long _sweptAt = time.GetTimestamp();
+
+    public StalledConsumers Stalls => stalls;
+
+    /// <returns>Null if the broker did not respond.</returns>
+    public async Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query) =>
+        broker == self ? stalls.Query(query) : await peers.QueryStallsAsync(broker, query);
 
     /// <summary>Shows a consumer to operators until the result is disposed.</summary>
     /// <param name="lingers">It stays for another minute, because it makes no request while it works.</param>

@@ -39,7 +39,13 @@ internal sealed class Delivery(Receipt receipt)
 
     public DeliveryStage Stage { get; set; }
 
-    public bool WasSent { get; set; }
+    /// <summary>Its place among its consumer's deliveries, from 1; or 0 if it was not sent.</summary>
+    public long Sequence { get; set; }
+
+    public bool WasSent => Sequence > 0;
+
+    /// <summary>Whether the client or one of its transactions holds it.</summary>
+    public bool IsOutstanding => Stage is DeliveryStage.Sent or DeliveryStage.Enlisted;
 
     public Settlement? Outcome { get; set; }
 

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol.Admin;
 
 namespace Broker.Server.Messaging;
@@ -10,4 +11,7 @@ internal interface IConsumerPeers
 
     /// <returns>Null if a broker did not respond.</returns>
     Task<Claim[]?> DescribeAsync(string group);
+
+    /// <returns>Null if the broker did not respond, or the feature level is too low.</returns>
+    Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query);
 }

@@ -96,6 +96,9 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
             records.Add((destination, message.Record));
         }
 
+        if (_receives.Find(each => each.Consumer.Eviction is not null).Consumer is { } evicted)
+            return evicted.Eviction;
+
         // The copy that was delivered again holds the lock now, and must be the one that is processed.
         if (_receives.Exists(each => each.Delivery.IsSuperseded))
             return new(ErrorCode.InvalidRecordState, "A received message was delivered again after a leader change.");

@@ -26,7 +26,9 @@ internal static class AdminTable
     {
         QueueDeleter deleter = AddQueues(services, control, router, consumers, work);
         AddRestores(services, control, router, extensions, deleter, reports, work);
-        AddChecks(services, control, router);
+        StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
+        services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
+        AddChecks(services, control, router, stalls);
         AddDrains(services, control);
         services.Admin.Open();
     }
@@ -111,14 +113,16 @@ internal static class AdminTable
         services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
     }
 
-    private static void AddChecks(NodeServices services, NodeControl control, Router router)
+    private static void AddChecks(NodeServices services, NodeControl control, Router router, StallAdmin stalls)
     {
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
         HealthCheck health =
             new(services.Cluster, inspection, control.Probe, control.Unreplicated, services.Authorizer);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
-        services.Admin.Add(HealthOperations.Check, health.RunAsync);
+        services.Admin.Add(
+            HealthOperations.Check,
+            async (call, request) => await stalls.NameAsync(call, await health.RunAsync(call, request)));
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
         services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);
         services.Admin.Add(HealthOperations.DescribeReplicas, inspection.DescribeReplicasAsync);

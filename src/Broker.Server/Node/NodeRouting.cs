@@ -70,7 +70,10 @@ internal static class NodeRouting
     public static ConsumerRegistry StartConsumers(NodeServices services, PeerMesh mesh)
     {
         var peers = new ConsumerPeers(mesh, services.Cluster);
-        var consumers = new ConsumerRegistry(services.Cluster.Self, peers, services.Time, services.Ids);
+        var stalls = new StalledConsumers(
+            services.Time, group => services.Options.Groups.Share.For(group, services.Cluster.Image).ConsumerTimeout);
+        stalls.Register(services.Health);
+        var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids);
         peers.Serve(consumers);
         return consumers;
     }

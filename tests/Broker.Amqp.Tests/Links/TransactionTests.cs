@@ -114,6 +114,29 @@ public sealed class TransactionTests
         Assert.Contains("XA", peer.Take<Detach>().Error.Description);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_consumer_timeout_takes_messages_from_an_open_transaction(bool isAttached)
+    {
+        using var rig = new Rig { ConsumerTimeout = TimeSpan.FromSeconds(5) };
+        (Peer hung, byte[] transaction) = Process(rig);
+        if (!isAttached)
+            hung.Detach(0);
+        Peer next = rig.Connect();
+        next.Receiver(Peer.From("jobs"), credit: 1);
+        rig.Advance(4.9);
+        Assert.Empty(next.Texts());
+
+        rig.Advance(2);
+
+        Assert.Equal(1, Sample.FailuresOf(Assert.Single(next.Deliveries()).Message));
+        if (isAttached)
+            Assert.Contains("share.consumer.timeout.ms", hung.Take<Detach>().Error.Description);
+        AssertRejected(AmqpFault.TransactionRollback, hung.Discharge(Control, transaction));
+        Assert.Empty(rig.Router.Logs["news"]);
+    }
+
     private static TransactionalState Accept(byte[] id) => new() { TxnId = id, Outcome = new Accepted() };
 
     private static void AssertRejected(string condition, DeliveryState? outcome) =>

@@ -19,7 +19,8 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     {
         SetSynchronizationContext(this);
         Router = new MemoryRouter(Time);
-        var consumers = new ConsumerRegistry(new(1), new OtherRegistries(_ => OtherBrokers), Time, new(new Random(1)));
+        var consumers = new ConsumerRegistry(
+            new(1), new OtherRegistries(_ => OtherBrokers), new(Time, _ => ConsumerTimeout), Time, new(new Random(1)));
         Services = new AmqpServices(Router, consumers, Time, this)
         {
             MaxMessageBytes = MaxMessageBytes,
@@ -38,6 +39,8 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     public MemoryRouter Router { get; }
 
     public AmqpServices Services { get; }
+
+    public TimeSpan ConsumerTimeout { get; set; }
 
     public Claim[] OtherBrokers { get; set; } = [];
 

@@ -67,8 +67,8 @@ public sealed class ConnectionRaceTests
 
         Assert.Equal(1, unused);
 
-        ConsumerRegistry Create(int peer) =>
-            new(new(1), new OtherRegistries(group => [brokers[peer].Describe(group)]), run.Time, new(run.Random));
+        ConsumerRegistry Create(int peer) => new(
+            new(1), new OtherRegistries(group => [brokers[peer].Describe(group)]), null!, run.Time, new(run.Random));
 
         Task Join(ConsumerRegistry claims) => run.Start(() => claims.ChangeAsync("g", async others =>
         {
@@ -76,6 +76,21 @@ public sealed class ConnectionRaceTests
             Interlocked.Add(ref unused, others is null ? 1 : 0);
             claims.Attach("g", 1);
         }));
+    });
+
+    [Fact]
+    public void A_stall_is_released_exactly_if_that_is_reported() => Interleavings.Explore(async run =>
+    {
+        var stalls = new StalledConsumers(run.Time, _ => TimeSpan.Zero);
+        StalledConsumers.Stall? stall = null;
+        StallReport? report = null;
+
+        await run.Together(
+            () => stall = stalls.Begin("g", default),
+            () => stalls.End(stalls.Begin("other", default)),
+            () => report = stalls.Query(new("g", 0, Releases: true)));
+
+        Assert.Equal(report!.Consumers == 1, stalls.Check(stall!, 1) is not null);
     });
 
     [Fact]

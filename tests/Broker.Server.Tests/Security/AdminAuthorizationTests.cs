@@ -43,6 +43,7 @@ public sealed class AdminAuthorizationTests
             [OnCluster(Alter), OnTopic(Read), OnTopic(Create, "copy")]),
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
+        new("ReleaseJobs", "{'Group':'orders','HeldMs':1000}", [OnGroup(Read)], Audits: "ReleaseJobs"),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

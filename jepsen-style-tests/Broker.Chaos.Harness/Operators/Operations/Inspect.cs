@@ -17,6 +17,9 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         await calls.RunAsync(HealthOperations.DescribeLinks, new());
         await calls.RunAsync(HealthOperations.DescribeDiagnostics, new(calls.Entry));
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
+
+        // The operator has no AMQP receivers, so there is nothing to release.
+        await calls.RunAsync(QueueOperations.Release, new(step.Name, 1000));
         if (before[step.Name] is not null)
             await calls.RunAsync(HealthOperations.DescribeReplicas, new([new(step.Name, 0)]));
         var stop = await calls.RunAsync(HealthOperations.CanStop, new([.. context.Transport.Brokers.Take(3)]));

@@ -24,6 +24,7 @@ internal static class QueueScenarios
         }
 
         await FillDeadLettersAsync(run);
+        Assert.Contains("no receiver", await run.CliAsync($"queue release {name}", Group(name, Read)));
         await run.CliAsync($"queue redrive {name}", ToRedrive(name));
         await SettleAsync(run, Records, "accept");
         await run.FillAsync();
@@ -58,6 +59,7 @@ internal static class QueueScenarios
         QueueUsage usage = await run.RunAsync(
             QueueOperations.DescribeUsage, new(name), Group(name, Describe), Topic($"{name}.dlq", Describe));
         Assert.Equal(Records, usage.DeadLetters);
+        Assert.Equal(new(0, 0), await run.RunAsync(QueueOperations.Release, new(name, 1000), Group(name, Read)));
         await run.RunAsync(
             QueueOperations.RedriveRecord, new(name, 0, 0), Group(name, Read, DescribeConfigs),
             Topic($"{name}.dlq", Read), Topic(name, Write));

@@ -14,6 +14,7 @@ internal sealed class QueueCommand : Command
         Add(new DescribeQueueCommand());
         Add(new ConfigureQueueCommand());
         Add(new ConsumeQueueCommand());
+        Add(new ReleaseJobsCommand());
         Add(new RedriveCommand());
         Add(new ResetGroupCommand(isQueue: true));
         Add(new DeleteQueueCommand());

@@ -135,6 +135,8 @@ internal sealed class MessagingClient : IDeliverySink, IPublishSink
 
     void IDeliverySink.Confirm(Delivery delivery, bool isApplied) => Confirmed.Add(delivery.Tag, isApplied);
 
+    void IDeliverySink.OnEvicted(RouteError reason) => Serial.Outside(_stop.Cancel);
+
     void IDeliverySink.OnClosed() => _holds--;
 
     Task<Routed<Destination>> IPublishSink.ResolveAsync(DestinationName? address) =>

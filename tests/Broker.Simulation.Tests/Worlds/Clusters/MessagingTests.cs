@@ -1,5 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Health;
 using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Xunit;
@@ -182,6 +184,51 @@ public sealed class MessagingTests
 
         string[] Listed() =>
             [.. world.Brokers.Run(other, () => registry.FindAsync("jobs")).Select(each => each.Protocol).Order()];
+    }
+
+    [Fact]
+    public void Health_names_a_stalled_consumer_and_an_operator_releases_only_its_jobs()
+    {
+        using var world = new QueueWorld();
+        RoutedWorld brokers = world.Brokers;
+        BrokerId other = brokers.LeaderOf(world.Queue);
+        world.Send("a", "b", "c", "d", "e");
+        (MessagingClient hung, MessagingClient slow) = (Consume(world, credit: 3), Consume(world, credit: 2));
+        world.Wait(580);
+        Assert.True(hung.Settle(1, Settlement.Accept) && slow.Settle(0, Settlement.Accept));
+        Assert.Empty(Warnings());
+
+        world.Wait(30);
+        Assert.Matches("1 consumer.*'test' at 10.0.0.1 holds 2 of 'jobs'", Assert.Single(Warnings()).Cause);
+        Assert.Equal(new(0, 0), brokers.Finish(brokers.Start(other, QueueOperations.Release, new("x", 60_000))));
+        Assert.Equal(new(1, 2), brokers.Finish(brokers.Start(other, QueueOperations.Release, new("jobs", 60_000))));
+        brokers.Until(() => hung.Stopping.IsCancellationRequested);
+        hung.Close();
+
+        Assert.Equal("a1 c1", Consume(world).Log);
+        Assert.Empty(Warnings());
+        Assert.True(slow.Settle(1, Settlement.Accept));
+
+        IEnumerable<Finding> Warnings() => brokers.Run(other, () => brokers.World.Seat(other).Node!.Host!.Admin
+            .RunAsync(RoutedWorld.Caller with { Listener = "client" }, HealthOperations.Check, new()))
+            .Warnings.Where(each => each.Condition == StalledConsumers.Condition);
+    }
+
+    [Fact]
+    public void With_a_timeout_only_the_job_that_hangs_its_workers_becomes_a_dead_letter()
+    {
+        using var world = new QueueWorld(1, "share.consumer.timeout.ms=5000", "share.delivery.count.limit=2");
+        world.Send("hangs", "a", "b");
+        for (int round = 0; round < 2; round++)
+        {
+            MessagingClient worker = Consume(world);
+            world.Brokers.Until(() => worker.Stopping.IsCancellationRequested);
+            worker.Close();
+        }
+
+        world.Wait(5);
+        Assert.Equal("hangs", RoutedWorld.ValueOf(Assert.Single(world.DeadLetters())));
+        Assert.Equal("a b", world.Drain());
     }
 
     private static MessagingClient Consume(QueueWorld world, long credit = 100)

@@ -1,0 +1,40 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue release GROUP</c></summary>
+internal sealed class ReleaseJobsCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string?> _heldFor = new("--held-for")
+    {
+        Description = "How long a receiver must have left its oldest job unsettled; default: 10m",
+    };
+
+    public ReleaseJobsCommand()
+        : base("release", "Detach stalled AMQP receivers, so that other workers get their jobs")
+    {
+        Arguments.Add(_group);
+        Options.AddAll(_heldFor, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string group = parsed.GetRequiredValue(_group);
+        TimeSpan heldFor = parsed.GetDuration(_heldFor) ?? TimeSpan.FromMinutes(10);
+        ReleaseJobsResponse result = await client.Queues.ReleaseAsync(group, heldFor, token);
+        if (result.Consumers == 0)
+            await client.Queues.DescribeAsync(group, token); // Fails for a mistyped name.
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["consumers"] = result.Consumers, ["jobs"] = result.Jobs });
+        else if (result.Consumers == 0)
+            Console.WriteLine($"no receiver of '{group}' has stalled for that long; see --held-for");
+        else
+            Console.WriteLine($"released {result.Jobs} job(s) of {result.Consumers} receiver(s)");
+    }
+}
