@@ -24,11 +24,12 @@ internal sealed class IncomingLink(Session session, Attach request)
         ? FindAsync(named, AclOperation.Write)
         : Task.FromResult(new Routed<Destination>(_destination, null));
 
-    void IPublishSink.Confirm(List<Publication> batch, ProduceResult[] results)
+    void IPublishSink.Confirm(List<Publication> batch, ProduceResult[]? results)
     {
         try
         {
-            Report(batch, results);
+            if (results is not null)
+                Report(batch, results);
         }
         finally
         {

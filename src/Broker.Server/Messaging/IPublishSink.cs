@@ -23,7 +23,8 @@ internal interface IPublishSink
     Task<Routed<Destination>> ResolveAsync(DestinationName? address);
 
     /// <summary>Reports each message outside a transaction exactly once, when it is committed or has failed.</summary>
-    void Confirm(List<Publication> batch, ProduceResult[] results);
+    /// <param name="results">Null after an internal error: the client gets no outcome, and sends them again.</param>
+    void Confirm(List<Publication> batch, ProduceResult[]? results);
 
     /// <summary>Keeps its destination until <see cref="Release"/>: a transaction can outlive a sender.</summary>
     void Hold();

@@ -1,5 +1,4 @@
 using Broker.Model.Quotas;
-using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Writing;
@@ -12,9 +11,6 @@ namespace Broker.Server.Messaging;
 /// </summary>
 internal sealed class Publisher(ClientContext client)
 {
-    private static readonly RouteError Failed =
-        new(ErrorCode.UnknownServerError, "The broker failed; see its log.") { MayHaveSucceeded = true };
-
     private List<Publication> _waiting = [];
     private ICallerSession? _session;
     private bool _isRunning;
@@ -78,7 +74,7 @@ internal sealed class Publisher(ClientContext client)
         }
         finally
         {
-            batch[0].Sink.Confirm(batch, results ?? WriteRequest.Failed(batch.Count, Failed));
+            batch[0].Sink.Confirm(batch, results);
         }
     }
 }

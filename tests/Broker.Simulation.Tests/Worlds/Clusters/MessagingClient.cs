@@ -142,7 +142,7 @@ internal sealed class MessagingClient : IDeliverySink, IPublishSink
     Task<Routed<Destination>> IPublishSink.ResolveAsync(DestinationName? address) =>
         Task.FromResult(new Routed<Destination>(_target, null));
 
-    void IPublishSink.Confirm(List<Publication> batch, ProduceResult[] results) => Published.AddRange(results);
+    void IPublishSink.Confirm(List<Publication> batch, ProduceResult[]? results) => Published.AddRange(results!);
 
     void IPublishSink.Hold() => _holds++;
 
