@@ -475,7 +475,7 @@ public sealed class AdminClient : IAdminClient
         {
             try
             {
-                return await _pool.GetAsync(address, token).ConfigureAwait(false);
+                return await _pool.GetAnyAsync(address, token).ConfigureAwait(false);
             }
             catch (UnreachableException e)
             {

@@ -20,6 +20,8 @@ internal sealed class ScriptedCluster(string id, params int[] hosts)
 
     public TopicId Topic { get; init; } = MemoryCluster.IdOf(id.Sum(letter => letter));
 
+    public long ProducerId { get; init; }
+
     public ErrorCode Login { get; set; }
 
     public MetadataResponse Metadata(MetadataRequest request)

@@ -3,6 +3,7 @@ using Broker.Client.Tests.Threads;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Protocol.Records;
 
 namespace Broker.Client.Tests;
 
@@ -16,6 +17,8 @@ internal sealed class ScriptedNetwork
 
     /// <summary>The broker that accepted each produce request, as "cluster/id".</summary>
     public ConcurrentQueue<string> Written { get; } = [];
+
+    public ConcurrentQueue<(long Producer, int Sequence)> Batches { get; } = [];
 
     /// <summary>No request times out during a test.</summary>
     public ClientOptions Options => new()
@@ -71,10 +74,13 @@ internal sealed class ScriptedNetwork
             ApiKey.SaslAuthenticate, _ => new SaslAuthenticateResponse { ErrorCode = cluster.Login });
         broker.On<MetadataRequest>(ApiKey.Metadata, cluster.Metadata);
         broker.On<DescribeClusterRequest>(ApiKey.DescribeCluster, _ => cluster.Describe());
-        broker.On<InitProducerIdRequest>(ApiKey.InitProducerId, _ => new InitProducerIdResponse());
+        broker.On<InitProducerIdRequest>(
+            ApiKey.InitProducerId, _ => new InitProducerIdResponse { ProducerId = new(cluster.ProducerId) });
         broker.On<ProduceRequest>(ApiKey.Produce, request =>
         {
             Written.Enqueue($"{cluster.Id}/{id}");
+            var header = RecordBatchHeader.Read(request.TopicData[0].PartitionData[0].Records.Memory.Span);
+            Batches.Enqueue((header.ProducerId.Value, header.BaseSequence));
             ProduceResponse response = new() { Responses = { new() { Name = "t" } } };
             foreach (var partition in request.TopicData[0].PartitionData)
                 response.Responses[0].PartitionResponses.Add().Index = partition.Index;

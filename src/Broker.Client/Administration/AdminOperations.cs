@@ -64,7 +64,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
             {
                 try
                 {
-                    BrokerConnection broker = await own.GetAsync(brokers[i], token).ConfigureAwait(false);
+                    BrokerConnection broker = await own.GetAnyAsync(brokers[i], token).ConfigureAwait(false);
                     return await SendAsync(broker, operation, request, failed, timeout, token).ConfigureAwait(false);
                 }
                 catch (Exception e) when (e is UnreachableException or RequestException && i + 1 < brokers.Count)

@@ -23,6 +23,9 @@ internal sealed class ClusterIdentity(ClientOptions options)
     private readonly HashSet<HostAndPort> _advertised = [];
     private readonly Dictionary<HostAndPort, Sighting> _others = [];
     private readonly Dictionary<HostAndPort, BrokerId> _brokers = [];
+
+    // Includes the brokers that have stopped, which the metadata omits.
+    private readonly Dictionary<BrokerId, HostAndPort> _lastAddresses = [];
     private volatile string? _id = options.ClusterId;
     private long? _missingSince;
 
@@ -34,6 +37,18 @@ internal sealed class ClusterIdentity(ClientOptions options)
     {
         lock (_lock)
             return _brokers.GetValueOrDefault(address, BrokerId.None);
+    }
+
+    public HostAndPort[] Addresses()
+    {
+        lock (_lock)
+            return [.. _brokers.Keys.Union(_bootstrap)];
+    }
+
+    public bool HasSeenOther(long since)
+    {
+        lock (_lock)
+            return _others.Values.Any(each => each.At >= since && each.Cluster != _id);
     }
 
     /// <summary>Records the brokers that a response names. False if it comes from another cluster.</summary>
@@ -86,7 +101,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
     public void RecordOther(HostAndPort address, MetadataResponse other, bool sharesTopics)
     {
         long now = options.Clock.GetTimestamp();
-        HostAndPort[] brokers = [.. other.Brokers.Select(each => new HostAndPort(each.Host, each.Port))];
+        var brokers = other.Brokers.Select(each => (each.NodeId, new HostAndPort(each.Host, each.Port))).ToArray();
         lock (_lock)
             _others[address] = new Sighting(address, other.ClusterId, brokers, sharesTopics, now);
     }
@@ -123,6 +138,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
             _id = next = successor.Key;
             _missingSince = null;
             _advertised.Clear();
+            _lastAddresses.Clear();
         }
 
         _log.ClusterReplaced(missing, next);
@@ -130,9 +146,12 @@ internal sealed class ClusterIdentity(ClientOptions options)
     }
 
     private bool IsSuccessor(IEnumerable<Sighting> seen) =>
-        seen.Any(each => each.SharesTopics || IsRecovered(each.Cluster))
-        || seen.Any(each => 2 * each.Brokers.Count(_brokers.ContainsKey) > _brokers.Count)
+        seen.Any(each => each.SharesTopics || IsRecovered(each.Cluster) || IsRecreated(each))
+        || seen.Any(each => 2 * each.Brokers.Count(broker => _brokers.ContainsKey(broker.Address)) > _brokers.Count)
         || 2 * seen.Count(each => !_advertised.Contains(each.Address)) >= _bootstrap.Count;
+
+    private bool IsRecreated(Sighting other) => other.Brokers.Length > 0
+        && other.Brokers.All(broker => _lastAddresses.GetValueOrDefault(broker.Id) == broker.Address);
 
     private bool IsRecovered(string? other) =>
         _id is { } id && other is not null && ClusterId.TryParse(other, out _)
@@ -142,10 +161,14 @@ internal sealed class ClusterIdentity(ClientOptions options)
     {
         _brokers.Clear();
         foreach ((BrokerId id, HostAndPort address) in brokers)
+        {
             _brokers[address] = _brokers.ContainsKey(address) ? BrokerId.None : id;
+            _lastAddresses[id] = address;
+        }
+
         _advertised.UnionWith(_bootstrap.Where(_brokers.ContainsKey));
     }
 
     private sealed record Sighting(
-        HostAndPort Address, string? Cluster, HostAndPort[] Brokers, bool SharesTopics, long At);
+        HostAndPort Address, string? Cluster, (BrokerId Id, HostAndPort Address)[] Brokers, bool SharesTopics, long At);
 }

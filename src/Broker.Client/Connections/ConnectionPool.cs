@@ -16,11 +16,18 @@ internal sealed class ConnectionPool(ClientOptions options, IdentityCheck? ident
     private bool _disposed;
 
     /// <summary>The connection to the broker that advertises this address.</summary>
-    public async Task<BrokerConnection> GetAsync(HostAndPort address, CancellationToken token)
+    public Task<BrokerConnection> GetAsync(HostAndPort address, CancellationToken token) =>
+        GetAsync(address, anyBroker: false, token);
+
+    /// <summary>Accepts any broker of the cluster at this address, which may be a port forward.</summary>
+    public Task<BrokerConnection> GetAnyAsync(HostAndPort address, CancellationToken token) =>
+        GetAsync(address, anyBroker: true, token);
+
+    private async Task<BrokerConnection> GetAsync(HostAndPort address, bool anyBroker, CancellationToken token)
     {
         try
         {
-            return await GetAsync(address, isSpare: false, anyBroker: false, token).ConfigureAwait(false);
+            return await GetAsync(address, isSpare: false, anyBroker, token).ConfigureAwait(false);
         }
         catch (RequestException e) when (identity is not null)
         {
@@ -159,12 +166,7 @@ internal sealed class ConnectionPool(ClientOptions options, IdentityCheck? ident
         {
             // A NAT may have dropped it silently. Finding out first is safe for requests that can't be repeated.
             if (connection.IsIdle && !await connection.ProbeAsync(closing).ConfigureAwait(false))
-            {
-                await connection.DisposeAsync().ConfigureAwait(false);
-                connection = await BrokerConnection.OpenAsync(connection.Address, options, _names, closing)
-                    .ConfigureAwait(false);
-            }
-
+                connection = await ReplaceAsync(connection, closing).ConfigureAwait(false);
             if (identity?.IsNeeded(connection, anyBroker) == true)
                 await identity.RunAsync(connection, anyBroker, closing).ConfigureAwait(false);
             return connection;
@@ -174,6 +176,23 @@ internal sealed class ConnectionPool(ClientOptions options, IdentityCheck? ident
             await connection.DisposeAsync().ConfigureAwait(false);
             if (e is OperationCanceledException)
                 throw new UnreachableException($"no connection to {connection.Address}: the client was closed", e);
+            throw;
+        }
+    }
+
+    private async Task<BrokerConnection> ReplaceAsync(BrokerConnection silent, CancellationToken closing)
+    {
+        try
+        {
+            var next = await BrokerConnection.OpenAsync(silent.Address, options, _names, closing).ConfigureAwait(false);
+            await silent.DisposeAsync().ConfigureAwait(false);
+            return next;
+        }
+        catch (Exception e) when (e is UnreachableException or RequestException)
+        {
+            // A broker that was only slow may refuse a new connection: at its limit, or after a password change.
+            if (await silent.ProbeAsync(closing).ConfigureAwait(false))
+                return silent;
             throw;
         }
     }

@@ -48,7 +48,7 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
                 .SendAsync(MetadataCache.Request([], mayCreate: false), timeout, token).ConfigureAwait(false);
             if (response.ClusterId != id)
             {
-                if (options.BootstrapServers.Contains(address))
+                if (response.ClusterId is not null && options.BootstrapServers.Contains(address))
                     await RecordOtherAsync(connection, timeout, token).ConfigureAwait(false);
                 throw Misrouted($"{address} belongs to cluster {response.ClusterId}, not to cluster {id}");
             }
@@ -80,6 +80,22 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
         {
             return false;
         }
+    }
+
+    /// <summary>Whether a broker of the cluster responds, either to the request or on a new connection.</summary>
+    public async Task<bool> IsAliveAsync(Task request, CancellationToken token)
+    {
+        ConnectionPool pool = metadata.CreatePool();
+        await using var disposal = pool.ConfigureAwait(false);
+        IEnumerable<Task> checks = cluster.Addresses().Select(each => pool.GetForLookupAsync(each, token).Observed());
+        await foreach (Task check in Task.WhenEach(checks).ConfigureAwait(false))
+        {
+            if (check.IsCompletedSuccessfully)
+                return true;
+        }
+
+        token.ThrowIfCancellationRequested();
+        return request.IsCompletedSuccessfully;
     }
 
     private async Task RecordOtherAsync(BrokerConnection connection, TimeSpan timeout, CancellationToken token)

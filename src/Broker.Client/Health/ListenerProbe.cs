@@ -62,7 +62,7 @@ internal sealed class ListenerProbe(BrokerClient client, ClusterDescription clus
         try
         {
             BrokerConnection connection =
-                await client.Connections.GetAsync(broker.Address, token).ConfigureAwait(false);
+                await client.Connections.GetAnyAsync(broker.Address, token).ConfigureAwait(false);
             DescribeClusterResponse response = await connection
                 .SendAsync(new DescribeClusterRequest { IncludeHealth = true }, timeout, token).ConfigureAwait(false);
             AdminClient.ThrowIfFailed(

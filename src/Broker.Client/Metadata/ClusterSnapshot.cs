@@ -21,6 +21,7 @@ internal sealed class ClusterSnapshot(
     public FrozenDictionary<string, TopicSnapshot> Topics => topics;
     public BrokerId Controller => controller;
     public DateTimeOffset TakenAt => takenAt;
+    public string? ClusterId { get; init; }
 
     /// <summary>The error of each requested topic that the cluster did not describe.</summary>
     public IReadOnlyDictionary<string, ErrorCode> Errors { get; init; } = FrozenDictionary<string, ErrorCode>.Empty;

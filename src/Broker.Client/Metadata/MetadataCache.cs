@@ -25,7 +25,6 @@ internal sealed class MetadataCache
     private long _lastStarted;
     private long _lastAdopted;
     private int _nextAsked;
-    private string? _adoptedCluster;
 
     public MetadataCache(ClientOptions options)
     {
@@ -143,6 +142,7 @@ internal sealed class MetadataCache
                     _current.TakenAt
                 )
                 {
+                    ClusterId = _current.ClusterId,
                     Errors = _current.Errors,
                 }
             );
@@ -170,7 +170,7 @@ internal sealed class MetadataCache
         {
             (string? cluster, long start) = (_cluster.Id, _options.Clock.GetTimestamp());
             Task<TResponse> asking = _anyBroker.AskAsync(Addresses(), request, token).Observed();
-            if (await IsReplacedAsync(asking, cluster, start).ConfigureAwait(false))
+            if (await IsReplacedAsync(asking, cluster, start, token).ConfigureAwait(false))
                 continue;
             TResponse response = await asking.ConfigureAwait(false);
             if (_cluster.Accept(response))
@@ -207,20 +207,30 @@ internal sealed class MetadataCache
         ThroughOutageAsync(RefreshAsync, deadline, token);
 
     /// <summary>Waits until the request has ended, or the client has switched to another cluster.</summary>
-    private async Task<bool> IsReplacedAsync(Task asking, string? cluster, long start)
+    private async Task<bool> IsReplacedAsync(Task asking, string? cluster, long start, CancellationToken token)
     {
         while (true)
         {
             // The hosts of a lost cluster may be silent, so a successor does not wait for the request to time out.
-            await asking.WaitAsync(_options.ConnectTimeout, _options.Clock)
+            await asking.WaitAsync(_options.SilenceLimit, _options.Clock, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             bool hasEnded = asking.IsCompleted;
             if (hasEnded && !asking.IsFaulted)
                 return false;
-            if (_cluster.TryFollow(cluster, start))
+            if (_cluster.Id != cluster)
                 return true;
+
+            // A request can also be slow or fail in a cluster that is alive, as one that needs its quorum does.
+            if (_cluster.HasSeenOther(start))
+            {
+                if (await _identityCheck.IsAliveAsync(asking, token).ConfigureAwait(false))
+                    return _cluster.Id != cluster;
+                if (_cluster.TryFollow(cluster, start))
+                    return true;
+            }
+
             if (hasEnded)
-                return false;
+                return _cluster.Id != cluster;
         }
     }
 
@@ -249,8 +259,8 @@ internal sealed class MetadataCache
                 return _current;
 
             // Epochs and partition counts are comparable only within one cluster.
-            bool isSameCluster = response.ClusterId == _adoptedCluster;
-            (_lastAdopted, _adoptedCluster) = (sequence, response.ClusterId);
+            bool isSameCluster = response.ClusterId == _current.ClusterId;
+            _lastAdopted = sequence;
             FrozenDictionary<BrokerId, HostAndPort> brokers = response.Brokers.ToFrozenDictionary(
                 broker => broker.NodeId,
                 broker => new HostAndPort(broker.Host, broker.Port)
@@ -278,6 +288,7 @@ internal sealed class MetadataCache
                 _options.Clock.GetUtcNow()
             )
             {
+                ClusterId = response.ClusterId,
                 Errors = errors,
             };
             Volatile.Write(ref _current, next);

@@ -203,10 +203,13 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         lock (_lock)
         {
             ProducerIdentity identity = currentIdentity();
+            if (!identity.IsValidIn(snapshot.ClusterId))
+                identity = ProducerIdentity.None;
             foreach (PartitionQueue queue in _queues.Values)
             {
                 Expire(queue, now, snapshot);
                 queue.ExpirePipelining(now);
+                queue.FollowCluster(snapshot);
                 PartitionLeader? leader = snapshot.LeaderOf(queue.Partition);
                 if (queue.ReadyAt(_linger, flushing, leader?.Epoch ?? Term.Zero) is not { } at)
                 {

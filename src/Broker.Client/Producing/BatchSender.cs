@@ -50,7 +50,7 @@ internal sealed class BatchSender(
                 SendPlan plan = queues.Collect(snapshot, identity, ready);
                 foreach ((BrokerId broker, List<SentBatch> batches) in ready)
                 {
-                    Send(snapshot.Brokers[broker], batches);
+                    Send(snapshot.ClusterId, snapshot.Brokers[broker], batches);
                 }
 
                 ready.Clear();
@@ -74,10 +74,11 @@ internal sealed class BatchSender(
 
     private async Task IdentifyAsync(CancellationToken token)
     {
+        string? cluster = metadata.Current.ClusterId;
         InitProducerIdRequest request = new() { TransactionTimeoutMs = int.MaxValue };
         InitProducerIdResponse response = await metadata.AskAnyAsync(request, token).ConfigureAwait(false);
         AdminClient.ThrowIfFailed(response.ErrorCode, "no producer id was assigned", null);
-        _identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
+        _identity = new ProducerIdentity(response.ProducerId, response.ProducerEpoch) { ClusterId = cluster };
     }
 
     /// <summary>A topic that was deleted under waiting batches is auto-created, as for a first send.</summary>
@@ -94,7 +95,7 @@ internal sealed class BatchSender(
             select metadata.RefreshForWriterAsync(topic, token)).Observed();
     }
 
-    private void Send(HostAndPort address, List<SentBatch> batches)
+    private void Send(string? cluster, HostAndPort address, List<SentBatch> batches)
     {
         int first = 0;
         long bytes = 0;
@@ -103,13 +104,13 @@ internal sealed class BatchSender(
             bytes += batches[i].Batch.Bytes.Length;
             if (i + 1 == batches.Count || bytes + batches[i + 1].Batch.Bytes.Length > MaxRequestBytes)
             {
-                _ = SendAsync(address, batches[first..(i + 1)]);
+                _ = SendAsync(cluster, address, batches[first..(i + 1)]);
                 (first, bytes) = (i + 1, 0);
             }
         }
     }
 
-    private async Task SendAsync(HostAndPort address, List<SentBatch> batches)
+    private async Task SendAsync(string? cluster, HostAndPort address, List<SentBatch> batches)
     {
         ProduceRequest request = RequestFor(batches);
         IEnumerable<TopicPartition> partitions = batches.Select(each => each.Queue.Partition);
@@ -130,6 +131,8 @@ internal sealed class BatchSender(
                     async token =>
                     {
                         BrokerConnection connection = await pool.GetAsync(address, token).ConfigureAwait(false);
+                        if (cluster is not null && connection.ClusterId != cluster)
+                            throw new UnreachableException($"cluster {connection.ClusterId} has replaced {cluster}");
                         sent = true;
                         return await SendAsync(connection, request, token).ConfigureAwait(false);
                     },

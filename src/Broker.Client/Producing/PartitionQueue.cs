@@ -1,3 +1,4 @@
+using Broker.Client.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 
@@ -174,6 +175,22 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
             .SkipWhile(each => failed.MayBeWritten && each.MayBeWritten))
         {
             later.Unseal();
+        }
+    }
+
+    /// <summary>
+    /// Gives up an identity of a previous cluster. If the topic was recovered or restored, its log may have the batches
+    /// that were sent, so those keep their sequences.
+    /// </summary>
+    public void FollowCluster(ClusterSnapshot cluster)
+    {
+        if (_identity.IsValidIn(cluster.ClusterId) || cluster.IdOf(partition.Topic) is not { } topic)
+            return;
+        _needsNewIdentity = true;
+        foreach (ProducerBatch batch in _closed)
+        {
+            if (batch.IsSealed && batch.Topic != topic)
+                batch.Unseal();
         }
     }
 

@@ -102,6 +102,120 @@ public sealed class ClusterIdentityTests : IDisposable
         Assert.Single(_log.Containing("Continuing with cluster next"));
     }
 
+    [Theory]
+    [InlineData("send")]
+    [InlineData("refresh")]
+    [InlineData("admin request")]
+    public async Task A_producer_id_is_not_used_in_a_recreated_cluster(string noticedBy)
+    {
+        await using BrokerClient client = BrokerClient.Create(Options);
+        await using Producer producer = await StartProducerAsync(client);
+
+        _network.Start(new("next", 1, 2, 3) { Leaders = [3], ProducerId = 7 });
+        await UntilDisconnectedAsync(client);
+        if (noticedBy == "refresh")
+            await client.MetadataCache.RefreshThroughOutageAsync(null, Token);
+        if (noticedBy == "admin request")
+            await client.Admin.AskAnyAsync(new MetadataRequest(), Token);
+        await SendAsync(producer);
+        await SendAsync(producer);
+
+        Assert.Equal([(0L, 0), (7L, 0), (7L, 1)], _network.Batches);
+    }
+
+    [Fact]
+    public async Task A_batch_that_a_restored_cluster_may_have_keeps_its_sequence()
+    {
+        await using BrokerClient client = BrokerClient.Create(Options);
+        await using Producer producer = await StartProducerAsync(client);
+        _network[3].On<ProduceRequest>(ApiKey.Produce, _ =>
+        {
+            _network.Start(new("next", 1, 2, 3) { Topic = _own.Topic, ProducerId = 7 });
+            return null;
+        });
+
+        await SendAsync(producer);
+        await SendAsync(producer);
+
+        Assert.Equal([(0L, 0), (0L, 1), (7L, 0)], _network.Batches);
+    }
+
+    [Fact]
+    public async Task A_cluster_that_is_recreated_with_fewer_brokers_is_followed_at_once()
+    {
+        await using BrokerClient client = await BrokerClient.ConnectAsync(Options, Token);
+        _network.Stop(2, 3);
+        _network.Start(new("next", 1));
+
+        await Record.ExceptionAsync(() => client.MetadataCache.RefreshAsync(Token)); // may use an old connection
+
+        Assert.Single((await client.MetadataCache.RefreshAsync(Token)).Brokers);
+    }
+
+    [Fact]
+    public async Task A_request_that_fails_in_a_live_cluster_does_not_switch_to_its_restored_copy()
+    {
+        await using BrokerClient client = BrokerClient.Create(Options);
+        await client.MetadataCache.RefreshAsync(["t"], Token);
+        _network.Start(new("copy", 3) { Topic = _own.Topic });
+        await UntilDisconnectedAsync(client);
+        foreach (int host in (int[])[1, 2])
+        {
+            await client.Connections.GetAsync(ScriptedNetwork.At(host), Token);
+            _network[host].On<InitProducerIdRequest>(ApiKey.InitProducerId, _ => throw new IOException("reset"));
+        }
+
+        await Assert.ThrowsAsync<UnreachableException>(
+            () => client.MetadataCache.AskAnyAsync(new InitProducerIdRequest(), Token));
+
+        Assert.Empty(_log.Containing("Continuing with cluster"));
+    }
+
+    [Fact]
+    public async Task A_broker_that_has_no_cluster_id_yet_is_not_another_cluster()
+    {
+        foreach (int host in _own.Hosts)
+            _network[host].On<MetadataRequest>(ApiKey.Metadata, _ => new MetadataResponse { ClusterId = null });
+        await using BrokerClient client = BrokerClient.Create(Options with { ClusterId = "own" });
+
+        await Assert.ThrowsAsync<UnreachableException>(() => client.MetadataCache.RefreshAsync(Token));
+    }
+
+    [Fact]
+    public async Task An_admin_change_works_through_a_port_forward_to_another_broker()
+    {
+        int deletions = 0;
+        _network[2].On<DeleteTopicsRequest>(ApiKey.DeleteTopics, _ =>
+        {
+            deletions++;
+            return new DeleteTopicsResponse { Responses = { new() { Name = "gone" } } };
+        });
+        await using BrokerClient client = BrokerClient.Create(Options with
+        {
+            WaitThroughOutage = false,
+            OpenTunnel = (address, token) => Options.OpenTunnel!(ScriptedNetwork.At(address.Port == 1 ? 2 : 9), token),
+        });
+
+        await client.Admin.DeleteTopicAsync("gone", Token);
+
+        Assert.Equal(1, deletions);
+    }
+
+    [Fact]
+    public async Task A_slow_idle_connection_is_kept_if_the_broker_refuses_a_new_one()
+    {
+        SkippingClock clock = new();
+        await using BrokerClient client = BrokerClient.Create(Options with { Clock = clock, Sasl = Login });
+        var first = await client.Connections.GetAsync(ScriptedNetwork.At(3), Token);
+        int requests = 0;
+        _network[3].Waits = _ => ++requests == 1;
+        _own.Login = ErrorCode.SaslAuthenticationFailed;
+        clock.Skip(TimeSpan.FromMinutes(1));
+
+        Assert.Same(first, await client.Connections.GetAsync(ScriptedNetwork.At(3), Token));
+        Assert.True(requests > 2);
+    }
+
     [Fact]
     public async Task A_recovered_cluster_is_recognized_by_its_id()
     {
