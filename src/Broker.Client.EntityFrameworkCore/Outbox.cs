@@ -146,6 +146,7 @@ internal sealed class Outbox(
         if (item is null || BrokerBuilder.SerdeOf<T>(serdes) is not IAsyncSerde<T> serde || serde.IsNull(item))
             return Serialize(item, field.Topic, field.IsKey);
         ArrayBufferWriter<byte> bytes = new();
+        serde = field.IsKey ? (IAsyncSerde<T>)Serdes.ForKeys(serde) : serde;
         await serde.SerializeAsync(item, bytes, field, token).ConfigureAwait(false);
         return bytes.WrittenSpan.ToArray();
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text;
+using System.Text.Json;
 using Broker.Client.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -80,6 +81,26 @@ public sealed class MessageTypesTests
             await using var producer = test.Client.CreateProducer<string, T>(values: Serdes.StrictJson<T>());
             await producer.SendAsync(record, Token);
         }
+    }
+
+    [Fact]
+    [Trait("Tier", "Default")]
+    public async Task An_untyped_envelope_handler_gets_typed_envelopes()
+    {
+        await using Scenario test = await CreateAsync();
+        ConcurrentQueue<string> handled = [];
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(handled).AddBroker(test.Cluster.ClientOptions)
+            .AddSerde(Serdes.Json<Box<JsonElement>>())
+            .AddHandlers<string>(
+                "in", "workers", all => all.On<Box<JsonElement>, Print<Box<JsonElement>>>().IgnoreOthers(), Quick);
+        await using var producer = test.Client.CreateProducer<string, Box<Order>>(values: Serdes.Json<Box<Order>>());
+        await producer.SendAsync(Of(new Box<Order>(new(3))).WithMessageType(), Token);
+
+        await test.StartHostAsync(builder);
+        await test.UntilCommitted(1);
+
+        Assert.Equal("""Box { Data = {"id":3} }""", Assert.Single(handled));
     }
 
     private static MeterListener ListenToSkipped(ConcurrentQueue<object?> types)

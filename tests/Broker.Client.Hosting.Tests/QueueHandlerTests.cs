@@ -103,6 +103,40 @@ public sealed class QueueHandlerTests
         await Until(async () => await ProgressAsync(test) is { Backlog: 1, InFlight: 0, PendingDeadLetters: 0 });
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Shutdowns_do_not_dead_letter_a_job(int limit)
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 1);
+        Dictionary<string, string?> configs = new() { ["share.delivery.count.limit"] = $"{limit}" };
+        await test.Client.Queues.ConfigureAsync("workers", configs, Token);
+        ConcurrentQueue<int> counts = [];
+        for (int round = 1; round <= 3; round++)
+        {
+            using IHost host = await StartAsync(test, new() { DrainTimeout = TimeSpan.Zero }, (record, token) =>
+            {
+                counts.Enqueue(record.DeliveryCount);
+                return Task.Delay(Timeout.Infinite, token);
+            });
+            await Until(async () => counts.Count == round || (await test.DeadLettersAsync()).Count > 0);
+            await host.StopAsync(Token);
+        }
+
+        Assert.Equal([1, limit, limit], counts);
+    }
+
+    [Fact]
+    public async Task A_handler_that_releases_every_job_degrades_health()
+    {
+        await using Scenario test = await CreateAsync();
+        await test.SendAsync(0, 2);
+        using IHost host = await StartAsync(test, new(), (record, token) => record.ReleaseAsync(token));
+
+        await UntilHealth(host, "calls failed: the handler released its job");
+    }
+
     [Fact]
     public async Task A_hung_handler_degrades_health_and_names_its_job()
     {

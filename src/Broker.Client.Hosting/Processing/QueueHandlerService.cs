@@ -52,6 +52,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             _hostStopping = lifetime?.ApplicationStopping ?? default;
         }
 
+        (consumer as QueueConsumer<TKey, TValue>)?.RefundsOnClose = true;
         consumer.Subscribe(status.Topics);
         status.IsQueueMember = () => consumer.IsMember;
         status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;

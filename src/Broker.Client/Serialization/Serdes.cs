@@ -84,14 +84,9 @@ public static class Serdes
     }
 
     /// <summary>Lenient JSON with source-generated metadata, which works under Native AOT.</summary>
-    public static ISerde<T> Json<T>(JsonTypeInfo<T> type)
-    {
-        WholeJsonWriter<T> writer = new(type);
-        return new DelegateSerde<T>(writer.Write, Read) { Keys = Create<T>(writer.WriteDeclared, Read) };
-
-        T Read(ReadOnlySpan<byte> data) =>
-            JsonSerializer.Deserialize(data.StartsWith(Encoding.UTF8.Preamble) ? data[3..] : data, type)!;
-    }
+    public static ISerde<T> Json<T>(JsonTypeInfo<T> type) => Create<T>(
+        new WholeJsonWriter<T>(type).Write,
+        data => JsonSerializer.Deserialize(data.StartsWith(Encoding.UTF8.Preamble) ? data[3..] : data, type)!);
 
     /// <summary>Lenient JSON by reflection. The default options are <see cref="JsonSerializerOptions.Web"/>.</summary>
     [RequiresUnreferencedCode(UsesReflection)]
@@ -110,28 +105,22 @@ public static class Serdes
         if (options.Security == MessagePackSecurity.TrustedData)
             options = options.WithSecurity(MessagePackSecurity.UntrustedData);
         MessagePackSerializerOptions writing = options.WithResolver(new WholeValueResolver(options.Resolver));
-        return new DelegateSerde<T>((value, output) => MessagePackSerializer.Serialize(output, value, writing), Read)
-        {
-            Keys = Create<T>((value, output) => MessagePackSerializer.Serialize(output, value, options), Read),
-        };
-
-        T Read(ReadOnlySpan<byte> data) => MessagePackSerializer.Deserialize<T>(data.ToArray(), options);
+        return Create<T>(
+            (value, output) => MessagePackSerializer.Serialize(output, value, KeyScope.IsActive ? options : writing),
+            data => MessagePackSerializer.Deserialize<T>(data.ToArray(), options));
     }
 
     /// <summary>
     /// The form of a serde with which producers write keys. A key's bytes select its partition, so the JSON and
-    /// MessagePack serdes write only its declared type. Any other serde is returned unchanged.
+    /// MessagePack serdes write only its declared type, also where another serde calls them.
     /// </summary>
-    public static ISerde<T> ForKeys<T>(ISerde<T> serde) => (serde as IHasKeySerde<T>)?.Keys ?? serde;
+    public static ISerde<T> ForKeys<T>(ISerde<T> serde) => KeyScope.Wrap(serde);
 
     /// <summary>Lets a value type be sent as a null key or tombstone.</summary>
     public static ISerde<T?> Nullable<T>(ISerde<T> serde)
         where T : struct => serde is IAsyncSerde<T> waiting
         ? new NullableAsyncSerde<T>(waiting)
-        : new DelegateSerde<T?>((value, to) => serde.Serialize(value!.Value, to), data => serde.Deserialize(data))
-        {
-            Keys = serde is IHasKeySerde<T> { Keys: { } keys } ? Nullable(keys) : null,
-        };
+        : Create<T?>((value, output) => serde.Serialize(value!.Value, output), data => serde.Deserialize(data));
 
     /// <summary>A serde from two functions.</summary>
     public static ISerde<T> Create<T>(
@@ -152,10 +141,8 @@ public static class Serdes
                 : throw new FormatException($"{typeof(T).Name} needs {size} bytes, but there are {data.Length}"));
 
     private sealed class DelegateSerde<T>(
-        Action<T, IBufferWriter<byte>> serialize, Func<ReadOnlySpan<byte>, T> deserialize) : ISerde<T>, IHasKeySerde<T>
+        Action<T, IBufferWriter<byte>> serialize, Func<ReadOnlySpan<byte>, T> deserialize) : ISerde<T>
     {
-        public ISerde<T>? Keys { get; init; }
-
         public void Serialize(T value, IBufferWriter<byte> output) => serialize(value, output);
 
         public T Deserialize(ReadOnlySpan<byte> data) => deserialize(data);

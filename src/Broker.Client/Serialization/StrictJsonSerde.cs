@@ -6,7 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace Broker.Client.Serialization;
 
 /// <summary>JSON that must have a value for every member that is not nullable. Thread-safe.</summary>
-internal sealed class StrictJsonSerde<T> : ISerde<T>, IHasKeySerde<T>
+internal sealed class StrictJsonSerde<T> : ISerde<T>
 {
     private readonly ISerde<T> _json;
 
@@ -21,8 +21,6 @@ internal sealed class StrictJsonSerde<T> : ISerde<T>, IHasKeySerde<T>
         strict.MakeReadOnly();
         _json = Serdes.Json((JsonTypeInfo<T>)strict.GetTypeInfo(typeof(T)));
     }
-
-    public ISerde<T> Keys => field ??= Serdes.Create<T>(Serdes.ForKeys(_json).Serialize, Deserialize);
 
     public void Serialize(T value, IBufferWriter<byte> output) => _json.Serialize(value, output);
 

@@ -32,6 +32,12 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
 
     public void Write(T value, IBufferWriter<byte> output)
     {
+        if (KeyScope.IsActive)
+        {
+            WriteDeclared(value, output);
+            return;
+        }
+
         Contract contract = _contract ??= IsExtensible() ? Extend([]) : new(null, []);
         JsonElement? earlier = null;
         while (contract.Checked is { } type)
@@ -54,7 +60,7 @@ internal sealed class WholeJsonWriter<T>(JsonTypeInfo<T> declared)
         WriteCheckingRoot(value, output);
     }
 
-    public void WriteDeclared(T value, IBufferWriter<byte> output)
+    private void WriteDeclared(T value, IBufferWriter<byte> output)
     {
         using Utf8JsonWriter writer = WriterFor(output);
         JsonSerializer.Serialize(writer, value, declared);

@@ -81,6 +81,7 @@ public sealed partial class SubclassesTests
         [
             Serdes.Json<Order>(), Serdes.StrictJson(OrderJson.Default.Order),
             Serdes.MessagePack<Order>(ContractlessStandardResolver.Options),
+            Serdes.Create<Order>(Serdes.Json<Order>().Serialize, Serdes.Json<Order>().Deserialize),
         ],
         serde => Assert.Equal(Bytes(serde, new(1)), Bytes(Serdes.ForKeys(serde), new Gift(1, "x"))));
 

@@ -117,6 +117,9 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         }
     }
 
+    /// <summary>Whether disposal returns unfinished records without using up their deliveries.</summary>
+    public bool RefundsOnClose { get; set; }
+
     public async ValueTask DisposeAsync()
     {
         lock (_state.Lock)
@@ -125,7 +128,7 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
             _state.NotifyReaders();
             foreach (RecordLock held in _fetcher.Partitions.SelectMany(each => each.Held))
             {
-                if (held is { IsRead: true, Undecoded: not null })
+                if (held.IsRead && (held.Undecoded is not null || IsRefunded(held)))
                     held.ReleaseUnseen();
             }
         }
@@ -138,6 +141,9 @@ internal sealed class QueueConsumer<TKey, TValue> : IQueueConsumer<TKey, TValue>
         await _stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_fetching, _heartbeats!).ConfigureAwait(false);
     }
+
+    // The first delivery counts unless it is the only one, because a count above 1 shows that work may have begun.
+    private bool IsRefunded(RecordLock held) => RefundsOnClose && (held.DeliveryCount > 1 || _state.DeliveryLimit == 1);
 
     private void CheckReadable(int maxRecords)
     {
