@@ -76,11 +76,11 @@ internal static class Sends
     private static bool IsAbandoned(IInvocationOperation post)
     {
         IOperation producer = post.Receiver()!;
-        return IsCreation(producer) || (producer.Variable() is ILocalSymbol { IsUsing: false }
-                or IFieldSymbol
-                {
-                    DeclaredAccessibility: Accessibility.Private, ContainingType.DeclaringSyntaxReferences.Length: 1,
-                }
+        bool isPrivate = producer.Variable() is ILocalSymbol { IsUsing: false } or IFieldSymbol
+        {
+            DeclaredAccessibility: Accessibility.Private, ContainingType.DeclaringSyntaxReferences.Length: 1,
+        };
+        return IsCreation(producer) || (isPrivate
             && producer.Sources() is { Count: > 0 } sources && sources.All(IsCreation)
             && post.UsesOf(producer.Variable()).All(use => use.Parent switch
             {
