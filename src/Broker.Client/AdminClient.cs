@@ -20,6 +20,9 @@ public sealed class AdminClient : IAdminClient
 {
     private static readonly TimeSpan ControllerMaxAge = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a change is retried while only brokers without a controller respond.</summary>
+    private static readonly TimeSpan NoControllerTimeout = TimeSpan.FromSeconds(10);
+
     private readonly ClientOptions _options;
     private readonly ConnectionPool _pool;
     private readonly MetadataCache _metadata;
@@ -428,6 +431,7 @@ public sealed class AdminClient : IAdminClient
     {
         Backoff backoff = new(_options);
         long giveUp = Deadlines.After(_options, _options.OperationTimeout);
+        long searchEnd = Deadlines.After(_options, NoControllerTimeout);
         while (true)
         {
             BrokerConnection connection =
@@ -439,7 +443,7 @@ public sealed class AdminClient : IAdminClient
             if (
                 codeOf(response) is not (ErrorCode.NotController or ErrorCode.CoordinatorNotAvailable)
                 || Deadlines.HasPassed(_options, giveUp)
-                || _metadata.Current.Controller == BrokerId.None
+                || (_metadata.Current.Controller == BrokerId.None && Deadlines.HasPassed(_options, searchEnd))
             )
             {
                 return response;

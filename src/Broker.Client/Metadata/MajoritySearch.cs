@@ -16,11 +16,14 @@ internal sealed class MajoritySearch(ClientOptions options, ConnectionPool pool)
     /// <summary>Keeps the last survivor usable, whose peers never respond.</summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
 
-    private readonly FirstAnswer _anyBroker = new(options, pool);
-    private volatile Outcome _last = new([], null);
+    private static readonly TimeSpan AvoidanceTime = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether the last search found this broker cut off or unreachable.</summary>
-    public bool Avoids(HostAndPort address) => _last.Avoided.Contains(address);
+    private readonly FirstAnswer _anyBroker = new(options, pool);
+    private volatile Outcome _last = new([], 0);
+
+    /// <summary>Whether a recent search found this broker cut off or unreachable.</summary>
+    public bool Avoids(HostAndPort address) =>
+        _last is var last && last.Avoided.Contains(address) && !Deadlines.HasPassed(options, last.ExpiresAt);
 
     /// <exception cref="UnreachableException">No broker responded.</exception>
     public async Task<TResponse> AskAsync<TResponse>(
@@ -67,21 +70,32 @@ internal sealed class MajoritySearch(ClientOptions options, ConnectionPool pool)
         using CancellationTokenSource timeout = new(SearchTimeout, options.Clock);
         Task<MetadataResponse>[] attempts = [.. isBeyond[true].Select(
             address => _anyBroker.AskAsync([address], request, token).Observed().WaitAsync(timeout.Token).Observed())];
+        long expiry = Deadlines.After(options, AvoidanceTime);
+        List<MetadataResponse> otherSides = [];
         await foreach (Task<MetadataResponse> attempt in Task.WhenEach(attempts).ConfigureAwait(false))
         {
-            if (attempt.IsCompletedSuccessfully && await attempt.ConfigureAwait(false) is { BeyondSplit: [] } current
-                && current.ClusterId == stale.ClusterId)
+            MetadataResponse? current = attempt.IsCompletedSuccessfully ? await attempt.ConfigureAwait(false) : null;
+            if (current is null || current.ClusterId != stale.ClusterId)
+                continue;
+
+            if (current.BeyondSplit.Count == 0)
             {
-                _last = new([.. isBeyond[false]], null);
+                _last = new([.. isBeyond[false]], expiry);
                 KeepMinorityLeaders(stale, current);
                 return current;
             }
+
+            otherSides.Add(current);
         }
 
         token.ThrowIfCancellationRequested();
-        _last = new([.. isBeyond[true]], Deadlines.After(options, PauseAfterFailure));
+
+        // No side has the metadata quorum, but each may lead partitions.
+        otherSides.ForEach(other => KeepMinorityLeaders(other, stale));
+        long? retry = otherSides.Count == 0 ? Deadlines.After(options, PauseAfterFailure) : null;
+        _last = new([.. isBeyond[true]], expiry, retry);
         return null;
     }
 
-    private sealed record Outcome(HashSet<HostAndPort> Avoided, long? RetryAt);
+    private sealed record Outcome(HashSet<HostAndPort> Avoided, long ExpiresAt, long? RetryAt = null);
 }

@@ -12,6 +12,10 @@ internal sealed class PeerChannel(
     private readonly DeliveryTracker _delivery = new();
     private int _calls;
     private volatile PeerIdentity _remote = remote;
+    private volatile bool _isClosing;
+
+    /// <summary>Whether the peer closed the connection in order. Valid after <see cref="RunAsync"/>.</summary>
+    public bool HasReceivedEnd { get; private set; }
 
     /// <summary>The other end; its cluster id may become known later.</summary>
     public PeerIdentity Remote
@@ -97,6 +101,7 @@ internal sealed class PeerChannel(
 
     public async ValueTask CloseAsync()
     {
+        _isClosing = true;
         _queue.Close();
         await connection.DisposeAsync();
     }
@@ -141,6 +146,7 @@ internal sealed class PeerChannel(
                 receiver.Received(this, frame);
             }
 
+            HasReceivedEnd = !_isClosing;
             return null;
         }
         catch (PeerConnectionException failure)

@@ -178,7 +178,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
         }
 
         PeerConnectionException? failure = await channel.RunAsync();
-        _wasClosed = failure is null && !_fellSilent;
+        _wasClosed = channel.HasReceivedEnd;
         _channel = null;
         if (_lane == PeerLane.Main)
         {

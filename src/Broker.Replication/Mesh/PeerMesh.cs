@@ -353,7 +353,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
             HasStopped = links.Main.HasStopped,
 
             // A process that ends with unread data resets that connection, so either lane counts.
-            HasExited = links.Main is { HasStopped: true, Failure.Error: not PeerConnectionError.Unreachable }
+            HasExited = links.Main is { HasStopped: true, Failure.Error: PeerConnectionError.Refused }
                 && (links.Main.WasClosed || links.Bulk.WasClosed),
         };
     }

@@ -44,7 +44,7 @@ public interface IClusterView
 
     /// <summary>
     /// Whether most of the cluster may be working without this broker, so that its clients should use another one.
-    /// Never during an election, or merely because the other brokers have exited.
+    /// Never during an election, or because the other brokers have exited on hosts that still respond.
     /// </summary>
     bool IsInMinority => false;
 

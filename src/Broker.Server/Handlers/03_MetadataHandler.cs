@@ -43,6 +43,10 @@ internal sealed class MetadataHandler(
             await metadata.DescribeAsync(call, wanted, request.AllowAutoTopicCreation);
 
         LeaderSearch? search = request.ElectedLeadersOnly ? null : context.Session.LeaderSearch;
+
+        // The SDK asks the other side itself. If that is gone, it must stay here to read what is left.
+        if (request.IncludeBeyondSplit && cluster.BeyondSplit.Count > 0)
+            search = null;
         response.ClusterId = cluster.Image.ClusterId.IsEmpty ? null : cluster.Image.ClusterId.ToString();
         response.ControllerId = cluster.Controller;
         if (request.IncludeClusterAuthorizedOperations)
@@ -55,7 +59,7 @@ internal sealed class MetadataHandler(
             if (described.Topic is not { } topic)
                 continue;
 
-            FillTopic(entry, topic, search, named);
+            FillTopic(entry, topic, request.ElectedLeadersOnly, search, named);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
@@ -117,15 +121,16 @@ internal sealed class MetadataHandler(
         }
     }
 
-    /// <param name="search">Null if the client wants elected leaders only.</param>
+    /// <param name="search">Null if the client is not sent to other replicas on trial.</param>
     private void FillTopic(
-        MetadataResponse.MetadataResponseTopic entry, TopicImage topic, LeaderSearch? search, HashSet<BrokerId> named)
+        MetadataResponse.MetadataResponseTopic entry, TopicImage topic, bool electedLeadersOnly, LeaderSearch? search,
+        HashSet<BrokerId> named)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         for (int i = 0; i < topic.Partitions.Count; i++)
         {
             PartitionListing shown = search is null
-                ? PartitionListing.Of(cluster, topic, i, electedLeadersOnly: true)
+                ? PartitionListing.Of(cluster, topic, i, electedLeadersOnly)
                 : PartitionListing.Of(cluster, topic, i, search, time);
             named.Add(shown.Leader.Leader);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();

@@ -127,7 +127,7 @@ internal sealed class Reachability(
 
         bool HaveQuorum(BrokerId[] peers) => 2 * all.Count(peers.Contains) > all.Length;
 
-        // The voters decide an even split. Most brokers together keep serving without them.
-        bool Outnumber(BrokerId[] peers) => 2 * peers.Length > brokers || (HaveQuorum(peers) && 2 * missing >= brokers);
+        // Half of the brokers keep serving without the voters, because they may be all that is left.
+        bool Outnumber(BrokerId[] peers) => 2 * peers.Length > brokers;
     }
 }

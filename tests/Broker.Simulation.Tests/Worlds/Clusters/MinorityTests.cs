@@ -16,7 +16,6 @@ public sealed class MinorityTests
     [Theory]
     [InlineData(3, false)]
     [InlineData(3, true)]
-    [InlineData(4, false)]
     [InlineData(5, false)]
     public void A_minority_serves_its_records_and_claims_nothing_else(short brokers, bool rejects)
     {
@@ -68,6 +67,19 @@ public sealed class MinorityTests
         FetchResult page = Read(routed, topic, 0);
         Assert.Equal(["a"], RoutedWorld.Values(page));
         Assert.Equal(!isPaused, page.IsCaughtUp);
+    }
+
+    [Fact]
+    public void Half_of_the_brokers_keep_serving_without_the_voters()
+    {
+        using var routed = new RoutedWorld(brokers: 4);
+        routed.World.Seats[1].PowerOff();
+        routed.World.Seats[2].PowerOff();
+        routed.World.RunFor(Timers);
+
+        BrokerSeat left = routed.World.Seat(First);
+        Assert.Equal((2, false), (left.Cluster!.BeyondSplit.Count, left.Cluster.IsInMinority));
+        Assert.Null(left.Node!.NotReadyReason);
     }
 
     [Fact]
