@@ -26,6 +26,7 @@ public sealed partial record BrokerEnvironment
             Time = time,
             Limits = limits,
             Scheduler = new ThreadScheduler(),
+            CpuTimePerCore = () => Environment.CpuUsage.TotalTime / Environment.ProcessorCount,
             Replicas = new ReplicaHostOptions { OwnerLoops = threads.GroupLoops, DiskLoops = threads.DiskLoops },
             Threads = threads,
             Files = files,

@@ -62,6 +62,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>Whether the broker keeps crash reports in its data directory, and reports them in health.</summary>
     public bool KeepsCrashReports { get; init; }
 
+    /// <summary>The CPU time that the process has used, divided by its cores. Zero if that is unknown.</summary>
+    internal Func<TimeSpan> CpuTimePerCore { get; init; } = () => TimeSpan.Zero;
+
     /// <summary>The <see cref="MountIdentity"/> of a directory of <see cref="Files"/>.</summary>
     internal Func<string, string?> MountOf { get; init; } = _ => "";
 

@@ -80,10 +80,16 @@ internal sealed class ElectionTimer(RaftCluster cluster, Func<(TimeSpan Shortest
         ref Timestamp lastHeard = ref Fields<RaftClusterMember>.LastHeard(cluster);
         var began = new Timestamp();
         Timestamp.VolatileWrite(ref lastHeard, began + LongestElection);
-        write();
-        var election = TimeSpan.FromTicks(Math.Min(WritesPerElection * began.Elapsed.Ticks, LongestElection.Ticks));
-        TimeSpan excess = election - range().Shortest;
-        Timestamp.VolatileWrite(ref lastHeard, excess > TimeSpan.Zero ? new Timestamp() + excess : default);
+        try
+        {
+            write();
+        }
+        finally
+        {
+            long election = Math.Min(WritesPerElection * began.Elapsed.Ticks, LongestElection.Ticks);
+            TimeSpan excess = TimeSpan.FromTicks(election) - range().Shortest;
+            Timestamp.VolatileWrite(ref lastHeard, excess > TimeSpan.Zero ? new Timestamp() + excess : default);
+        }
     }
 
     /// <summary>

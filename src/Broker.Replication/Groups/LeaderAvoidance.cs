@@ -20,8 +20,8 @@ internal sealed class LeaderAvoidance(
     private int _attempts;
     private long _nextAttempt;
 
-    /// <summary>The elections that this replica has started against a slow leader, and the tick of the next.</summary>
-    private int _replacements;
+    /// <summary>A slow leader that is elected again may be the only candidate, so it is replaced only once.</summary>
+    private bool _hasReplaced;
     private long? _replaceAt;
 
     /// <summary>Whether this replica is trying to move the leadership, and so must not hibernate.</summary>
@@ -44,8 +44,8 @@ internal sealed class LeaderAvoidance(
             TryLeave();
 
         if (context.SlowLeaders.Length == 0)
-            (_replacements, _replaceAt) = (0, null);
-        else
+            (_hasReplaced, _replaceAt) = (false, null);
+        else if (!_hasReplaced)
             ReplaceSlowLeader();
     }
 
@@ -59,10 +59,10 @@ internal sealed class LeaderAvoidance(
             return;
         }
 
-        _replaceAt ??= core.Now + ((SlowTimeouts * ElectionTicks) << _replacements) + random.Next(2 * ElectionTicks);
+        _replaceAt ??= core.Now + (SlowTimeouts * ElectionTicks) + random.Next(2 * ElectionTicks);
         if (core.Now < _replaceAt)
             return;
-        (_replacements, _replaceAt) = (Math.Min(_replacements + 1, MaxBackoffShift), null);
+        (_hasReplaced, _replaceAt) = (true, null);
         core.ReplaceLeader();
     }
 

@@ -8,11 +8,15 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
 {
+    /// <summary>Pongs have their own limit, because the peer matches them to its pings by their order.</summary>
+    private const int MaxPongs = 1024;
+
     private readonly Lock _gate = new();
     private readonly AsyncSignal _signal = new();
     private readonly Queue<PeerFrame> _control = new();
     private readonly Queue<PeerFrame> _data = new();
     private long _controlBytes;
+    private int _pongs;
     private long _dataBytes;
     private long _dataFrames;
     private volatile bool _closed;
@@ -86,7 +90,9 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     // An empty queue accepts even a frame above the limit, which could otherwise never be sent.
     private bool AddControl(PeerFrame frame)
     {
-        if (_controlBytes > 0 && _controlBytes + frame.Length > options.ControlQueueBytes)
+        if (frame.Kind == PeerFrameKind.Pong && _pongs < MaxPongs)
+            _pongs++;
+        else if (_controlBytes > 0 && _controlBytes + frame.Length > options.ControlQueueBytes)
             return false;
 
         _controlBytes += frame.Length;
@@ -107,6 +113,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
 
     private void Move(List<PeerFrame> into)
     {
+        _pongs = 0;
         while (_control.TryDequeue(out PeerFrame? frame))
         {
             _controlBytes -= frame.Length;

@@ -25,6 +25,9 @@ internal sealed class SpeedAssessment
     /// <summary>A broker that moves more in a window is busy rather than slow, and is spared the probes.</summary>
     private const long MaxProbeBytes = 128 << 20;
 
+    /// <summary>From this share of its cores on, a broker is delayed by its own load, and not starved.</summary>
+    private const double BusyCpu = 0.7;
+
     private const int SlowFactor = 4;
     private const int WindowsToSuspect = 3;
     private const int EvidenceToDemote = 5;
@@ -69,10 +72,11 @@ internal sealed class SpeedAssessment
 
     /// <param name="delay">The longest delay on any of the broker's links.</param>
     /// <param name="traffic">The bytes that it has moved in the window.</param>
-    public void EndWindow(TimeSpan delay, long traffic)
+    /// <param name="cpu">The share of its cores that it has used.</param>
+    public void EndWindow(TimeSpan delay, long traffic, double cpu)
     {
         _traffic[++_window % _traffic.Length] = traffic;
-        _suspicion = Math.Clamp(_suspicion + (delay >= SlowDelay ? 1 : -1), 0, 2 * WindowsToSuspect);
+        _suspicion = Math.Clamp(_suspicion + (delay >= SlowDelay && cpu < BusyCpu ? 1 : -1), 0, 2 * WindowsToSuspect);
         if (!IsSuspect)
             (_evidence, _acquittals, _nextComparison) = (0, 0, 0);
     }

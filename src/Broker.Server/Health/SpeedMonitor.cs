@@ -31,6 +31,9 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
     /// <summary>The bytes that clients have written and read so far.</summary>
     public required Func<long> ClientBytes { get; init; }
 
+    /// <summary>The CPU time that the process has used so far, divided by its cores.</summary>
+    public required Func<TimeSpan> CpuTimePerCore { get; init; }
+
     /// <summary>Receives every change of the demoted brokers, this one included. Must not block.</summary>
     public required Action<ImmutableSortedSet<BrokerId>> Changed { get; init; }
 
@@ -51,7 +54,7 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
         probe.Serve();
         while (true)
         {
-            long began = time.GetTimestamp();
+            (long began, TimeSpan cpuTime) = (time.GetTimestamp(), CpuTimePerCore());
             while (time.GetElapsedTime(began) < SpeedAssessment.Window)
             {
                 await Task.Delay(DiskAssessment.SampleInterval, time, stopping);
@@ -60,8 +63,11 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
 
             BrokerRegistration[] others =
                 [.. image().Brokers.Values.Where(each => each.Id != mesh.Self.Broker).OrderBy(each => each.Id)];
+            TimeSpan elapsed = time.GetElapsedTime(began);
             _assessment.EndWindow(
-                peers.EndWindow(others.Select(each => each.Id)), MeasureTraffic(probe, time.GetElapsedTime(began)));
+                peers.EndWindow(others.Select(each => each.Id)),
+                MeasureTraffic(probe, elapsed),
+                (CpuTimePerCore() - cpuTime) / elapsed);
             if (_comparing is { IsCompleted: true })
             {
                 if (await _comparing is { } comparison)

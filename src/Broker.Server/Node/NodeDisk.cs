@@ -42,6 +42,7 @@ internal static class NodeDisk
             // Both defaults belong to the clusters that were created at the same feature level.
             IsEnabled = () => options.At(parts.Log.Image).DemotesSlowBroker ?? parts.Log.Image.AdaptsCatchUp,
             ClientBytes = () => replicas.Partitions.All().Sum(partition => partition.ClientBytes),
+            CpuTimePerCore = environment.CpuTimePerCore,
             Changed = slow =>
             {
                 disk.AvoidAlso(slow);

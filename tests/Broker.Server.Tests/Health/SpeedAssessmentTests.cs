@@ -20,6 +20,13 @@ public sealed class SpeedAssessmentTests
         Assert.Equal(isSlow ? 7 : null, WindowsToChange(own, peers));
 
     [Fact]
+    public void A_broker_whose_load_fills_its_cores_is_not_slow_but_a_starved_one_is()
+    {
+        Assert.Null(WindowsToChange(own: 1000, cpu: 0.9));
+        Assert.NotNull(WindowsToChange(own: 1000, cpu: 0.1));
+    }
+
+    [Fact]
     public void Short_stalls_do_not_add_up()
     {
         for (int stall = 0; stall < 100; stall++)
@@ -71,12 +78,12 @@ public sealed class SpeedAssessmentTests
     }
 
     /// <summary>Times are in milliseconds. Returns null if the verdict stays the same.</summary>
-    private int? WindowsToChange(int own, int peers = 1, int windows = 1000, long traffic = Traffic)
+    private int? WindowsToChange(int own, int peers = 1, int windows = 1000, long traffic = Traffic, double cpu = 0)
     {
         bool wasSlow = _speed.IsSlow;
         for (int window = 1; window <= windows; window++)
         {
-            _speed.EndWindow(TimeSpan.FromMilliseconds(own), traffic);
+            _speed.EndWindow(TimeSpan.FromMilliseconds(own), traffic, cpu);
             if (!_speed.IsComparisonDue)
                 continue;
             _comparisons++;
