@@ -43,8 +43,12 @@ public sealed class ClusterRecoveryTests
         await AssertRecordsAsync(cluster, "abc");
     }
 
+    [Fact]
+    public Task A_restored_voter_rejoins_by_itself() =>
+        Restored_voters_abstain_and_a_majority_of_them_needs_a_recovery(brokers: 3, count: 1);
+
     [Theory]
-    [InlineData(3, 1)]
+    [Trait("Tier", "Full")]
     [InlineData(3, 2)]
     [InlineData(2, 1)]
     public async Task Restored_voters_abstain_and_a_majority_of_them_needs_a_recovery(int brokers, int count)
