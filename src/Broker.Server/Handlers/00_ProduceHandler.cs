@@ -27,7 +27,8 @@ namespace Broker.Server.Handlers;
 /// order. Version 13 identifies topics by id. For producers that outlive a topic, see <see cref="UnknownProducers"/>.
 /// With acks=0 there is no response, so an error is signalled by closing the connection.
 /// </summary>
-internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects redirects, RequestLimits limits)
+internal sealed class ProduceHandler(
+    ProduceService produce, ProduceRedirects redirects, RefreshErrors refresh, RequestLimits limits)
     : MessageHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce)
 {
     /// <summary>The first version whose clients understand TRANSACTION_ABORTABLE (KIP-890).</summary>
@@ -123,6 +124,8 @@ internal sealed class ProduceHandler(ProduceService produce, ProduceRedirects re
             (result.ErrorCode, result.ErrorMessage) = (target.Error, target.Message);
         else if (part.Records.Length == 0)
             (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRecord, "The request has no record batch.");
+        else if (request.Acks == -1 && refresh.Refuses(part.Records.Memory.Span, context))
+            (result.ErrorCode, result.ErrorMessage) = (ErrorCode.NotLeaderOrFollower, RefreshErrors.Message);
         else
         {
             ProduceBatch batch =

@@ -28,6 +28,7 @@ internal sealed class FetchHandler(
     FetchSessionCache sessions,
     PartitionFinder finder,
     ControlledShutdown shutdown,
+    RefreshErrors refresh,
     RequestLimits limits) : MessageHandler<FetchRequest, FetchResponse>(ApiKey.Fetch)
 {
     private const int InitialEpoch = 0;
@@ -56,6 +57,7 @@ internal sealed class FetchHandler(
         if (context.Quotas?.LimitOf(context.Call, ClientQuota.ConsumerByteRate) is { } rate && rate < request.MaxBytes)
             (request.MaxBytes, request.MinBytes) = ((int)rate, Math.Min(request.MinBytes, (int)Math.Ceiling(rate / 2)));
         fetch.Locate(context.Call, round, byId, request.RackId);
+        refresh.Apply(round, context);
         round.SetConnection(context.Session.Closed);
         ServeAsFollower(round, context);
         if (!await fetch.ReadAsync(round, request.MinBytes, request.MaxBytes))

@@ -61,6 +61,8 @@ public sealed class ClientSession : IDisposable
 
     internal LeaderSearch LeaderSearch { get; } = new();
 
+    internal MetadataRefresh MetadataRefresh { get; } = new();
+
     /// <summary>Null on a listener without SASL.</summary>
     internal SaslSession? Sasl { get; set; }
 

@@ -60,7 +60,8 @@ internal static class HandlerTable
         var memory = new MemoryBudget(services.Options.Resources.ForwardingBytes);
         var late = new LateBatches(services.Cluster, services.Finder, others, shutdown, memory, services.Time);
         var redirects = new ProduceRedirects(services.Cluster, services.Finder, shutdown, late);
-        return new ProduceHandler(services.ProduceService, redirects, services.Options.Requests);
+        var refresh = new RefreshErrors(services.Cluster, services.Time);
+        return new ProduceHandler(services.ProduceService, redirects, refresh, services.Options.Requests);
     }
 
     private static FetchHandler Fetch(NodeServices services, ControlledShutdown shutdown)
@@ -71,7 +72,8 @@ internal static class HandlerTable
         {
             MaxPartitions = services.Options.Resources.FetchSessionPartitions,
         };
-        return new FetchHandler(services.FetchService, sessions, services.Finder, shutdown, limits);
+        var refresh = new RefreshErrors(services.Cluster, services.Time);
+        return new FetchHandler(services.FetchService, sessions, services.Finder, shutdown, refresh, limits);
     }
 
     private static ApiHandler[] OfQueues(NodeServices services, ControlledShutdown shutdown)

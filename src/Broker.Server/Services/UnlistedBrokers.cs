@@ -20,10 +20,14 @@ internal static class UnlistedBrokers
 
     /// <summary>The brokers that may be running, and that this client would drop. None for other clients.</summary>
     public static BrokerId[] Find(IClusterView cluster, string? software, short version) =>
-        version >= FirstAffectedVersion && software is not null && IsLibrdkafka(software)
-            ? [.. cluster.Image.Brokers.Values
-                .Where(each => !cluster.WasAliveLately(each.Id) && cluster.MayBeRunning(each)).Select(each => each.Id)]
-            : [];
+        version >= FirstAffectedVersion && software is not null && IsLibrdkafka(software) ? Find(cluster) : [];
+
+    /// <summary>The brokers that Metadata responses omit, and that are not known to have stopped.</summary>
+    public static BrokerId[] Find(IClusterView cluster) =>
+    [
+        .. cluster.Image.Brokers.Values
+            .Where(each => !cluster.WasAliveLately(each.Id) && cluster.MayBeRunning(each)).Select(each => each.Id),
+    ];
 
     /// <summary>
     /// A broker that would list only itself sends clients to the others in turn (decision 0004). It lists them all the
