@@ -8,7 +8,7 @@ namespace Broker.Chaos.Harness.Soak;
 /// Sums metrics over all brokers and their restarts. A killed broker takes its last seconds with it, so each sum is a
 /// lower bound.
 /// </summary>
-internal sealed class BrokerCounters(NodeCluster cluster)
+internal sealed class BrokerCounters(NodeCluster cluster, Demotions demotions)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
@@ -43,13 +43,16 @@ internal sealed class BrokerCounters(NodeCluster cluster)
 
             // A line has the name and labels, the value, and possibly a timestamp.
             string[] lines = text.Split('\n');
-            foreach (string metric in Meanings.Keys)
+            foreach (string metric in Meanings.Keys.Concat(Demotions.Metrics))
             {
                 _latest[(process.Value, metric)] = lines
                     .Where(line => line.StartsWith(metric + "{", StringComparison.Ordinal))
                     .Select(line => line[(line.LastIndexOf('}') + 2)..].Split(' ')[0])
                     .Sum(value => double.Parse(value, CultureInfo.InvariantCulture));
             }
+
+            foreach (string metric in Demotions.Metrics)
+                demotions.Observe(node.Id, process.Value, metric, _latest[(process.Value, metric)]);
         }
         catch (Exception down) when (down is HttpRequestException or OperationCanceledException)
         {

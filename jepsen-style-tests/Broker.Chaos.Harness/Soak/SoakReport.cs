@@ -14,7 +14,8 @@ internal sealed class SoakReport(
     IReadOnlyList<Guard> guards,
     IReadOnlyList<ISoakActivity> activities,
     IReadOnlyList<(string Meaning, long Count)> evidence,
-    ResourceUse resources)
+    ResourceUse resources,
+    Demotions demotions)
 {
     public const string SummaryName = "summary.txt";
 
@@ -45,7 +46,8 @@ internal sealed class SoakReport(
         resources.WriteTable(summary);
         resources.WriteCsv(Path.Combine(folder, SamplesName));
 
-        Report report = Report.Of(facts with { Keys = workloads.Keys.Names, Checks = Checks(anomalies) }, cluster);
+        RunCheck[] checks = [.. Checks(anomalies), demotions.Check(FaultWindows.Of(cluster))];
+        Report report = Report.Of(facts with { Keys = workloads.Keys.Names, Checks = checks }, cluster);
         ReportFolder.Write(folder, report);
         summary.WriteLine("\n== the whole run");
         Summary.Write(summary, report, withFailovers: false);

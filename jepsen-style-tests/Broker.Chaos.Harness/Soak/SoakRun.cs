@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
@@ -20,6 +21,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
     private static readonly TimeSpan LongestFault = TimeSpan.FromSeconds(8);
 
     private readonly RunMonitor _monitor = new(progress);
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly string _brokers = Path.Combine(folder, ReportFolder.Brokers);
 
     /// <exception cref="ClusterException">The run could not be completed.</exception>
@@ -68,7 +70,8 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         SoakFeatures features = new(profile, workloads);
         ISoakActivity[] activities = Activities(profile);
         Drains drains = new(cluster, progress);
-        BrokerCounters counters = new(cluster);
+        Demotions demotions = new(() => _clock.Elapsed);
+        BrokerCounters counters = new(cluster, demotions);
         Evidence evidence = new(cluster, workloads, features.Guards, activities, drains, counters);
         ResourceSampler sampler = new(cluster);
         FinalChecks final = new(cluster, _monitor, progress);
@@ -98,7 +101,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
 
         await final.CompareReplicasAsync();
         ResourceUse resources = new(sampler.Samples, steady, ProductionCluster.MemoryLimit);
-        return new SoakReport(workloads, features.Guards, activities, evidence.Counts(), resources);
+        return new SoakReport(workloads, features.Guards, activities, evidence.Counts(), resources, demotions);
 
         IEnumerable<Func<CancellationToken, Task>> Clients()
         {
