@@ -37,6 +37,29 @@ public sealed class AvailabilityCommandTests
         Assert.Contains("partial network partition (4), slow link (2)", chaos.Printed, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("old-snapshot", "files were rolled back")]
+    [InlineData("reattach", "an unflushed write was lost")]
+    [InlineData("slow-election", "flushes were delayed")]
+    [InlineData("saturated-link", "the rate limit delayed traffic")]
+    [InlineData("heavy-loss", "traffic was lost")]
+    [InlineData("starved-cpu", "requests waited for the CPU")]
+    [InlineData("minority --nodes 5", "peer traffic was blocked")]
+    [InlineData("silent-death", "traffic was dropped")]
+    [InlineData("zone-loss --nodes 5", "traffic was dropped")]
+    public async Task The_cluster_survives_a_slow_silent_or_stale_host(string fault, string effect)
+    {
+        Requires.Namespaces();
+        Requires.Programs("gcc", "nft", "tc");
+        if (fault == "reattach")
+            Requires.LoopDevices();
+        using ChaosProcess chaos = new($"run --rate 20 --time 40s --seed 1 --faults {fault}");
+
+        await chaos.ExpectAsync(0);
+
+        Assert.Contains(effect, $"{chaos.Verdict["injections"]}", StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Brokers_that_do_not_fail_over_fail_the_run()
     {

@@ -7,7 +7,9 @@ namespace Broker.Chaos.Clusters;
 /// <summary>The configuration that brokers have here.</summary>
 internal static class BrokerSettings
 {
-    private const int Voters = 3;
+    /// <summary>The brokers with ids up to this one are the metadata voters.</summary>
+    public const int Voters = 3;
+
     private const int SmallestSegment = 1 << 20;
 
     private static readonly string[] SessionKeys =

@@ -116,6 +116,12 @@ internal sealed class RunFlags
         if (options.Scenario is not null && faults.Intersect(throughout).FirstOrDefault() is { } both)
             throw new ClusterException($"'{both}' is in both --throughout and the scenario's steps; remove one");
 
+        foreach ((string fault, string constant) in FaultCatalogue.Conflicts)
+        {
+            if (faults.Contains(fault) && throughout.Contains(constant))
+                throw new ClusterException($"'{fault}' would replace --throughout {constant}; remove one");
+        }
+
         Needs needs = Requirements.Of(faults.Concat(throughout));
         string network = parsed.GetValue(_network)
             ?? (needs.HasFlag(Needs.Namespaces) ? Requirements.Namespaces

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Disks;
+using Broker.Chaos.Faults.Hosts;
 using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Faults.Processes;
 using Broker.Chaos.Faults.Storage;
@@ -27,6 +28,9 @@ internal static class FaultCatalogue
         () => new HungDisk("hung-read", DiskCalls.Read, "disk reads block"),
         () => new Wipe(), () => new FlipBit(), () => new CutOff(),
         () => new CorruptTail(), () => new CorruptMetadata(), () => new StoreOutage(),
+        () => new OldSnapshot(), () => new ReattachedVolume(), () => new SlowElection(), () => new SaturatedLink(),
+        () => new HeavyLoss(), () => new StarvedCpu(), () => new Minority(), () => new SilentDeath(),
+        () => new ZoneLoss(),
     ];
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =
@@ -52,6 +56,10 @@ internal static class FaultCatalogue
     /// <summary>Those that can be on during a whole run.</summary>
     public static ImmutableArray<string> Bearable { get; } =
         [.. All.Select(make => make()).Where(fault => fault.IsBearable).Select(fault => fault.Name)];
+
+    /// <summary>Pairs of a fault and a bearable one that set the same limit.</summary>
+    public static ImmutableArray<(string Fault, string Bearable)> Conflicts { get; } =
+        [("saturated-link", "slow-link"), ("slow-election", "slow-disk")];
 
     /// <exception cref="ClusterException">There is none of this name.</exception>
     public static Fault Make(string name) =>

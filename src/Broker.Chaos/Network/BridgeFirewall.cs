@@ -65,6 +65,27 @@ internal sealed class BridgeFirewall(Func<int, HostAndPort> peerOf)
         ? $"flush set {Table} lossy"
         : $"add element {Table} lossy {{ {string.Join(", ", nodes.Select(node => peerOf(node).Host))} }}");
 
+    public Task DropAsync(int node, int percent)
+    {
+        string drop = $"{peerOf(node).Host} numgen random mod 100 <= {percent - 1} counter name {Lost} drop";
+        return ApplyAsync($$"""
+            table {{TableOf(node)}} {
+                counter {{Lost}} { }
+                chain sent { type filter hook prerouting priority 0; ip saddr {{drop}}; }
+                chain received { type filter hook postrouting priority 0; ip daddr {{drop}}; }
+            }
+            """);
+    }
+
+    public async Task<long> StopDroppingAsync(int node)
+    {
+        long dropped = (await ReadCountersAsync(TableOf(node)))[Lost];
+        await ApplyAsync($"delete table {TableOf(node)}");
+        return dropped;
+    }
+
+    private string TableOf(int node) => $"bridge host_{peerOf(node).Host}";
+
     private static Task<string> ApplyAsync(params string[] commands) =>
         Tool.RunAsync("nft", ["-f", "-"], string.Join('\n', commands) + "\n");
 

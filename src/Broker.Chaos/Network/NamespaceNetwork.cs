@@ -114,6 +114,12 @@ internal sealed class NamespaceNetwork : INetwork
     /// <inheritdoc cref="BridgeFirewall.LoseAsync"/>
     public Task LoseAsync(IReadOnlyCollection<int> nodes) => _firewall.LoseAsync(nodes);
 
+    /// <summary>Drops a share of all IP packets to and from a broker, including those of clients.</summary>
+    public Task DropAsync(int node, int percent) => _firewall.DropAsync(node, percent);
+
+    /// <returns>The number of dropped packets.</returns>
+    public Task<long> StopDroppingAsync(int node) => _firewall.StopDroppingAsync(node);
+
     /// <summary>Before anything is disturbed.</summary>
     public async Task PrepareDetourAsync() => _detour ??= await Detour.CreateAsync(
         Bridge, Enumerable.Range(1, _nodes).Select(Cable), Address, Address(Self));
@@ -125,9 +131,9 @@ internal sealed class NamespaceNetwork : INetwork
     public Task DisturbAsync(string name, Disturbance disturbance) => _detour!.SetAsync(name, disturbance);
 
     /// <summary>What these brokers send and get, clients' traffic too, takes as long as over a slow line.</summary>
-    public async Task SlowAsync(IReadOnlyCollection<int> nodes, bool isSlow)
+    public async Task SlowAsync(IReadOnlyCollection<int> nodes, bool isSlow, string rate = "4mbit")
     {
-        const string line = "tbf rate 4mbit burst 16kbit latency 500ms";
+        string line = $"tbf rate {rate} burst 16kbit latency 500ms";
         string verb = isSlow ? "add" : "del";
         foreach (int node in nodes)
         {

@@ -17,12 +17,13 @@ internal static class Coverage
         PatternFault.FaultName,
     ];
 
-    private static readonly string[] SlowLinkFaults = ["slow-connect", "distant", "latency", "slow-link", "loss"];
+    private static readonly string[] SlowLinkFaults =
+        ["slow-connect", "distant", "latency", "slow-link", "loss", "saturated-link", "heavy-loss"];
 
     private static readonly string[] DiskFaults =
     [
         "slow-disk", "hung-disk", "hung-flush", "hung-read", "disk-full", "power", "wipe", "flip", "truncate",
-        "corrupt-tail", "corrupt-metadata",
+        "corrupt-tail", "corrupt-metadata", "old-snapshot", "reattach", "slow-election",
     ];
 
     public static ImmutableArray<Exercise> Of(Report report) => !report.Facts.RequiresEffects ? [] :
@@ -65,7 +66,7 @@ internal static class Coverage
                 faults.Count(fault => Array.Exists(
                     healthy, each => each.From.TotalNanoseconds <= fault.From && fault.To <= each.To.TotalNanoseconds)),
                 "--faults kill --target leader, with a replica more than min.insync.replicas"),
-            new("network partition", Injected("isolate", "halves"), "--faults isolate"),
+            new("network partition", Injected("isolate", "halves", "minority"), "--faults isolate"),
             new("partial network partition", Injected(PartialFaults), "--faults broken-link,blocked-port"),
             new("slow link", Injected(SlowLinkFaults), "--faults slow-connect,distant"),
             new("disk fault", Injected(DiskFaults), "--faults hung-disk,wipe"),
