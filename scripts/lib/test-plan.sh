@@ -109,10 +109,14 @@ add_interop() {
     local shards=$((jobs + 1)) search
     [ "$tier" != full ] || shards=8
     methods=$("${command[@]}" -list methods)
-    # The compatibility matrix runs all stock clients at once and fills the machine.
+    # The compatibility matrix and the silent host test run all stock clients at once and fill the machine.
     if [[ $methods == *"$matrix."* ]]; then
         add_test alone "$INTEROP-matrix" "$1" -class "$matrix"
         apart+=("$matrix")
+    fi
+    if [[ $methods == *"$INTEROP.Links.SilentHostTests."* ]]; then
+        add_test alone "$INTEROP-silent-host" "$1" -class "$INTEROP.Links.SilentHostTests"
+        apart+=("$INTEROP.Links.SilentHostTests")
     fi
     if [[ $methods == *"$upgrade."* ]]; then
         add_releases "$methods"

@@ -12,8 +12,18 @@ from collections.abc import Callable, Iterator
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message, Producer
 
-BROKERS = {"bootstrap.servers": os.environ.get("BROKER_BOOTSTRAP", "localhost:9092")}
-CONSUMER = BROKERS | {"group.id": "invoicing", "auto.offset.reset": "earliest", "enable.auto.commit": False}
+BROKERS = {
+    "bootstrap.servers": os.environ.get("BROKER_BOOTSTRAP", "localhost:9092"),
+    # Leave a dead host within 15 s: see docs/client-timeouts.md.
+    "socket.timeout.ms": 4000,
+    "socket.connection.setup.timeout.ms": 3000,
+}
+CONSUMER = BROKERS | {
+    "group.id": "invoicing",
+    "auto.offset.reset": "earliest",
+    "enable.auto.commit": False,
+    "coordinator.query.interval.ms": 3000,
+}
 PRODUCER = BROKERS | {"enable.idempotence": True, "message.timeout.ms": 0}
 TRANSACTIONAL = BROKERS | {"transactional.id": f"invoicing-{os.environ.get('CHAOS_INSTANCE', os.uname().nodename)}"}
 stopping = threading.Event()

@@ -86,5 +86,10 @@ public static class Revenue
         AutoOffsetReset = AutoOffsetReset.Earliest,
         ReplicationFactor = -1, // Changelog and repartition topics use the broker's default.replication.factor.
         Logger = loggers,
+
+        // Leave a dead host within 15 s: see docs/client-timeouts.md.
+        SocketTimeoutMs = 4000,
+        SocketConnectionSetupTimeoutMs = 3000,
+        CoordinatorQueryIntervalMs = 3000,
     };
 }
