@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
@@ -8,6 +7,7 @@ using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Client;
+using Stopwatch = System.Diagnostics.Stopwatch;
 
 namespace Broker.Chaos.Harness.Soak;
 

@@ -7,6 +7,7 @@ using Broker.Client;
 using Broker.Interop.Tests.Clients;
 using Broker.Model;
 using Xunit;
+using PartitionDescription = Broker.Client.PartitionDescription;
 
 namespace Broker.Interop.Tests.Links;
 
