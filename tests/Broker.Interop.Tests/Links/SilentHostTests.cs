@@ -92,7 +92,8 @@ public sealed class SilentHostTests : IDisposable
 
     private static async Task AssertWrittenOnceAsync(Kcat kcat)
     {
-        string values = await kcat.RunAsync("-C", "-t", "wide", "-e", "-X", "fetch.wait.max.ms=1");
+        string values = await kcat.RunAsync(
+            "-C", "-t", "wide", "-e", "-X", "fetch.wait.max.ms=1", "-X", "isolation.level=read_uncommitted");
         string[] idempotent = [.. values.Split('\n').Where(value => value.StartsWith("rd", StringComparison.Ordinal))];
         Assert.NotEmpty(idempotent);
         Assert.Distinct(idempotent);

@@ -1,4 +1,5 @@
 // The Node.js clients, with the arguments and the output of python/steady.py.
+// Consumers read uncommitted records, so that another process's open transaction does not block them.
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { closeOnTimeout, socketFactory } from './kafkajs-timeouts.mjs'
@@ -41,7 +42,7 @@ async function kafkajs (topic, partitions) {
     repeat('read', async () => {
       const retry = { ...settings.retry, restartOnFailure: async () => false }
       const consumer = closeOnTimeout(
-        kafka.consumer({ groupId, minBytes: 100_000, ...settings, retry }))
+        kafka.consumer({ groupId, minBytes: 100_000, readUncommitted: true, ...settings, retry }))
       const crash = new Promise(resolve => consumer.on(consumer.events.CRASH, resolve))
       consumer.on(consumer.events.COMMIT_OFFSETS, () => ok('commit', `${topic}/${groupId}`))
       await consumer.connect()
@@ -58,7 +59,7 @@ async function platformatic (topic, partitions) {
   const producer = new Producer(options)
   write(topic, partitions, message => producer.send({ messages: [message] }))
   for (const groupId of groupsOf(topic)) {
-    const consumer = new Consumer({ groupId, minBytes: 100_000, ...options })
+    const consumer = new Consumer({ groupId, minBytes: 100_000, isolationLevel: 0, ...options })
     consumer.on('error', error => console.log(`error read ${error.message}`))
     let last
     repeat('commit', async () => last?.commit().then(() => ok('commit', `${topic}/${groupId}`)))
