@@ -53,7 +53,7 @@ public sealed class AvailabilityCommandTests
         Requires.Programs("gcc", "nft", "tc");
         if (fault == "reattach")
             Requires.LoopDevices();
-        using ChaosProcess chaos = new($"run --rate 20 --time 40s --seed 1 --faults {fault}");
+        using ChaosProcess chaos = new($"run --rate 20 --time 50s --seed 1 --faults {fault}");
 
         await chaos.ExpectAsync(0);
 
