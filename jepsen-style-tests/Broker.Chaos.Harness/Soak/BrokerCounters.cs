@@ -51,7 +51,7 @@ internal sealed class BrokerCounters(NodeCluster cluster, Demotions demotions)
                     .Sum(value => double.Parse(value, CultureInfo.InvariantCulture));
             }
 
-            foreach (string metric in Demotions.Metrics)
+            foreach (string metric in Demotions.Metrics.Where(each => text.Contains(each, StringComparison.Ordinal)))
                 demotions.Observe(node.Id, process.Value, metric, _latest[(process.Value, metric)]);
         }
         catch (Exception down) when (down is HttpRequestException or OperationCanceledException)

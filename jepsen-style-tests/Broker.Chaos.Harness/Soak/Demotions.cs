@@ -14,20 +14,18 @@ internal sealed class Demotions(Func<TimeSpan> now)
 
     public static IReadOnlyList<string> Metrics { get; } = ["broker_demotions_total", "broker_disk_stalls_total"];
 
-    public void Observe(int broker, int process, string metric, double count)
-    {
-        if (count > 0)
-            _seen.TryAdd((broker, process, metric, count), now());
-    }
+    public void Observe(int broker, int process, string metric, double count) =>
+        _seen.TryAdd((broker, process, metric, count), now());
 
     public RunCheck Check(IReadOnlyCollection<FaultWindow> faults)
     {
         string[] unexplained =
         [
             .. from each in _seen
-               where !faults.Any(fault => Explains(fault, each.Key.Broker, each.Value))
+               where each.Key.Count > 0 && !faults.Any(fault => Explains(fault, each.Key.Broker, each.Value))
                orderby each.Value
                select $"broker {each.Key.Broker}: {each.Key.Metric} rose to {each.Key.Count} at {Text.Of(each.Value)}",
+            .. Metrics.Except(_seen.Keys.Select(key => key.Metric)).Select(metric => $"no broker served {metric}"),
         ];
         return new("healthy-broker-demoted", "A broker without a fault was demoted", unexplained.Length, unexplained);
     }

@@ -20,6 +20,9 @@ internal static class SoakCluster
         ["remote.log.upload.interval.ms"] = "5000",
         ["remote.log.manager.task.interval.ms"] = "5000",
 
+        // The default is off after an upgrade.
+        ["slow.broker.demotion.enable"] = "true",
+
         // Two minutes. The random operator restores points of up to one.
         ["backup.retained.points"] = "40",
     };

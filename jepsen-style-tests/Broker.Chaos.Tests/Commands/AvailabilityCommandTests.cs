@@ -38,16 +38,16 @@ public sealed class AvailabilityCommandTests
     }
 
     [Theory]
-    [InlineData("old-snapshot", "files were rolled back")]
+    [InlineData("old-snapshot", "files were rolled back", "older than the cluster has seen it")]
     [InlineData("reattach", "an unflushed write was lost")]
     [InlineData("slow-election", "flushes were delayed")]
-    [InlineData("saturated-link", "the rate limit delayed traffic")]
-    [InlineData("heavy-loss", "traffic was lost")]
-    [InlineData("starved-cpu", "requests waited for the CPU")]
+    [InlineData("saturated-link", "the rate limit delayed traffic", "far slower than its peers")]
+    [InlineData("heavy-loss", "traffic was lost", "far slower than its peers")]
+    [InlineData("starved-cpu", "requests waited for the CPU", "far slower than its peers")]
     [InlineData("minority --nodes 5", "peer traffic was blocked")]
     [InlineData("silent-death", "traffic was dropped")]
     [InlineData("zone-loss --nodes 5", "traffic was dropped")]
-    public async Task The_cluster_survives_a_slow_silent_or_stale_host(string fault, string effect)
+    public async Task The_cluster_survives_a_slow_silent_or_stale_host(string fault, string effect, string? log = null)
     {
         Requires.Namespaces();
         Requires.Programs("gcc", "nft", "tc");
@@ -58,6 +58,12 @@ public sealed class AvailabilityCommandTests
         await chaos.ExpectAsync(0);
 
         Assert.Contains(effect, $"{chaos.Verdict["injections"]}", StringComparison.Ordinal);
+        if (log is not null)
+        {
+            Assert.Contains(
+                Directory.GetFiles(chaos.PathOf("."), "broker-*.log", SearchOption.AllDirectories),
+                file => File.ReadAllText(file).Contains(log, StringComparison.Ordinal));
+        }
     }
 
     [Fact]

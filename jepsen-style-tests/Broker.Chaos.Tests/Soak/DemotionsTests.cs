@@ -6,6 +6,9 @@ namespace Broker.Chaos.Tests.Soak;
 
 public sealed class DemotionsTests
 {
+    [Fact]
+    public void Missing_metrics_fail_the_check() => Assert.Equal(2, new Demotions(() => default).Check([]).Count);
+
     [Theory]
     [InlineData("pause", 2, 115, 0)]
     [InlineData("pause", 2, 90, 1)]
@@ -16,7 +19,7 @@ public sealed class DemotionsTests
         string fault, int broker, int second, int failures)
     {
         Demotions demotions = new(() => TimeSpan.FromSeconds(second));
-        demotions.Observe(1, 10, Demotions.Metrics[0], 0);
+        demotions.Observe(1, 10, Demotions.Metrics[1], 0);
         demotions.Observe(broker, 20, Demotions.Metrics[0], 1);
         second += 1000;
         demotions.Observe(broker, 20, Demotions.Metrics[0], 1);

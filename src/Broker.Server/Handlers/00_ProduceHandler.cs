@@ -124,7 +124,7 @@ internal sealed class ProduceHandler(
             (result.ErrorCode, result.ErrorMessage) = (target.Error, target.Message);
         else if (part.Records.Length == 0)
             (result.ErrorCode, result.ErrorMessage) = (ErrorCode.InvalidRecord, "The request has no record batch.");
-        else if (request.Acks == -1 && refresh.Refuses(part.Records.Memory.Span, context))
+        else if (request.Acks == -1 && refresh.Refuses(partition.Id, part.Records.Memory.Span, context))
             (result.ErrorCode, result.ErrorMessage) = (ErrorCode.NotLeaderOrFollower, RefreshErrors.Message);
         else
         {
@@ -132,6 +132,8 @@ internal sealed class ProduceHandler(
                 _unknownProducers.Admit(context.Session, partition.Id, BatchOf(request, part, context, isAlone));
             ProduceOutcome outcome = await produce.AppendAsync(call, target, batch, request.Acks == -1);
             Fill(result, _unknownProducers.Defer(context.Session, partition.Id, batch, outcome), context);
+            if (result.ErrorCode == ErrorCode.None)
+                refresh.OnAppended(partition.Id, part.Records.Memory.Span, context);
         }
     }
 

@@ -1,7 +1,10 @@
+using System.Runtime.CompilerServices;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Network;
 using Broker.Server.Services;
 using Broker.Server.Services.Fetching;
 
@@ -21,6 +24,11 @@ internal sealed class RefreshErrors(IClusterView cluster, TimeProvider time)
     /// <summary>The Produce version of librdkafka 2.10, the first that drops a broker with batches in flight.</summary>
     private const short ProduceOfLibrdkafka = 10;
 
+    /// <summary>Far below the time after which a partition forgets an idle producer.</summary>
+    private static readonly TimeSpan RefusalLifetime = TimeSpan.FromSeconds(10);
+
+    private readonly ConditionalWeakTable<ClientSession, Refusal> _refusals = [];
+
     /// <summary>Fails one partition of each topic, because librdkafka refreshes only the topics with errors.</summary>
     public void Apply(FetchRound round, in RequestContext context)
     {
@@ -36,16 +44,37 @@ internal sealed class RefreshErrors(IClusterView cluster, TimeProvider time)
         }
     }
 
-    /// <summary>Whether to refuse a batch. Without idempotence, a retry could be disabled or be overtaken.</summary>
-    public bool Refuses(ReadOnlySpan<byte> batch, in RequestContext context) =>
-        context.Version >= ProduceOfLibrdkafka
-        && context.Session.Software is { } software && UnlistedBrokers.IsLibrdkafka(software)
-        && batch.Length >= RecordBatchLayout.HeaderSize && RecordBatchHeader.Read(batch).IsIdempotent
-        && context.Session.MetadataRefresh.TakeDue(cluster, time);
+    /// <summary>
+    /// Call after a successful append. If a refresh is due, this producer's next batch for the partition is refused.
+    /// The partition now knows its sequence, so no later batch can overtake the refused one.
+    /// </summary>
+    public void OnAppended(PartitionId partition, ReadOnlySpan<byte> batch, in RequestContext context)
+    {
+        if (context.Version >= ProduceOfLibrdkafka
+            && context.Session.Software is { } software && UnlistedBrokers.IsLibrdkafka(software)
+            && ProducerOf(batch) is { } producer && context.Session.MetadataRefresh.TakeDue(cluster, time))
+        {
+            _refusals.AddOrUpdate(context.Session, new Refusal(partition, producer, time.GetTimestamp()));
+        }
+    }
 
+    public bool Refuses(PartitionId partition, ReadOnlySpan<byte> batch, in RequestContext context) =>
+        _refusals.TryGetValue(context.Session, out Refusal? refusal)
+        && refusal.Partition == partition && refusal.Producer == ProducerOf(batch)
+        && _refusals.Remove(context.Session) && time.GetElapsedTime(refusal.AppendedAt) < RefusalLifetime;
+
+    private static ProducerId? ProducerOf(ReadOnlySpan<byte> batch) =>
+        batch.Length >= RecordBatchLayout.HeaderSize && RecordBatchHeader.Read(batch) is { IsIdempotent: true } header
+            ? header.ProducerId
+            : null;
+
+    // Later versions of kafka-python send their name only on their first connection.
     private static bool RetriesFetch(in RequestContext context) => context.Session.Software is { } software
         ? UnlistedBrokers.IsLibrdkafka(software)
             || software.StartsWith("apache-kafka-java", StringComparison.Ordinal)
             || software.StartsWith("kafka-python", StringComparison.Ordinal)
-        : context.Version == FetchOfKafkaPython;
+        : context.Version == FetchOfKafkaPython
+            || context.Header.ClientId?.StartsWith("kafka-python", StringComparison.Ordinal) == true;
+
+    private sealed record Refusal(PartitionId Partition, ProducerId Producer, long AppendedAt);
 }

@@ -77,15 +77,17 @@ public sealed class RefreshErrorsTests : IDisposable
     }
 
     [Fact]
-    public async Task The_batch_after_a_refused_one_is_retriable_too()
+    public async Task A_refusal_follows_an_append_of_the_same_producer_and_keeps_later_batches_retriable()
     {
         await ProduceAsync(10, 7, 0);
         _bench.Cluster.Forget(3);
         _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(ErrorCode.None, await ProduceAsync(10, 7, 1));
+        Assert.Equal(ErrorCode.None, await ProduceAsync(10, 8, 5));
         _partition.Outcome = new ProduceOutcome(PartitionFault.OutOfOrderSequence);
 
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, await ProduceAsync(10, 7, 1));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, await ProduceAsync(10, 7, 2));
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, await ProduceAsync(10, 7, 3));
     }
 
     private async Task<int> CountErrorsAsync(Func<Task<ErrorCode>> request)
