@@ -105,7 +105,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
         CatchUpLimits.Register(parts.Health, _host);
         EnableFeaturesAtTheirLevels(control);
         ConnectedLeaders = new ConnectedLeaderKeeper(
-            parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger);
+            parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger)
+        {
+            IsSlow = control.View.HasStalledDisk,
+        };
         Leaders = NewLeaders(control, logger);
         _host.ChoosePartitionSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
         Elections = NewElections(parts.Peers.Mesh, control);

@@ -21,6 +21,9 @@ internal sealed class ConnectedLeaderKeeper(
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The links of a slow broker come and go, so they do not count.</summary>
+    public required Predicate<BrokerId> IsSlow { get; init; }
+
     /// <summary>Whether the broker is known to reach fewer of the partition's replicas than this one.</summary>
     public bool IsWorseConnected(BrokerId broker, PartitionId partition) =>
         CountLinks(broker, partition, topology.TwoWayPeersOf) < CountLinks(self, partition, topology.TwoWayPeersOf);
@@ -65,7 +68,9 @@ internal sealed class ConnectedLeaderKeeper(
             ReconciliationLog.BetterConnected(logger, replica.Id, next);
     }
 
-    /// <summary>Null if the broker has not reported its links.</summary>
+    /// <summary>Null if the broker is slow, or has not reported its links.</summary>
     private int? CountLinks(BrokerId broker, PartitionId partition, Func<BrokerId, IReadOnlySet<BrokerId>?> links) =>
-        links(broker) is { } peers ? watch.Image.FindPartition(partition)?.Replicas.Count(peers.Contains) : null;
+        !IsSlow(broker) && links(broker) is { } peers
+            ? watch.Image.FindPartition(partition)?.Replicas.Count(each => peers.Contains(each) && !IsSlow(each))
+            : null;
 }

@@ -84,6 +84,10 @@ internal sealed class FakeCluster : IClusterView
         return Reader is { } reader && leader.Leader == BrokerId.None ? leader with { Leader = reader } : leader;
     }
 
+    public HashSet<BrokerId> Slow { get; } = [];
+
+    public bool HasStalledDisk(BrokerId broker) => Slow.Contains(broker);
+
     public bool IsAlive(BrokerId broker) => Image.IsAlive(broker) && !_dead.Contains(broker);
 
     public bool MayMissChanges { get; set; }

@@ -31,6 +31,12 @@ internal sealed class LateBatches(
     private readonly ConcurrentDictionary<(string Topic, int Partition), LeaderView> _ready = new();
 
     /// <summary>
+    /// The latest leader of each partition for which a forwarded batch timed out. Clients retry a timeout on the same
+    /// broker, so further attempts would keep them here.
+    /// </summary>
+    private readonly ConcurrentDictionary<(string Topic, int Partition), LeaderView> _timedOut = new();
+
+    /// <summary>
     /// Forwards the rejected batches, and replaces their results with those of the new leaders. A batch that no leader
     /// accepts in time keeps its error.
     /// </summary>
@@ -42,9 +48,13 @@ internal sealed class LateBatches(
         if (!isLeaving && context.Session.InFlight > options.MaxForwardedInFlight)
             return false;
 
+        // Forwarding would keep the clients' records on the slow broker that has just given up its leaderships.
+        if (!isLeaving && cluster.HasStalledDisk(cluster.Self))
+            return false;
+
         List<Late> late = [.. Late.Of(request, response).Where(each =>
             each.Answer.ErrorCode == ErrorCode.NotLeaderOrFollower
-            && (isLeaving || ReplicaOf(each) is { HasLedLately: true }))];
+            && (isLeaving || (ReplicaOf(each) is { HasLedLately: true } && !HasTimedOut(each))))];
         if (late.Count == 0)
             return false;
 
@@ -97,6 +107,8 @@ internal sealed class LateBatches(
 
         foreach (Led each in answered.Where(each => each.Batch.Answer.ErrorCode == ErrorCode.None))
             _ready[(each.Batch.Topic, each.Batch.Data.Index)] = each.Leader;
+        foreach (Led each in answered.Where(each => each.Batch.Answer.ErrorCode == ErrorCode.RequestTimedOut))
+            _timedOut[(each.Batch.Topic, each.Batch.Data.Index)] = each.Leader;
         return answered;
     }
 
@@ -130,6 +142,9 @@ internal sealed class LateBatches(
 
     private bool IsReady(Led late) =>
         _ready.TryGetValue((late.Batch.Topic, late.Batch.Data.Index), out LeaderView ready) && ready == late.Leader;
+
+    private bool HasTimedOut(Late late) =>
+        _timedOut.TryGetValue((late.Topic, late.Data.Index), out LeaderView leader) && leader == LeaderOf(late);
 
     private IPartition? ReplicaOf(Late late)
     {

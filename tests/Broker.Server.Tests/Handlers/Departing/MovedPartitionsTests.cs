@@ -153,6 +153,27 @@ public sealed class MovedPartitionsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_demoted_broker_redirects_producers_instead_of_forwarding()
+    {
+        _bench.Cluster.Slow.Add(_bench.Cluster.Self);
+
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await WriteAsync(ProduceWithoutLeaders)).ErrorCode);
+        Assert.Empty(_taken.Produced);
+    }
+
+    [Fact]
+    public async Task After_a_forwarded_batch_times_out_producers_are_redirected_until_the_next_leader()
+    {
+        _bench.Others.LosesAnswers = true;
+        Assert.Equal(ErrorCode.RequestTimedOut, (await WriteAsync(ProduceWithoutLeaders)).ErrorCode);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await WriteAsync(ProduceWithoutLeaders)).ErrorCode);
+
+        _bench.Others.LosesAnswers = false;
+        _bench.Cluster.Overlay(_topic, 0, leader: 2, epoch: 8);
+        Assert.Equal(ErrorCode.None, (await WriteAsync(ProduceWithoutLeaders)).ErrorCode);
+    }
+
+    [Fact]
     public async Task Who_sends_more_than_can_be_passed_on_is_told()
     {
         _moved.Outcome = null;
