@@ -183,7 +183,7 @@ public sealed record ClusterImage
         return best ?? partition.Replicas[0];
     }
 
-    internal bool MayLead(BrokerId broker) => !IsDraining(broker) && !IsInMaintenance(broker);
+    public bool MayLead(BrokerId broker) => !IsDraining(broker) && !IsInMaintenance(broker);
 
     /// <summary>
     /// True where a replica was placed before this life of its broker's data directory began: its data and votes are

@@ -2,7 +2,7 @@ namespace Broker.Model.Balancing;
 
 // Each step keeps what the steps before it have achieved, so a second plan on the result is empty:
 //   1. disks     replicas leave a disk above the threshold
-//   2. racks     the leader rack gets a replica, and replicas that share a rack move apart, even if counts get uneven
+//   2. racks     leader racks get a replica, and replicas that share a rack move apart, even if counts get uneven
 //   3. replicas  counts come within a tenth of the mean
 //   4. bytes     sizes come within a tenth of the mean, and counts stay as even as they are
 //   5. leaders   preferred leaders come within a tenth of the mean, by reordering replica lists

@@ -35,7 +35,7 @@ public static class Evacuation
         => candidates.Where(broker => !partition.IsOn(broker) && partition.Fits(broker)).MinBy(broker => (
             partition.OthersIn(broker.Rack, leaving),
             broker.UsageWith(partition.Bytes) > layout.Ceiling,
-            partition.RankAfter(leaving, broker),
+            -partition.LeaderRackGain(leaving, broker),
             broker.Replicas));
 
     /// <summary>Whether every active broker has a replica, so that disk space is not the obstacle.</summary>

@@ -86,14 +86,12 @@ public sealed class PlannedPartition
     /// <summary>Whether the broker's rack is as preferred as that of the leader.</summary>
     internal bool MayBeLedBy(PlannedBroker broker) => Leader is null || RankOf(broker) <= RankOf(Leader);
 
-    /// <summary>The rank of the leader's rack after a move.</summary>
-    internal int RankAfter(PlannedBroker from, PlannedBroker to)
-    {
-        int best = RankOf(to);
-        foreach (PlannedBroker replica in Replicas)
-            best = best > 0 && replica != from && replica.IsActive ? Math.Min(best, RankOf(replica)) : best;
-        return best;
-    }
+    /// <summary>
+    /// Positive if a move improves the best leader rack with a replica, or else the second best, which leads during an
+    /// outage of the best. Negative if it does the opposite.
+    /// </summary>
+    internal int LeaderRackGain(PlannedBroker from, PlannedBroker to) =>
+        Spec.LeaderRacks.Count == 0 ? 0 : RankScore(from, from) - RankScore(from, to);
 
     internal PlannedBroker? FindLeader()
     {
@@ -101,6 +99,20 @@ public sealed class PlannedPartition
         foreach (PlannedBroker replica in Replicas)
             best = replica.IsActive && (best is null || RankOf(replica) < RankOf(best)) ? replica : best;
         return best;
+    }
+
+    private int RankScore(PlannedBroker from, PlannedBroker to)
+    {
+        int unlisted = Spec.LeaderRacks.Count;
+        (int best, int second) = (unlisted, unlisted);
+        foreach (PlannedBroker replica in Replicas)
+        {
+            int rank = replica == from ? RankOf(to) : replica.IsActive ? RankOf(replica) : unlisted;
+            if (rank != best)
+                (best, second) = rank < best ? (rank, best) : (best, Math.Min(second, rank));
+        }
+
+        return (best * (unlisted + 1)) + second;
     }
 
     private static bool Contains(PlannedBroker[] brokers, PlannedBroker broker)

@@ -68,8 +68,7 @@ public sealed class ReplicaLayout
 
     /// <summary>Whether a replica may move for the sake of balance.</summary>
     internal bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to) =>
-        partition.IsFree && CanMove(partition, from, to, Ceiling)
-        && (from != partition.Leader || partition.RankAfter(from, to) <= partition.RankOf(from));
+        partition.IsFree && CanMove(partition, from, to, Ceiling) && partition.LeaderRackGain(from, to) >= 0;
 
     /// <summary>Whether a move keeps the rack spread, and the destination's disk below a ceiling.</summary>
     internal static bool CanMove(PlannedPartition partition, PlannedBroker from, PlannedBroker to, double ceiling) =>

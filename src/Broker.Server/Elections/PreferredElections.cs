@@ -48,7 +48,7 @@ internal sealed class PreferredElections(
         List<Handover> granted = [.. wishes.Values.SelectMany(list => list)
             .Where(each => outcomes[each.At] == ElectionOutcome.Elected).Select(each => each.Wish)];
         if (!await watch.UntilAsync(_ => granted.TrueForAll(IsLed), timeout - time.GetElapsedTime(began), cancellation))
-            TellUnseen(partitions, outcomes);
+            TellUnseen(wishes.Values.SelectMany(list => list), outcomes);
         return [.. outcomes];
     }
 
@@ -60,12 +60,22 @@ internal sealed class PreferredElections(
             return ElectionOutcome.UnknownPartition;
 
         leader = view.LeaderOf(topic, id.Index).Leader;
-        preferred = view.Image.PreferredLeader(topic.Partitions[id.Index], LeaderRacks.Of(view.Image, id.Topic));
+        preferred = TargetOf(topic, topic.Partitions[id.Index], leader);
         if (leader == preferred)
             return ElectionOutcome.NotNeeded;
         return leader == BrokerId.None || !view.IsAlive(preferred)
             ? ElectionOutcome.PreferredNotAvailable
             : ElectionOutcome.Elected;
+    }
+
+    /// <summary>The preferred leader. While it is down, a replica in a better rack than the leader's will do.</summary>
+    private BrokerId TargetOf(TopicImage topic, PartitionImage partition, BrokerId leader)
+    {
+        ClusterImage image = view.Image;
+        var racks = LeaderRacks.Of(image, topic.Configs);
+        BrokerId preferred = image.PreferredLeader(partition, racks);
+        return view.IsAlive(preferred) ? preferred : partition.InSync.OrderBy(racks.RankOf).FirstOrDefault(
+            each => view.IsAlive(each) && image.MayLead(each) && racks.RankOf(each) < racks.RankOf(leader), preferred);
     }
 
     private async Task AskAsync(
@@ -87,15 +97,12 @@ internal sealed class PreferredElections(
         view.Image.FindTopic(handover.Partition.Topic) is not { } topic
         || view.LeaderOf(topic, handover.Partition.Index).Leader == handover.To;
 
-    private void TellUnseen(ImmutableArray<PartitionId> partitions, ElectionOutcome[] outcomes)
+    private void TellUnseen(IEnumerable<(int At, Handover Wish)> transfers, ElectionOutcome[] outcomes)
     {
-        for (int i = 0; i < outcomes.Length; i++)
+        foreach ((int at, Handover transfer) in transfers)
         {
-            var racks = LeaderRacks.Of(view.Image, partitions[i].Topic);
-            bool seen = view.Image.FindPartition(partitions[i]) is { } partition
-                && IsLed(new Handover(partitions[i], view.Image.PreferredLeader(partition, racks)));
-            if (outcomes[i] == ElectionOutcome.Elected && !seen)
-                outcomes[i] = ElectionOutcome.TimedOut;
+            if (outcomes[at] == ElectionOutcome.Elected && !IsLed(transfer))
+                outcomes[at] = ElectionOutcome.TimedOut;
         }
     }
 }

@@ -21,10 +21,10 @@ internal static class LeaderRackCondition
             if (racks.Unknown.FirstOrDefault() is { } unknown)
                 return Unknown(NameOf(topic), canSeeTopic(topic.Name) ? unknown : null);
 
-            int outside = topic.Partitions.Count(partition => partition.Target.All(each => racks.RankOf(each) > 0));
-            if (outside > 0 && image.Brokers.Keys.Any(broker => racks.RankOf(broker) == 0 && image.IsAlive(broker)))
+            bool isOutside = topic.Partitions.Any(partition => partition.Target.All(each => racks.RankOf(each) > 0));
+            if (isOutside && image.Brokers.Keys.Any(broker => racks.RankOf(broker) == 0 && image.IsAlive(broker)))
             {
-                return $"{outside} partition(s) of {NameOf(topic)} have no replica in leader rack {racks.Names[0]}. "
+                return $"partitions of {NameOf(topic)} have no replica in its first leader rack. "
                     + "The balancer moves them unless they are pinned or the rack lacks disk space; without it, run "
                     + "broker cluster rebalance.";
             }

@@ -20,6 +20,9 @@ public sealed class LeaderRacksTests
             [(2, 6), (5, 6)],
             image.Topics["t"].Partitions.CountBy(each => each.Replicas[0].Value)
                 .Select(each => (each.Key, each.Value)).Order());
+        Assert.All(
+            image.Topics["t"].Partitions,
+            each => Assert.Equal(factor != 1, each.Replicas.Any(replica => image.Brokers[replica].Rack == "a")));
     }
 
     [Theory]

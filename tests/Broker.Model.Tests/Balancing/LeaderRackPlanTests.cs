@@ -26,7 +26,9 @@ public sealed class LeaderRackPlanTests
             cluster.Balance();
             Assert.All(
                 cluster.Partitions.Where(partition => partition.LeaderRacks.Count > 0),
-                partition => Assert.Contains(partition.Replicas, replica => replica.Value % racks == 1));
+                partition => Assert.Superset(
+                    partition.Replicas.Count == 1 ? [1] : new HashSet<int> { 1, 0 },
+                    partition.Replicas.Select(replica => replica.Value % racks).ToHashSet()));
             Assert.True(cluster.Plan().Count == 0, $"seed {seed}: {cluster.Plan().FirstOrDefault()}");
         }
     }

@@ -81,8 +81,8 @@ internal sealed class PlacementLoads
     private static int Compare(BrokerLoad left, BrokerLoad right, List<BrokerLoad> taken, bool isLastRound)
     {
         int order = left.Standing.CompareTo(right.Standing);
-        order = order != 0 || taken.Count > 0 ? order : left.Rack.LeaderRank.CompareTo(right.Rack.LeaderRank);
         order = order != 0 ? order : left.Rack.InPartition.CompareTo(right.Rack.InPartition);
+        order = order != 0 || taken.Count > 1 ? order : left.Rack.LeaderRank.CompareTo(right.Rack.LeaderRank);
         order = order != 0 ? order : left.InTopic.CompareTo(right.InTopic);
         order = order != 0 ? order : PerBroker(left, right).CompareTo(PerBroker(right, left));
         order = order != 0 || !isLastRound ? order : left.InAll.CompareTo(right.InAll);

@@ -5,7 +5,7 @@ namespace Broker.Metadata;
 
 // Partition by partition, replica by replica, the next replica goes to the broker that comes first by:
 //   1. sound before doubted before fenced; draining ones are not looked at
-//   2. the rack that has the fewest of this partition's replicas; for its first replica, the first leader rack
+//   2. the rack that has the fewest of this partition's replicas; for its first two, then the best leader rack
 //   3. the fewest replicas of this topic on the broker, then on its rack (per broker of it)
 //   4. the fewest partitions shared with the brokers already chosen, so that a stopped broker's load is spread widely
 //   5. the fewest replicas of all topics (before 4 for the topic's last replicas), then the lowest id

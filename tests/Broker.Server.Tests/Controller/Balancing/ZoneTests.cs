@@ -58,6 +58,15 @@ public sealed class ZoneTests
         await UntilAsync(client, partition => ZoneOf(partition.Leader) == "b" && partition.InSync.Count == 3);
         await client.Balancer.SetMaintenanceAsync(new BrokerId(2), true, Token);
         await UntilAsync(client, partition => ZoneOf(partition.Leader) == "c");
+
+        await client.Balancer.SetMaintenanceAsync(new BrokerId(2), false, Token);
+        await client.Configs.AlterAsync(ConfigResourceType.Topic, "t", Racks("b,a"), token: Token);
+        await cluster[2].KillAsync();
+        await UntilAsync(async () =>
+        {
+            await client.Partitions.ElectPreferredLeadersAsync(token: Token);
+            return (await client.Admin.DescribeTopicAsync("t", Token)).Partitions.All(each => each.Leader.Value == 1);
+        });
     }
 
     private static string ZoneOf(BrokerId broker) => broker.Value < 1 ? "" : $"{"cab"[broker.Value % 3]}";
