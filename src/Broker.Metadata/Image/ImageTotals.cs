@@ -18,7 +18,8 @@ public sealed record ImageTotals
     /// <summary>The number of partitions with each replica list. For sums only: its order is a hash's.</summary>
     public ImmutableDictionary<ImmutableArray<BrokerId>, int> Placements { get; private init; } =
         ImmutableDictionary.Create<ImmutableArray<BrokerId>, int>(EqualityComparer<ImmutableArray<BrokerId>>.Create(
-            (left, right) => left.SequenceEqual(right), list => list.Aggregate(0, HashCode.Combine)));
+            (left, right) => left.SequenceEqual(right),
+            list => list.Aggregate(0, (hash, broker) => unchecked((hash * 257) + broker.Value))));
 
     /// <summary>The partitions that are being reassigned.</summary>
     public int Reassignments { get; private init; }
