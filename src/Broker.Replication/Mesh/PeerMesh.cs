@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Broker.Model;
 using Microsoft.Extensions.Logging;
 
@@ -16,6 +17,9 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     private readonly LaneRelay _laneRelay;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
+
+    /// <summary>Weak, because their owners dispose them without notifying the mesh.</summary>
+    private readonly ConditionalWeakTable<Stream, StrongBox<BrokerId>> _metadataStreams = [];
     private volatile PeerLinks[] _links = [];
     private volatile IPeerObserver[] _observers = [];
     private IPeerListener? _listener;
@@ -89,7 +93,8 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     public void Handle(PeerMethod method, PeerHandler handler) => _directory.Handle(method, handler);
 
     /// <summary>Accepts connections of the metadata lane from now on. The receiver disposes the stream.</summary>
-    public void AcceptStreams(Action<PeerIdentity, Stream> taker) => _directory.Streams = taker;
+    public void AcceptStreams(Action<PeerIdentity, Stream> taker) =>
+        _directory.Streams = (peer, stream) => taker(peer, Track(peer.Broker, stream));
 
     /// <summary>Reports this broker's and the peer's cluster id at every handshake. Call before starting.</summary>
     public void ObserveClusters(Action<ClusterId, ClusterId> observer) => _context.ClusterObserver = observer;
@@ -97,11 +102,16 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     /// <summary>Adds the comparison to every handshake. Call before starting.</summary>
     public void CompareHistories(IPeerHistory history) => _context.History = history;
 
-    /// <summary>Ends the sessions with a peer in both directions, so that they need a new handshake.</summary>
+    /// <summary>Ends the sessions and metadata streams with a peer, so that they need a new handshake.</summary>
     public void Disconnect(BrokerId peer)
     {
         Find(peer)?.EndSessions();
         _ = _acceptor.CloseAsync(peer);
+        foreach ((Stream stream, StrongBox<BrokerId> remote) in _metadataStreams)
+        {
+            if (remote.Value == peer && _metadataStreams.Remove(stream))
+                stream.Dispose();
+        }
     }
 
     /// <summary>Registers an observer of sessions.</summary>
@@ -205,7 +215,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     {
         (IPeerConnection connection, PeerIdentity peer) =
             await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Metadata, token);
-        return (peer, connection.DetachStream());
+        return (peer, Track(peer.Broker, connection.DetachStream()));
     }
 
     /// <summary>Accepts connections of the tunnel lane from now on. The receiver disposes the stream.</summary>
@@ -330,6 +340,12 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
         link is { Channel: { } channel }
             ? link.Calls.CallAsync(channel, method, body, timeout, token)
             : ValueTask.FromResult(new PeerReply(PeerCallStatus.Unavailable, default));
+
+    private Stream Track(BrokerId peer, Stream stream)
+    {
+        _metadataStreams.AddOrUpdate(stream, new(peer));
+        return stream;
+    }
 
     private PeerLinks? Find(BrokerId broker)
     {

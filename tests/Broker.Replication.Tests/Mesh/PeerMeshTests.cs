@@ -238,6 +238,28 @@ public sealed class PeerMeshTests
         Assert.Equal(2, reply.Value.Span[0]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Disconnecting_closes_only_that_peers_metadata_streams(bool byDialer)
+    {
+        await using var one = new MeshUnderTest(1);
+        await using var two = new MeshUnderTest(2);
+        var accepted = new TaskCompletionSource<Stream>(TaskCreationOptions.RunContinuationsAsynchronously);
+        two.Mesh.AcceptStreams((_, stream) => accepted.SetResult(stream));
+        await using Stream dialed = (await one.Mesh.OpenStreamAsync(two.Address.Address, Token)).Stream;
+        await using Stream served = await accepted.Task;
+        (PeerMesh mesh, Stream near, Stream far) = byDialer ? (one.Mesh, dialed, served) : (two.Mesh, served, dialed);
+
+        mesh.Disconnect(new(3));
+        await near.WriteAsync(new byte[1], Token);
+        Assert.Equal(1, await far.ReadAsync(new byte[1], Token));
+
+        mesh.Disconnect(new(byDialer ? 2 : 1));
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await near.WriteAsync(new byte[1], Token));
+        await Assert.ThrowsAnyAsync<IOException>(async () => await far.ReadExactlyAsync(new byte[1], Token));
+    }
+
     [Fact]
     public async Task The_metadata_lane_is_a_raw_stream_both_ways()
     {
