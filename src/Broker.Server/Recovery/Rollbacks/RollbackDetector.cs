@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Model;
 using Broker.Replication;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,9 @@ internal sealed partial class RollbackDetector(
 
     /// <summary>This broker's own history in it is durable.</summary>
     private volatile HistoryTable _table = stored;
+
+    /// <summary>They enter the table once this broker serves, so that a wiped one joins the running side.</summary>
+    private ImmutableSortedDictionary<BrokerId, DirectoryHistory> _forks = stored.Forks;
     private bool _isServing;
     private bool _isRolledBack;
 
@@ -64,7 +68,7 @@ internal sealed partial class RollbackDetector(
     {
         lock (_gate)
         {
-            _table = _table with { Cluster = cluster, WasRolledBack = false };
+            _table = _table with { Cluster = cluster, WasRolledBack = false, Forks = _forks };
             return _isServing = !_isRolledBack;
         }
     }
@@ -91,6 +95,17 @@ internal sealed partial class RollbackDetector(
     // Nothing is adopted from a peer of another history, or this broker would belong to neither.
     private string? Merge(BrokerId peer, HistoryTable theirs)
     {
+        foreach ((BrokerId broker, DirectoryHistory seen) in theirs.Brokers.Concat(theirs.Forks))
+        {
+            if (_forks.GetValueOrDefault(broker)?.RelativeTo(seen) == HistoryOrder.Diverged)
+                return Diverged(broker, peer);
+            if (_table.Brokers.GetValueOrDefault(broker)?.RelativeTo(seen) == HistoryOrder.Diverged)
+            {
+                KeepFork(broker, _table.Brokers[broker]);
+                return Diverged(broker, peer);
+            }
+        }
+
         HistoryTable merged = _table;
         bool isOutdated = false;
         foreach ((BrokerId broker, DirectoryHistory seen) in theirs.Brokers)
@@ -98,8 +113,6 @@ internal sealed partial class RollbackDetector(
             // A new incarnation has no history yet, and abstains anyway.
             HistoryOrder order = _table.Brokers.GetValueOrDefault(broker)?.RelativeTo(seen)
                 ?? (broker == self && seen.Incarnation != incarnation ? HistoryOrder.Newer : HistoryOrder.Older);
-            if (order == HistoryOrder.Diverged)
-                return Diverged(broker, peer);
             if (order == HistoryOrder.Older && broker == self)
                 isOutdated = true;
             else if (order == HistoryOrder.Older)
@@ -110,9 +123,23 @@ internal sealed partial class RollbackDetector(
             return Diverged(self, peer);
 
         (_table, _isRolledBack) = (merged, isOutdated);
+        foreach ((BrokerId broker, DirectoryHistory fork) in theirs.Forks)
+        {
+            if (!_forks.TryGetValue(broker, out DirectoryHistory? own) || own.RelativeTo(fork) == HistoryOrder.Older)
+                KeepFork(broker, fork);
+        }
+
         if (isOutdated)
             rolledBack(peer);
         return null;
+    }
+
+    private void KeepFork(BrokerId broker, DirectoryHistory history)
+    {
+        if (_forks.Count < HistoryTable.MaxForks || _forks.ContainsKey(broker))
+            _forks = _forks.SetItem(broker, history);
+        if (_isServing)
+            _table = _table with { Forks = _forks };
     }
 
     private string Diverged(BrokerId restored, BrokerId peer) =>

@@ -96,7 +96,7 @@ internal sealed partial class RollbackGuard : IDisposable
         directory.BeginNewLife(environment.Random);
         var file = new HistoryFile(environment.Files, directory.Root);
         HistoryTable table = file.Read() is var read && read.Cluster == directory.Cluster ? read : HistoryTable.Empty;
-        file.Write(new(directory.Cluster, table.Brokers.Remove(self)) { WasRolledBack = true });
+        file.Write(new(directory.Cluster, table.Brokers.Remove(self)) { WasRolledBack = true, Forks = table.Forks });
     }
 
     /// <summary>Records this run. Call it once the broker is registered, and before any replica opens.</summary>
@@ -156,7 +156,7 @@ internal sealed partial class RollbackGuard : IDisposable
             own = own?.Incarnation == incarnation ? own.Advance(run) : new(incarnation, image.Index, 1, [new(run, 0)]);
             table = table.With(self.Broker, own);
         }
-        else if (table.Brokers.SequenceEqual(_saved.Brokers))
+        else if (table.Brokers.SequenceEqual(_saved.Brokers) && table.Forks.SequenceEqual(_saved.Forks))
         {
             return false;
         }

@@ -43,6 +43,37 @@ public sealed class RollbackDetectorTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_sides_stay_separated_after_the_restored_broker_is_wiped(bool isUnregistered)
+    {
+        BrokerId third = new(3);
+        RollbackDetector lagging = Start(Peer, TableOf("ax")), intact = Start(third, TableOf("aa"));
+        lagging.TryBeginServing(ClusterId.Empty);
+        Assert.NotNull(lagging.Import(third, intact.Export(Peer)));
+        Assert.NotNull(intact.Import(Peer, lagging.Export(third)));
+
+        RollbackDetector wiped = Start(Self, HistoryTable.Empty.With(Self, new(8, 9, 1, [new(1, 0)])));
+        wiped.TryBeginServing(ClusterId.Empty);
+        Assert.Null(wiped.Import(Peer, lagging.Export(Self)));
+        Assert.Null(lagging.Import(Self, wiped.Export(Peer)));
+        lagging.Publish(new(2, 2, 1, [new(2, 0)]));
+        lagging.Retain(id => id != Self || !isUnregistered);
+        (lagging, intact) = (Start(Peer, lagging.Table), Start(third, TableOf("aa")));
+
+        Assert.Contains("different histories", lagging.Import(third, intact.Export(Peer)));
+        Assert.Contains("different histories", intact.Import(Peer, lagging.Export(third)));
+        Assert.Contains("different histories", wiped.Import(third, intact.Export(Self)));
+
+        // Wiping the refused broker does end it.
+        Assert.Null(lagging.Import(third, default));
+        Assert.Null(lagging.Conflict);
+
+        static RollbackDetector Start(BrokerId id, HistoryTable stored) =>
+            new(id, 8, HistoryTable.Decode(stored.Encode())!, _ => Assert.Fail(), NullLogger.Instance);
+    }
+
+    [Theory]
     [InlineData(12)]
     [InlineData(50)]
     [InlineData(500)]
