@@ -31,7 +31,7 @@ namespace Broker.Server;
 //   start the peer mesh        other brokers can connect; no vote is granted yet
 //   open the metadata log      bootstrap or join the quorum, and learn the cluster id
 //   register                   the cluster knows this process, and the local image has all earlier records
-//   record this run            until here, a peer that saw a newer data directory restarts the broker without votes
+//   record this run            so that peers can tell this data directory from an older copy
 //   agree on the cluster time  before anything is timestamped or expired
 //   start the replicas         not earlier: a stale image would make valid replicas look stray
 //   serve clients              ready once every partition that this broker leads can serve requests
@@ -275,6 +275,7 @@ public sealed class BrokerNode
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
         await recovery.RunAsync(peers, stop);
+        await rollbacks.MeetPeersAsync(stop);
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
@@ -303,6 +304,7 @@ public sealed class BrokerNode
         NodeReplicas? replicas = null;
         var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions, Disk);
         control.Watch.Changed += () => parts.Peers.Follow(control.Watch.Image);
+        control.Watch.Changed += () => parts.Rollbacks.ObserveLeader(parts.Log.Leadership.Leader);
         control.Watch.Begin();
         _control = control;
         control.Watch.Changed += _loggers.Names.Update;

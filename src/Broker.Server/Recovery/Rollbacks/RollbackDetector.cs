@@ -28,6 +28,11 @@ internal sealed partial class RollbackDetector(
     private ImmutableSortedDictionary<BrokerId, DirectoryHistory> _forks = stored.Forks;
     private bool _isServing;
     private bool _isRolledBack;
+    private bool _hasPeer;
+    private bool _hasSeenLeader;
+
+    /// <summary>The incarnation and run of a connected broker's process; null without a session.</summary>
+    public Func<BrokerId, (uint Incarnation, uint Run)?> ProcessOf { get; init; } = _ => null;
 
     public HistoryTable Table => _table;
 
@@ -59,8 +64,19 @@ internal sealed partial class RollbackDetector(
             }
 
             _conflicts.Remove(peer);
+            _hasPeer = true;
             return _isRolledBack ? $"broker {self} is restarting, because its data directory is an older copy" : null;
         }
+    }
+
+    /// <summary>
+    /// Call while a metadata leader is known. A peer may then hold entries that were committed with the vote of a
+    /// restored broker, and resetting that broker would not undo them.
+    /// </summary>
+    public void ObserveLeader()
+    {
+        lock (_gate)
+            _hasSeenLeader |= _hasPeer;
     }
 
     /// <summary>Call before any replica opens. Returns false if the directory was found to be rolled back.</summary>
@@ -113,13 +129,15 @@ internal sealed partial class RollbackDetector(
             // A new incarnation has no history yet, and abstains anyway.
             HistoryOrder order = _table.Brokers.GetValueOrDefault(broker)?.RelativeTo(seen)
                 ?? (broker == self && seen.Incarnation != incarnation ? HistoryOrder.Newer : HistoryOrder.Older);
+            if (order == HistoryOrder.Older && _hasSeenLeader && broker != peer && IsStartingWithout(broker, seen))
+                return Diverged(broker, peer);
             if (order == HistoryOrder.Older && broker == self)
                 isOutdated = true;
             else if (order == HistoryOrder.Older)
                 merged = merged.With(broker, seen);
         }
 
-        if (isOutdated && _isServing)
+        if (isOutdated && (_isServing || _hasSeenLeader))
             return Diverged(self, peer);
 
         (_table, _isRolledBack) = (merged, isOutdated);
@@ -133,6 +151,12 @@ internal sealed partial class RollbackDetector(
             rolledBack(peer);
         return null;
     }
+
+    // The broker sent its history in the handshake, so a newer one that lacks its current run is from another copy.
+    private bool IsStartingWithout(BrokerId broker, DirectoryHistory newer) =>
+        ProcessOf(broker) is { } process && _table.Brokers.GetValueOrDefault(broker) is { } known
+        && known.Incarnation == process.Incarnation
+        && known.Runs[^1].Id != process.Run && newer.Runs.All(run => run.Id != process.Run);
 
     private void KeepFork(BrokerId broker, DirectoryHistory history)
     {

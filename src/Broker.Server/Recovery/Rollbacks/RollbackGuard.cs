@@ -44,6 +44,9 @@ internal sealed partial class RollbackGuard : IDisposable
     private HistoryTable _saved;
     private (long Written, long Metadata)? _recorded;
 
+    /// <summary>How much longer this start may wait for peers that are being dialed.</summary>
+    private TimeSpan _dialTimeout = Interval;
+
     /// <summary>Null until the broker serves.</summary>
     private volatile Sources? _sources;
 
@@ -59,7 +62,12 @@ internal sealed partial class RollbackGuard : IDisposable
         ClusterId cluster = mesh.Self.Cluster;
         _saved = _file.Read() is var read && read.Cluster == cluster ? read : new(cluster, HistoryTable.Empty.Brokers);
         _detector = new RollbackDetector(
-            mesh.Self.Broker, HashOf(mesh.Self.Incarnation.Value), _saved, RolledBack, _logger);
+            mesh.Self.Broker, HashOf(mesh.Self.Incarnation.Value), _saved, RolledBack, _logger)
+        {
+            ProcessOf = broker => mesh.SessionWith(broker) is { } peer
+                ? (HashOf(peer.Incarnation.Value), HashOf(peer.Process.Value))
+                : null,
+        };
         _disk = new DiskReads(environment.Scheduler, 1, "history");
         mesh.CompareHistories(_detector);
         mesh.Serve(Call, Respond);
@@ -99,6 +107,17 @@ internal sealed partial class RollbackGuard : IDisposable
         file.Write(new(directory.Cluster, table.Brokers.Remove(self)) { WasRolledBack = true, Forks = table.Forks });
     }
 
+    /// <summary>Call before the metadata log opens, so that reachable peers are heard before any election.</summary>
+    public Task MeetPeersAsync(CancellationToken stop) =>
+        _detector.Table.Brokers.IsEmpty ? Task.CompletedTask : UntilDialedAsync(stop);
+
+    /// <inheritdoc cref="RollbackDetector.ObserveLeader"/>
+    public void ObserveLeader(BrokerId leader)
+    {
+        if (leader != BrokerId.None)
+            _detector.ObserveLeader();
+    }
+
     /// <summary>Records this run. Call it once the broker is registered, and before any replica opens.</summary>
     /// <param name="written">Changes whenever a replica writes.</param>
     public async Task BeginAsync(Func<ClusterImage> image, Func<long> written, CancellationToken stop)
@@ -108,8 +127,7 @@ internal sealed partial class RollbackGuard : IDisposable
         if (image().Level >= FeatureLevel.DirectoryHistories)
         {
             Task exchanged = ExchangeAsync(image());
-            while (_mesh.IsDialing && _time.GetElapsedTime(began) < Interval)
-                await Task.Delay(DialPoll, _time, stop);
+            await UntilDialedAsync(stop);
             await exchanged.OrCancelledAsync(stop);
         }
 
@@ -141,6 +159,14 @@ internal sealed partial class RollbackGuard : IDisposable
         {
             _ = ExchangeAsync(image);
         }
+    }
+
+    private async Task UntilDialedAsync(CancellationToken stop)
+    {
+        long began = _time.GetTimestamp();
+        while (_mesh.IsDialing && _time.GetElapsedTime(began) < _dialTimeout)
+            await Task.Delay(DialPoll, _time, stop);
+        _dialTimeout -= _time.GetElapsedTime(began);
     }
 
     private static uint HashOf(Guid id) => Crc32C.Compute(id.ToByteArray());

@@ -74,6 +74,42 @@ public sealed class RollbackDetectorTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restored_broker_is_reset_only_before_a_metadata_election(bool isElected)
+    {
+        bool isReset = false;
+        RollbackDetector restored = Detector("a", () => isReset = true);
+        Assert.Null(restored.Import(Peer, TableOf("a").Encode()));
+        if (isElected)
+            restored.ObserveLeader();
+
+        Assert.NotNull(restored.Import(new(3), TableOf("aa").Encode()));
+        Assert.Equal((!isElected, isElected), (isReset, restored.Conflict is not null));
+    }
+
+    [Theory]
+    [InlineData(true, "a", "aa", true)]
+    [InlineData(true, "a", "ab", true)]
+    [InlineData(false, "a", "aa", false)]
+    [InlineData(true, "a", "ax", false)]
+    [InlineData(true, "a", "axy", false)]
+    [InlineData(true, "ax", "axx", false)]
+    public void A_witness_is_refused_after_an_election_with_a_restored_peer(
+        bool isElected, string claimed, string seen, bool isRefused)
+    {
+        var lagging = new RollbackDetector(Peer, 8, TableOf(""), _ => Assert.Fail(), NullLogger.Instance)
+        {
+            ProcessOf = _ => (Incarnation, 'x'),
+        };
+        Assert.Null(lagging.Import(Self, TableOf(claimed).Encode()));
+        if (isElected)
+            lagging.ObserveLeader();
+
+        Assert.Equal(isRefused, lagging.Import(new(3), TableOf(seen).Encode()) is not null);
+    }
+
+    [Theory]
     [InlineData(12)]
     [InlineData(50)]
     [InlineData(500)]
