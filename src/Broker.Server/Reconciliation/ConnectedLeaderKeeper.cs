@@ -68,9 +68,12 @@ internal sealed class ConnectedLeaderKeeper(
             ReconciliationLog.BetterConnected(logger, replica.Id, next);
     }
 
-    /// <summary>Null if the broker is slow, or has not reported its links.</summary>
+    /// <summary>Null if the broker is a slow peer, or has not reported its links.</summary>
     private int? CountLinks(BrokerId broker, PartitionId partition, Func<BrokerId, IReadOnlySet<BrokerId>?> links) =>
-        !IsSlow(broker) && links(broker) is { } peers
-            ? watch.Image.FindPartition(partition)?.Replicas.Count(each => peers.Contains(each) && !IsSlow(each))
+        Counts(broker) && links(broker) is { } peers
+            ? watch.Image.FindPartition(partition)?.Replicas.Count(each => peers.Contains(each) && Counts(each))
             : null;
+
+    // A slow or hung leader that hears too few voters has no other way to find a successor.
+    private bool Counts(BrokerId broker) => broker == self || !IsSlow(broker);
 }

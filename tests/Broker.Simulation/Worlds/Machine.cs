@@ -39,6 +39,8 @@ public abstract class Machine
 
     public int Lives { get; private set; }
 
+    public long StartedAt { get; private set; }
+
     /// <summary>How often its kernel was started.</summary>
     public int Boots { get; private set; }
 
@@ -73,6 +75,7 @@ public abstract class Machine
 
         IsOff = false;
         Lives++;
+        StartedAt = Queue.Now;
         Life = new Life(Name, Queue);
         Pace.Attach(Disk, Life);
         _network.PowerOn(Id);

@@ -44,6 +44,10 @@ public sealed class LivenessTests
         Check((leader, other, third) => new([(other, leader, Filtered), (third, leader, Filtered)]));
 
     [Fact]
+    public void A_hung_leader_that_hears_only_one_follower_is_replaced() =>
+        Check((_, other, third) => new([(third, other, Filtered)], other, BrokerFault.HungDisk));
+
+    [Fact]
     public void Consumers_leave_a_former_leader_whose_disk_is_hung() =>
         Check((_, other, _) => new([], other, BrokerFault.HungDisk));
 

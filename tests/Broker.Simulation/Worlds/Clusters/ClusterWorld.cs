@@ -346,7 +346,11 @@ public sealed class ClusterWorld : World
     }
 
     private bool Reaches(BrokerId from, BrokerId to) =>
-        Seat(from).IsThere && Seat(to).IsThere && Network.CanDial(from, to);
+        Seat(from).IsThere && Seat(to).IsThere && Network.CanDial(from, to) && HasDialed(from) && HasDialed(to);
+
+    // The simulated metadata group has no connections. A real one cannot vote before the handshakes.
+    private bool HasDialed(BrokerId broker) =>
+        !Options.IsDistant || Queue.Now - Seat(broker).StartedAt > (Network.LookupTime + (8 * Network.Distance)).Ticks;
 
     private List<string> Moving() =>
     [
