@@ -17,6 +17,7 @@ internal sealed record OptionSource(
     public const string TypesAreKept = "From and BrokerBuilder.Options keep the bound types, which have no lists.";
 
     private const string Servers = nameof(ClientOptions.BootstrapServers);
+    private const string Breaker = nameof(HandlerOptions.CircuitBreaker);
 
     private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues", "Outbox", "Inbox"];
 
@@ -117,20 +118,26 @@ internal sealed record OptionSource(
             ConsumerOptions shared = Bind<ConsumerOptions>(section.GetSection("Consumer"), new());
             HandlerOptions defaults = new() { Consumer = shared with { GroupId = group } };
             IConfiguration own = section.GetSection($"Handlers:{group}");
-            HandlerOptions options = Bind(own, defaults);
-            return options with { CircuitBreaker = options.CircuitBreaker ?? EmptyBreakerIn(own) };
+            HandlerOptions options = Bind(WithoutBreakerSwitch(own), defaults, PathOf(own));
+            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
         }
 
         QueueHandlerOptions BindQueue(string group)
         {
             IConfiguration own = section.GetSection($"Queues:{group}");
-            QueueHandlerOptions options = Bind<QueueHandlerOptions>(own, new());
-            return options with { CircuitBreaker = options.CircuitBreaker ?? EmptyBreakerIn(own) };
+            QueueHandlerOptions options = Bind<QueueHandlerOptions>(WithoutBreakerSwitch(own), new(), PathOf(own));
+            return options with { CircuitBreaker = BreakerOf(own, options.CircuitBreaker) };
         }
     }
 
-    private static CircuitBreakerOptions? EmptyBreakerIn(IConfiguration handler) =>
-        HasKey(handler, nameof(HandlerOptions.CircuitBreaker)) ? new() : null;
+    private static CircuitBreakerOptions? BreakerOf(IConfiguration handler, CircuitBreakerOptions? bound) =>
+        (bool.TryParse(handler[Breaker], out bool isOn) ? isOn : HasKey(handler, Breaker)) ? bound ?? new() : null;
+
+    // The binder cannot convert true or false to an object.
+    private static IConfiguration WithoutBreakerSwitch(IConfiguration handler) => bool.TryParse(handler[Breaker], out _)
+        ? new ConfigurationBuilder().AddInMemoryCollection(handler.AsEnumerable(makePathsRelative: true).Where(
+            each => each.Value is not null && !each.Key.Equals(Breaker, StringComparison.OrdinalIgnoreCase))).Build()
+        : handler;
 
     private static bool HasKey(IConfiguration section, string key) =>
         section.GetChildren().Any(child => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase));

@@ -46,6 +46,18 @@ public sealed class BrokerRegistrationTests
     }
 
     [Fact]
+    public void True_and_false_switch_a_circuit_breaker()
+    {
+        OptionSource source = OptionSource.From(Section(
+            "Queues:a:CircuitBreaker=true Handlers:a:CircuitBreaker=false Handlers:a:MaxConcurrency=3 "
+            + "Handlers:a:CircuitBreaker:FailureThreshold=2"));
+
+        Assert.Equal(new(), source.Queue("a").CircuitBreaker);
+        Assert.Null(source.Handler("a").CircuitBreaker);
+        Assert.Equal(3, source.Handler("a").MaxConcurrency);
+    }
+
+    [Fact]
     public void Security_options_bind_and_an_empty_tls_section_enables_tls()
     {
         ClientOptions secure = OptionSource.From(Section(

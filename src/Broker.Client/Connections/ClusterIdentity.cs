@@ -123,7 +123,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
             {
                 throw new RequestException(
                     ErrorCode.InconsistentClusterId,
-                    $"{seen[0].Address} belongs to cluster {seen[0].Cluster}, but ClusterId is {missing}",
+                    $"{seen[0].Address} belongs to cluster {seen[0].Cluster}, but ClusterId is '{missing}'",
                     "correct ClusterId or the bootstrap servers");
             }
 

@@ -267,7 +267,7 @@ public sealed class ClusterIdentityTests : IDisposable
 
         var error = await Assert.ThrowsAsync<RequestException>(() => StartProducerAsync(client));
 
-        Assert.Contains("belongs to cluster own, but ClusterId is typo", error.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to cluster own, but ClusterId is 'typo'", error.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() => BrokerClient.Create(Options with { ClusterId = " " }));
     }
 
