@@ -13,7 +13,10 @@ public static class GroupConfigPlanner
     /// <summary>Null if the cluster's feature level supports all of these changes.</summary>
     public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes)
     {
-        string[] names = [.. changes.Where(each => each.Operation == ConfigOperation.Set).Select(each => each.Name)];
+        ConfigChange[] sets = [.. changes.Where(each => each.Operation == ConfigOperation.Set)];
+        if (Array.Find(sets, IsQueuePolicy) is { } policy)
+            return FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Group config '{policy.Name}'");
+        string[] names = Array.ConvertAll(sets, each => each.Name);
         if (Array.Find(names, name => name == ShareConfigTable.ConsumerTimeoutMs) is { } timeout)
             return FeatureLevelPlanner.Require(image, FeatureLevel.ConsumerTimeouts, $"Group config '{timeout}'");
         if (Array.Find(names, name => name is ShareConfigTable.Ordering or ShareConfigTable.PriorityEnable) is { } set)
@@ -54,6 +57,14 @@ public static class GroupConfigPlanner
                 ?? GroupConfigTable.Find(name)!.Default,
             CultureInfo.InvariantCulture);
     }
+
+    private static bool IsQueuePolicy(ConfigChange change) => change.Name switch
+    {
+        ShareConfigTable.RecordTtlMs or ShareConfigTable.RetryOvertaking or ShareConfigTable.SingleActiveConsumer =>
+            true,
+        ShareConfigTable.MaxRecordLocks => change.Value?.Trim().StartsWith('-') == true,
+        _ => false,
+    };
 
     private static string? Apply(ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)
     {

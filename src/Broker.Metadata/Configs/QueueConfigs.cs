@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 
 namespace Broker.Metadata;
 
@@ -7,6 +8,13 @@ public static class QueueConfigs
 {
     public const string IsQueue = "broker.queue";
     public const string MaxBacklogBytes = "broker.backlog.max.bytes";
+    public const string MaxBacklogRecords = "broker.backlog.max.records";
+    public const string Overflow = "broker.backlog.overflow";
+    public const string UnusedExpiryMs = "broker.queue.unused.expiry.ms";
+
+    /// <summary>The value of <see cref="Overflow"/> that dead-letters the oldest jobs of a queue.</summary>
+    public const string DropOldest = "drop-oldest";
+
     public const string DeadLetterSuffix = ".dlq";
 
     internal static readonly ImmutableArray<TopicConfigDefinition> Definitions =
@@ -23,6 +31,24 @@ public static class QueueConfigs
             long.MaxValue,
             "The size at which a partition refuses writes: that of a queue's unfinished records, or of another "
             + "topic's log; -1 for no limit."),
+        TopicConfigDefinition.Whole(
+            MaxBacklogRecords,
+            -1,
+            -1,
+            long.MaxValue / 4,
+            "The maximum number of unfinished jobs in each partition of a queue; -1 for no limit."),
+        TopicConfigDefinition.Choice(
+            Overflow,
+            ["reject", DropOldest],
+            $"What happens beyond {MaxBacklogRecords}: writes are refused, or the oldest jobs become dead letters."),
+        TopicConfigDefinition.Custom(
+            UnusedExpiryMs,
+            TopicConfigType.Long,
+            "-1",
+            "a whole number of at least 1000, or -1",
+            text => long.TryParse(text, CultureInfo.InvariantCulture, out long ms)
+                && ms is -1 or (>= 1000 and <= long.MaxValue / 4),
+            "A queue is deleted with its jobs once it has had no consumer for this long; -1 for never."),
     ];
 
     /// <summary>The configs with which a queue's topic is created.</summary>
@@ -68,6 +94,18 @@ public static class QueueConfigs
         ClusterImage image, string topic, ImmutableSortedDictionary<string, string> configs)
     {
         var settings = TopicSettings.From(configs);
+        if (Array.Find([MaxBacklogRecords, Overflow, UnusedExpiryMs], configs.ContainsKey) is { } policy)
+        {
+            if (!settings.IsQueue && settings is not { MaxBacklogRecords: < 0, UnusedExpiryMs: < 0 })
+            {
+                return new Refusal(
+                    RefusalReason.InvalidConfig, $"Only a queue can have {MaxBacklogRecords} or {UnusedExpiryMs}.");
+            }
+
+            if (FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Topic config '{policy}'") is { } old)
+                return old;
+        }
+
         if (settings is { IsQueue: false, MaxBacklogBytes: < 0 })
             return null;
 

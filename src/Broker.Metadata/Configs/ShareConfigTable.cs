@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Xml;
 using static Broker.Metadata.TopicConfigDefinition;
 
@@ -18,10 +19,16 @@ public static class ShareConfigTable
     public const string Ordering = "share.ordering";
     public const string PriorityEnable = "share.priority.enable";
     public const string LockDurationMs = "share.record.lock.duration.ms";
+    public const string RecordTtlMs = "share.record.ttl.ms";
     public const string RenewEnable = "share.renew.acknowledge.enable";
     public const string MaxRetryBackoffMs = "share.retry.backoff.max.ms";
     public const string RetryBackoffMs = "share.retry.backoff.ms";
+    public const string RetryOvertaking = "share.retry.overtaking.enable";
     public const string SessionTimeoutMs = "share.session.timeout.ms";
+    public const string SingleActiveConsumer = "share.single.active.consumer.enable";
+
+    /// <summary>The value of <see cref="MaxRecordLocks"/> with which only memory limits the locks.</summary>
+    public const string LocksByMemory = "-1";
 
     /// <summary>The user who set the dead-letter topic. The broker stores it; clients cannot see or set it.</summary>
     public const string DeadLetterOwner = "errors.deadletterqueue.owner";
@@ -57,13 +64,22 @@ public static class ShareConfigTable
             Ordering,
             ["none", "group", "key", "partition"],
             "Which records go to one consumer at a time, in order: those with the same group id, key or partition."),
-        Whole(MaxRecordLocks, 2_000, 1, int.MaxValue, "The maximum number of locked records per partition."),
+        Custom(
+            MaxRecordLocks,
+            TopicConfigType.Int,
+            "2000",
+            $"a positive whole number, or {LocksByMemory}",
+            text => text == LocksByMemory || (int.TryParse(text, CultureInfo.InvariantCulture, out int n) && n > 0),
+            $"The maximum number of locked records per partition; with {LocksByMemory}, only memory limits them."),
         Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first."),
         Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
+        Whole(RecordTtlMs, 0, 0, long.MaxValue / 4, "A record expires this long after it was due; 0: never."),
         Flag(RenewEnable, true, "Whether consumers may renew their locks."),
         Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),
         Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one."),
+        Flag(RetryOvertaking, false, "Whether later jobs pass an ungrouped one that backs off, for all consumers."),
         Whole(SessionTimeoutMs, 45_000, 1, int.MaxValue, "A member is removed after this long without a heartbeat."),
+        Flag(SingleActiveConsumer, false, "Whether only one consumer receives, while the others stand by."),
     ];
 
     /// <summary>The duration of a <c>by_duration:PnDTnHnMnS</c> value; null for any other text.</summary>

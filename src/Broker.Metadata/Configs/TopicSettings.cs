@@ -52,6 +52,15 @@ public sealed record TopicSettings(
     /// <summary>The backlog at which a partition refuses writes.</summary>
     public long MaxBacklogBytes { get; init; } = -1;
 
+    /// <summary>The most unfinished jobs in a partition of a queue.</summary>
+    public long MaxBacklogRecords { get; init; } = -1;
+
+    /// <summary>Whether jobs beyond <see cref="MaxBacklogRecords"/> are accepted, and displace the oldest.</summary>
+    public bool DropsOldest { get; init; }
+
+    /// <summary>How long a queue may have no consumer before it is deleted.</summary>
+    public long UnusedExpiryMs { get; init; } = -1;
+
     /// <summary>Whether records are uploaded to remote storage and evicted from local disks.</summary>
     public bool IsTiered { get; init; }
 
@@ -106,6 +115,9 @@ public sealed record TopicSettings(
             IsCopyDisabled = Text(TieringConfigs.CopyDisable) == "true",
             DeletesOnDisable = Text(TieringConfigs.DeleteOnDisable) == "true",
             MaxBacklogBytes = Whole(QueueConfigs.MaxBacklogBytes),
+            MaxBacklogRecords = Whole(QueueConfigs.MaxBacklogRecords),
+            DropsOldest = Text(QueueConfigs.Overflow) == QueueConfigs.DropOldest,
+            UnusedExpiryMs = Whole(QueueConfigs.UnusedExpiryMs),
             FlushMessages = Whole(TopicConfigTable.FlushMessages),
             FlushMs = Whole(TopicConfigTable.FlushMs),
             SegmentJitterMs = Whole(TopicConfigTable.SegmentJitterMs),

@@ -150,6 +150,12 @@ public static class FeatureLevel
     /// <summary>A share group can have a consumer timeout, and brokers report and evict stalled consumers.</summary>
     public const int ConsumerTimeouts = 11;
 
+    /// <summary>Purge, TTL, length limit and expiry of a queue, and exclusive and single active consumers.</summary>
+    public const int QueuePolicies = 11;
+
+    /// <summary>Share state stores alternating finished and waiting records as bitmaps.</summary>
+    public const int DenseShareState = 11;
+
     /// <summary>Leadership follows leader.racks. An older broker would transfer it back to the first replica.</summary>
     public const int LeaderRacks = 11;
 

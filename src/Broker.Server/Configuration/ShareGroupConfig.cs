@@ -14,6 +14,17 @@ internal sealed record ShareGroupConfig
     /// <summary>Per partition.</summary>
     public int MaxRecordLocks { get; init; } = 2_000;
 
+    /// <summary>Memory limits the locks, and <see cref="MaxRecordLocks"/> only one fetch.</summary>
+    public bool LocksByMemory { get; init; }
+
+    /// <summary>A record expires this long after its timestamp, or after its delay. Zero: never.</summary>
+    public long RecordTtlMs { get; init; }
+
+    /// <summary>Later records pass an ungrouped one that backs off, even for a lone sequential consumer.</summary>
+    public bool OvertakesRetries { get; init; }
+
+    public bool HasSingleActiveConsumer { get; init; }
+
     public bool RenewEnabled { get; init; } = true;
 
     /// <summary>How long a consumer with session locks may take to settle its oldest record. Zero: no limit.</summary>

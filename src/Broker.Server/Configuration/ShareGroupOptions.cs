@@ -16,6 +16,10 @@ internal sealed record ShareGroupOptions
 
     public IReadOnlyList<ShareConfigBounds> Bounds { get; init; } = [];
 
+    /// <summary>Whether the broker's settings keep the default number of locks, and do not lower its bound.</summary>
+    public bool HasDefaultLockLimits => Defaults.MaxRecordLocks == new ShareGroupConfig().MaxRecordLocks
+        && BoundsOf(ShareConfigTable.MaxRecordLocks)?.Max is null or >= ShareSettings.DefaultMaxLocks;
+
     /// <summary>The defaults, overridden by the group's configs. Parses them, so cache the result per image.</summary>
     public ShareGroupConfig For(string group, ClusterImage image)
     {
@@ -27,13 +31,19 @@ internal sealed record ShareGroupOptions
         string reset = Text(ShareConfigTable.AutoOffsetReset);
         TimeSpan backoff = Time(ShareConfigTable.RetryBackoffMs) ?? Defaults.RetryBackoff;
         TimeSpan maxBackoff = Time(ShareConfigTable.MaxRetryBackoffMs) ?? Defaults.MaxRetryBackoff;
+        bool byMemory = Text(ShareConfigTable.MaxRecordLocks) == ShareConfigTable.LocksByMemory;
         return new ShareGroupConfig
         {
             SessionTimeout = Time(ShareConfigTable.SessionTimeoutMs) ?? Defaults.SessionTimeout,
             HeartbeatInterval = Time(ShareConfigTable.HeartbeatIntervalMs) ?? Defaults.HeartbeatInterval,
             LockDuration = Time(ShareConfigTable.LockDurationMs) ?? Defaults.LockDuration,
             DeliveryCountLimit = Number(ShareConfigTable.DeliveryCountLimit) ?? Defaults.DeliveryCountLimit,
-            MaxRecordLocks = Number(ShareConfigTable.MaxRecordLocks) ?? Defaults.MaxRecordLocks,
+            MaxRecordLocks = (byMemory ? null : Number(ShareConfigTable.MaxRecordLocks)) ?? Defaults.MaxRecordLocks,
+            LocksByMemory = byMemory,
+            RecordTtlMs = long.Parse(
+                configs.GetValueOrDefault(ShareConfigTable.RecordTtlMs, "0"), CultureInfo.InvariantCulture),
+            OvertakesRetries = Text(ShareConfigTable.RetryOvertaking) == "true",
+            HasSingleActiveConsumer = Text(ShareConfigTable.SingleActiveConsumer) == "true",
             ConsumerTimeout = Time(ShareConfigTable.ConsumerTimeoutMs) ?? TimeSpan.Zero,
             RenewEnabled = Text(ShareConfigTable.RenewEnable) != "false",
             ReadCommitted = Text(ShareConfigTable.IsolationLevel) == "read_committed",

@@ -5,6 +5,8 @@ namespace Broker.Server.Configuration;
 /// <summary>The <c>group.share.*</c> settings.</summary>
 internal static class ShareSettings
 {
+    public const int DefaultMaxLocks = 100_000;
+
     private static readonly Setting<int> Session = SettingKind.Integer(
         "group.share.session.timeout.ms", 45_000, 1, int.MaxValue,
         "The default session timeout of share group members.");
@@ -39,7 +41,7 @@ internal static class ShareSettings
         Bound(new(ShareConfigTable.HeartbeatIntervalMs, 1, 3_600_000), limit: int.MaxValue),
         Bound(new(ShareConfigTable.LockDurationMs, 100, 3_600_000), limit: int.MaxValue),
         Bound(new(ShareConfigTable.DeliveryCountLimit, 1, 100), limit: 1_000),
-        Bound(new(ShareConfigTable.MaxRecordLocks, 1, 100_000), limit: 1_000_000),
+        Bound(new(ShareConfigTable.MaxRecordLocks, 1, DefaultMaxLocks), limit: 1_000_000),
     ];
 
     public static IReadOnlyList<SettingDefinition> All { get; } =

@@ -31,6 +31,7 @@ internal static class ShareConfigCheck
 
             string value = change.Value!.Trim();
             if (options.BoundsOf(change.Name) is { } bounds
+                && (change.Name, value) != (ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory)
                 && long.TryParse(value, CultureInfo.InvariantCulture, out long number)
                 && (number < bounds.Min || number > bounds.Max))
             {

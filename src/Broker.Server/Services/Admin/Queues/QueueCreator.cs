@@ -102,6 +102,14 @@ internal sealed class QueueCreator(
                 ofGroup.TryAdd(key, image.ConfigsOfGroup(name).GetValueOrDefault(key, value));
         }
 
+        // A limit that an operator has chosen for the brokers also applies to new queues.
+        if (!exists && image.Level >= FeatureLevel.QueuePolicies
+            && !image.ConfigsOfGroup(name).ContainsKey(ShareConfigTable.MaxRecordLocks)
+            && options.Own.Groups.Share.HasDefaultLockLimits)
+        {
+            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
+        }
+
         string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
 
         // The group's config can be older than the queue, which would discard what it dead-letters to itself.
