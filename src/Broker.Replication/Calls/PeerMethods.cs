@@ -21,6 +21,7 @@ public static class PeerMethods
     public static readonly PeerMethod VerifyTransaction = new(105);
     public static readonly PeerMethod WriteMarkers = new(106);
     public static readonly PeerMethod ForwardRequest = new(107);
+    public static readonly PeerMethod AwaitMetadata = new(108);
     public static readonly PeerMethod Discovery = new(110);
     public static readonly PeerMethod GetInventory = new(120);
     public static readonly PeerMethod DirectoryHistories = new(121);
@@ -32,6 +33,7 @@ public static class PeerMethods
     public static readonly PeerMethod Connections = new(154);
     public static readonly PeerMethod BrokerHealth = new(155);
     public static readonly PeerMethod ReplicaReports = new(156);
+    public static readonly PeerMethod QueueCounters = new(157);
     public static readonly PeerMethod ShareState = new(160);
 
     /// <summary>Called only below feature level 9.</summary>
