@@ -27,29 +27,40 @@ internal sealed class ConsumerRegistry(
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, (int Consumers, long LeftAt)> _listed = [];
+    private readonly Dictionary<string, int> _local = [];
     private readonly HashSet<string> _changing = [];
     private readonly Dictionary<string, (int Consumers, long Definition)> _attached = [];
     private long _sweptAt = time.GetTimestamp();
 
+    /// <summary>Raised with the group before a consumer stops counting for <see cref="HasLocal"/>. Be quick.</summary>
+    public event Action<string>? Leaving;
+
     public StalledConsumers Stalls => stalls;
+
+    /// <summary>Whether a consumer of the group is attached to this broker, even one that is not listed.</summary>
+    public bool HasLocal(string group)
+    {
+        lock (_gate)
+            return _local.ContainsKey(group);
+    }
 
     /// <returns>Null if the broker did not respond.</returns>
     public async Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query) =>
         broker == self ? stalls.Query(query) : await peers.QueryStallsAsync(broker, query);
 
-    /// <summary>Shows a consumer to operators until the result is disposed.</summary>
+    /// <summary>Counts a consumer until the result is disposed, and lists it unless the list is full.</summary>
     /// <param name="lingers">It stays for another minute, because it makes no request while it works.</param>
-    /// <returns>Null if the list is full. The consumer then works without being listed.</returns>
-    public IDisposable? List(string group, string protocol, in CallContext caller, bool lingers)
+    public IDisposable List(string group, string protocol, in CallContext caller, bool lingers)
     {
         Key key = new(group, protocol, caller.ClientId, caller.Address, lingers);
         lock (_gate)
         {
             Sweep();
-            if (!_listed.TryGetValue(key, out var entry) && _listed.Count == MaxListed)
-                return null;
-            _listed[key] = (entry.Consumers + 1, 0);
-            return new Listing(this, key);
+            _local[group] = _local.GetValueOrDefault(group) + 1;
+            bool isListed = _listed.TryGetValue(key, out var entry) || _listed.Count < MaxListed;
+            if (isListed)
+                _listed[key] = (entry.Consumers + 1, 0);
+            return new Listing(this, key, isListed);
         }
     }
 
@@ -141,10 +152,15 @@ internal sealed class ConsumerRegistry(
         }
     }
 
-    private void Unlist(Key key)
+    private void Unlist(Key key, bool isListed)
     {
+        Leaving?.Invoke(key.Group);
         lock (_gate)
         {
+            if (--_local[key.Group] == 0)
+                _local.Remove(key.Group);
+            if (!isListed)
+                return;
             _listed.Remove(key, out var entry);
             if (entry.Consumers > 1 || key.Lingers)
                 _listed[key] = (entry.Consumers - 1, time.GetTimestamp());
@@ -153,8 +169,8 @@ internal sealed class ConsumerRegistry(
 
     private readonly record struct Key(string Group, string Protocol, string ClientId, string Host, bool Lingers);
 
-    private sealed class Listing(ConsumerRegistry registry, Key key) : IDisposable
+    private sealed class Listing(ConsumerRegistry registry, Key key, bool isListed) : IDisposable
     {
-        public void Dispose() => registry.Unlist(key);
+        public void Dispose() => registry.Unlist(key, isListed);
     }
 }
