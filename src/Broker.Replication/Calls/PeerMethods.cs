@@ -44,6 +44,7 @@ public static class PeerMethods
     public static readonly PeerMethod QueueReceivers = new(171);
     public static readonly PeerMethod StalledConsumers = new(172);
     public static readonly PeerMethod SoleConsumers = new(177);
+    public static readonly PeerMethod QueueUse = new(178);
     public static readonly PeerMethod DiskState = new(180);
     public static readonly PeerMethod SpeedStatus = new(181);
     public static readonly PeerMethod SpeedEcho = new(182);
