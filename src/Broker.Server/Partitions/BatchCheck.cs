@@ -67,6 +67,12 @@ internal static class BatchCheck
             + $"{(settings.IsQueue ? "retry after its oldest jobs finish" : "delete records")}, or raise the limit",
     };
 
+    public static ProduceOutcome TooLong(TopicSettings settings) => new(PartitionFault.BacklogFull)
+    {
+        Message = $"the queue is full: this partition would exceed {QueueConfigs.MaxBacklogRecords} "
+            + $"({settings.MaxBacklogRecords}); retry after workers have taken jobs, or raise the limit",
+    };
+
     private static PartitionFault FaultOf(BatchFault fault) => fault switch
     {
         BatchFault.Truncated or BatchFault.CorruptCrc => PartitionFault.CorruptBatch,

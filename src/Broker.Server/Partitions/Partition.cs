@@ -99,7 +99,16 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         }
     }
 
-    internal bool IsFull => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
+    /// <summary>On the leader of a queue with a length limit, the offsets that are not waiting jobs; or -1.</summary>
+    internal long NotWaiting
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = -1;
+
+    internal bool IsAtSizeLimit => _settings.MaxBacklogBytes is >= 0 and long limit && BacklogBytes >= limit;
+
+    internal bool IsFull => IsAtSizeLimit || ExceedsLength(HighWatermark, 1);
 
     internal TransactionIndex Transactions { get; } = new();
 
@@ -164,6 +173,19 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _replica = replica;
         Interlocked.CompareExchange(ref _status, replica.Status, null);
         _waiters.WakeAll();
+    }
+
+    /// <summary>
+    /// Whether the length limit refuses a batch at an offset. An empty queue takes any, because its producer could
+    /// otherwise never send it.
+    /// </summary>
+    internal bool ExceedsLength(Offset end, int records)
+    {
+        if (_settings is not { IsQueue: true, DropsOldest: false, MaxBacklogRecords: >= 0 and long limit })
+            return false;
+        long notWaiting = NotWaiting is >= 0 and long known ? known : Progress.Start.Value + Progress.Finished;
+        long waiting = Math.Max(0, end.Value - Math.Max(notWaiting, Replica.LogStart.Value));
+        return waiting + records > limit && (waiting > 0 || limit == 0);
     }
 
     /// <summary>Runs a timer's or background task's step. An exception quarantines this replica. Any thread.</summary>

@@ -168,9 +168,11 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         }
 
         // After the duplicate check, so that the retry of a stored batch still succeeds.
-        if (Target.IsFull && !(_isOwnRedrive && Target.Settings.IsQueue))
+        bool isTooLarge = Target.IsAtSizeLimit;
+        if ((isTooLarge || Target.ExceedsLength(point.NextOffset, _header.RecordCount))
+            && !(_isOwnRedrive && Target.Settings.IsQueue))
         {
-            End(BatchCheck.Full(Target.Settings));
+            End(isTooLarge ? BatchCheck.Full(Target.Settings) : BatchCheck.TooLong(Target.Settings));
             return ProposalStep.Done;
         }
 

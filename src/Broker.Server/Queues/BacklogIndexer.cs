@@ -36,7 +36,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
 
     // Only the holder of _turns uses the fields after it.
     private readonly Turns _turns = new(1);
-    private readonly BatchScanner _scanner = new(resources);
+    private readonly BatchScanner _scanner = new(share, resources);
     private long? _behindSince;
 
     private delegate bool Visitor(DeliveryMachine machine, ReadOnlySpan<ScheduledRun> records, long end);
@@ -67,14 +67,15 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     }
 
     /// <summary>Returns whether the index has all records that were readable at the call.</summary>
-    public async ValueTask<bool> CatchUpAsync(ShareDelivery delivery)
+    /// <param name="delivery">The fetch whose budget the reads use, if any.</param>
+    public async ValueTask<bool> CatchUpAsync(ShareDelivery? delivery)
     {
         long limit = share.Limit;
         for (int steps = 0; !Reaches(limit); steps++)
         {
             if (steps > 0)
                 await Task.Yield();
-            using LogSlices read = delivery.NewRead();
+            using LogSlices read = delivery?.NewRead() ?? new();
             if (!await ExtendAsync(read, limit, isAwaited: true))
                 return Reaches(limit);
         }
@@ -95,7 +96,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             _ = RunAsync();
     }
 
-    private bool CanGrow(BacklogIndex index) => index.Entries < GuaranteedEntries || !budget.IsHalfFull;
+    private bool CanGrow(BacklogIndex index) => index.Entries < GuaranteedEntries
+        || (budget.HasSpare
+            && index.Entries < Math.Min(resources.LeaderMemory.LimitFor(index.Entries), resources.MaxEntries / 2));
 
     private bool Reaches(long limit)
     {
@@ -113,8 +116,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
                 return;
 
             long limit = share.Limit;
-            for (bool continues = true; continues && !Reaches(limit);)
+            for (bool continues = true; continues && !Reaches(limit); BacklogTrimmer.DropOverflow(share))
                 continues = await InBackgroundAsync(read => ExtendAsync(read, limit, isAwaited: false));
+            BacklogTrimmer.DropOverflow(share);
             await SweepAsync();
         }
         catch (OperationCanceledException)
@@ -197,9 +201,18 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         long wait = Math.Max(expiry - resources.Now, (long)resources.Deadlines.Until(_nextSweep).TotalMilliseconds);
         if (wait <= 0)
         {
+            // A stale TTL may be shorter than the current one. A newer config replaces the index.
+            if (share is { Config.RecordTtlMs: > 0, MayHaveStaleConfig: true }
+                && !await resources.Cluster.BarrierAsync(MaxCatchUp, CancellationToken.None))
+            {
+                return;
+            }
+
             long bytes = 0;
             for (long from = 0; FindExpired(index, from) is { } block; from = block.End)
                 bytes += await ExpireAsync(index, block);
+            using (share.Enter(out _))
+                index.FindNextExpiry();
             wait = Math.Clamp(bytes / SweepBytesPerMs, MinSweepPauseMs, MaxTimerMs);
             _nextSweep = resources.Deadlines.After(TimeSpan.FromMilliseconds(wait));
             share.RefreshSoon();

@@ -7,7 +7,7 @@ using Broker.Server.Queues.State;
 namespace Broker.Server.Queues;
 
 /// <summary>Lists the records of stored batches as runs. Not thread-safe.</summary>
-internal sealed class BatchScanner(QueueResources resources)
+internal sealed class BatchScanner(SharePartition share, QueueResources resources)
 {
     private const int InlineInflatedBytes = 2 << 20;
 
@@ -38,6 +38,13 @@ internal sealed class BatchScanner(QueueResources resources)
         _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
     }
 
+    /// <summary>Applies the group's TTL, which starts when a record is due. One without a timestamp has none.</summary>
+    private static DeliveryWindow Limit(DeliveryWindow window, long timestamp, long ttl)
+    {
+        long start = Math.Min(Math.Max(timestamp, window.DeliverAt), long.MaxValue / 2);
+        return ttl > 0 && timestamp >= 0 ? window with { ExpiresAt = Math.Min(window.ExpiresAt, start + ttl) } : window;
+    }
+
     private Task<long?> ScanLargeAsync(ReadOnlyMemory<byte> batch, long from, RecordClassifier? classifier) =>
         resources.Decompression.RunAsync(() => TryScan(batch, from, classifier, int.MaxValue));
 
@@ -66,6 +73,7 @@ internal sealed class BatchScanner(QueueResources resources)
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         using BoundedBuffer? buffer = classifier is null ? null : new(2 * resources.Limits.DecompressionBytes);
         using var records = new RecordScanner(batch, rules);
+        long ttl = share.Config.RecordTtlMs;
         for (int i = 0; i < header.RecordCount; i++)
         {
             scoped RecordView record = default;
@@ -79,7 +87,8 @@ internal sealed class BatchScanner(QueueResources resources)
             (from, bool isUnmatched) = (offset + 1, false);
             long timestamp = StoredBatches.TimestampOf(header, records.TimestampDelta);
             RecordTraits traits = classifier?.Classify(record, timestamp, out isUnmatched) ?? default;
-            DeliveryWindow window = isRead && !isUnmatched ? records.WindowAt(timestamp) : Unknown;
+            DeliveryWindow window =
+                isRead && !isUnmatched ? Limit(records.WindowAt(timestamp), timestamp, ttl) : Unknown;
             if (_runs is [.., var last] && last.End == offset && last.Window == window && last.Traits == traits
                 && last.IsUnmatched == isUnmatched)
                 _runs[^1] = last with { End = from };

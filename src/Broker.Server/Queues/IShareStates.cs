@@ -18,6 +18,17 @@ internal interface IShareStates
         TimeSpan timeout,
         CancellationToken cancellation);
 
+    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
+    Task<ShareStateResult[]> DescribeJobsAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
+        TimeSpan timeout,
+        CancellationToken cancellation);
+
+    /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    Task<ShareStateResult[]> PurgeAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
     Task<ShareStateResult[]> FenceAsync(
         long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);

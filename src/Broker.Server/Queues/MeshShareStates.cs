@@ -5,6 +5,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Fencing;
+using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
 
@@ -46,6 +47,31 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     public Task<ShareStateResult[]> FenceAsync(
         long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new("", false, [.. partitions.Select(id => TargetOf(id))], deletion), timeout, cancellation);
+
+    public Task<ShareStateResult[]> DescribeJobsAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            new(group, false, [.. jobs.Select(each => TargetOf(each.Partition) with { Offsets = each.Offsets })]),
+            timeout,
+            cancellation);
+
+    public Task<ShareStateResult[]> PurgeAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true), timeout, cancellation);
+
+    private static ShareStateResult DescribeJobs(SharePartition share, long[] offsets)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            return machine is null ? new(ErrorCode.None) : new(ErrorCode.None)
+            {
+                Jobs = Array.ConvertAll(
+                    offsets, at => machine.Locks.HolderOf(at) is null ? machine.Ledger.At(at).Value.NotBefore : -1),
+            };
+        }
+    }
 
     private static ShareStateTarget TargetOf(PartitionId id, long? start = null) =>
         new(id.Topic.Value, id.Index, start);
@@ -118,7 +144,8 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
                 : NotLeader;
         }
 
-        ErrorCode error = replica.Find(call.Group, create: target.Start is not null, out SharePartition? share);
+        bool creates = target.Start is not null || call.Purges;
+        ErrorCode error = replica.Find(call.Group, creates, out SharePartition? share);
         if (share is null)
         {
             // A deposed leader does not know whether its successor has state to delete.
@@ -127,6 +154,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             return isStale ? NotLeader : new ShareStateResult(error);
         }
 
+        if (target.Offsets is { } offsets)
+            return DescribeJobs(share, offsets);
+        if (call.Purges)
+            return await BacklogTrimmer.PurgeAsync(share) is { } n ? new(ErrorCode.None) { Purged = n } : NotLeader;
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);
@@ -149,10 +180,16 @@ internal sealed record ShareStateCall(
     string Group,
     bool Replaces,
     ShareStateTarget[] Targets,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
-internal sealed record ShareStateTarget(Guid Topic, int Index, long? Start);
+/// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>
+internal sealed record ShareStateTarget(
+    Guid Topic,
+    int Index,
+    long? Start,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Offsets = null);
 
 [JsonSerializable(typeof(ShareStateCall))]
 [JsonSerializable(typeof(ShareStateResult[]))]

@@ -10,7 +10,7 @@ internal static class QueueHealth
         Add(
             "queue_full",
             () => replicas.Limited().Count(replica => replica.Partition.IsFull),
-            "refuse writes at broker.backlog.max.bytes; add workers, remove dead letters or raise the limit");
+            "refuse writes at broker.backlog.max.bytes or .records; add workers, remove dead letters or raise it");
         Add(
             "queue_unattended",
             () => replicas.Led().Count(share => share.IsUnattended),
@@ -23,6 +23,11 @@ internal static class QueueHealth
             "queue_looping",
             () => replicas.Led().Count(share => share.HasLoopingRecord),
             "have a job that consumers keep returning without a counted delivery; make them fail or reject it");
+        Add(
+            "queue_waits_for_retries",
+            () => replicas.Led().Count(share => share.WaitsForRetries),
+            "keep later jobs from their only receiver while failing ones back off; to let them pass, run "
+                + "`broker queue configure NAME -c share.retry.overtaking.enable=true`");
         Add(
             "queue_saturated",
             () => replicas.Led().Count(share => share.IsSaturated),

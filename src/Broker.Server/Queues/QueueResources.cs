@@ -37,6 +37,9 @@ internal sealed record QueueResources
     /// <summary>Limits the reads of background indexing, for a broker that takes over many backlogs at once.</summary>
     public Turns Indexing { get; } = new(2);
 
+    public LeaderMemory LeaderMemory =>
+        field ?? Interlocked.CompareExchange(ref field, new LeaderMemory(Budgets.ShareState), null) ?? field;
+
     /// <summary>The budget of one partition, in runs and timers of all its groups.</summary>
     public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);
 

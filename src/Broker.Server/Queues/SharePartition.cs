@@ -35,7 +35,10 @@ internal sealed class SharePartition : Deadline
     private ClusterImage? _configImage;
     private long _timerDue = long.MaxValue;
     private long _lastFetch;
+    private long _lastUse;
     private int _charged;
+    private int _chargedToLeader;
+    private bool _isSoleChanged;
     private bool _isReplaced;
     private bool _wasSaturated;
     private volatile bool _isClosed;
@@ -83,6 +86,12 @@ internal sealed class SharePartition : Deadline
     /// <summary>Whether the topic is a queue, and this is its own group.</summary>
     public bool IsQueue => Partition.Settings.IsQueue && Group == Topic;
 
+    /// <summary>Whether this is a dead-letter topic's own group, whose ledger has the state of each letter.</summary>
+    public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic)
+        && _resources.Cluster.Image.Level >= FeatureLevel.QueuePolicies;
+
+    public bool DropsOldest => IsQueue && Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 };
+
     public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
 
     public bool HasDiscardedRecently
@@ -125,7 +134,7 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
-                return _machine?.Ledger.Start
+                return (_machine is { Ledger.IsProvisional: true } && !IsQueue ? null : _machine?.Ledger.FirstOpen)
                     ?? (IsQueue && Partition.IsAttached ? Partition.Replica.LogStart.Value : null);
             }
         }
@@ -158,23 +167,11 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    public bool HasLoopingRecord
-    {
-        get
-        {
-            using (Enter(out DeliveryMachine? machine))
-                return machine is { HasLoopingRecord: true };
-        }
-    }
+    public bool HasLoopingRecord => Has(static machine => machine.HasLoopingRecord);
 
-    public bool IsSaturated
-    {
-        get
-        {
-            using (Enter(out DeliveryMachine? machine))
-                return machine is { IsSaturated: true };
-        }
-    }
+    public bool WaitsForRetries => Has(static machine => machine.WaitsForRetries);
+
+    public bool IsSaturated => Has(static machine => machine.IsSaturated);
 
     /// <summary>The first offset that retention must keep until it is finished or dead-lettered.</summary>
     public long? RetainedFrom
@@ -183,14 +180,14 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
-                return IsQueue || Config.DeadLetterTopic is not null ? Start
-                    : _machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First
-                    : null;
+                return (IsQueue || Config.DeadLetterTopic is not null ? Start : null)
+                    ?? (_machine is not null && _machine.DeadLetters.TryFind(0, out var run) ? run.First : null);
             }
         }
     }
 
-    private long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
+    /// <summary>Monotonic milliseconds since this share-partition was created.</summary>
+    public long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
 
     private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
 
@@ -226,8 +223,8 @@ internal sealed class SharePartition : Deadline
         {
             if (_isClosed)
                 return Task.FromResult(false);
-            if (_nextWrite is null
-                && (_isReplaced || _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true }))
+            bool hasChanged = _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true };
+            if (_nextWrite is null && (_isReplaced || _isSoleChanged || hasChanged))
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
             (write, committed) = (_isProposed ? null : _nextWrite, _lastWrite);
             _isProposed = _nextWrite is not null;
@@ -261,7 +258,9 @@ internal sealed class SharePartition : Deadline
         bool awaitsWrite;
         lock (_gate)
         {
-            awaitsWrite = _machine is { } machine && machine.MarksRepeats(fetch) && machine.Repeats.Add(fetch, Uptime);
+            Counts.Add(DeliveryEvent.Delivered, fetch.Count);
+            awaitsWrite = _machine is { } machine && (machine.MarksRepeats(fetch) || fetch.MovesLocks)
+                && machine.Repeats.Add(fetch, Uptime);
             awaitsWrite |= fetch.HasGroups && (_nextWrite is not null || _machine?.Changes.Count > 0);
         }
 
@@ -309,14 +308,37 @@ internal sealed class SharePartition : Deadline
         }
     }
 
+    /// <summary>Gives a dead-letter topic a provisional state, in which a redrive can mark letters.</summary>
+    public void ProvideLetterState()
+    {
+        lock (_gate)
+        {
+            if (ReceivesDeadLetters && _machine is null && !_isClosed && Partition.IsAttached)
+                Install(new(Partition.Replica.LogStart.Value) { IsProvisional = true, TakesDeadLetters = true });
+        }
+    }
+
+    /// <summary>Changes the ledger, if there is one. <see cref="Flush"/> replicates it.</summary>
+    public void SetSoleConsumer(SoleConsumer? consumer)
+    {
+        lock (_gate)
+        {
+            if (_machine is { } machine && machine.Ledger.SoleConsumer != consumer)
+                (machine.Ledger.SoleConsumer, _isSoleChanged) = (consumer, true);
+        }
+    }
+
     /// <summary>Call it periodically. It frees what is no longer used, and resumes indexing and expiry.</summary>
     public void Maintain()
     {
         using (Enter(out DeliveryMachine? machine))
         {
             machine?.Searches.ForgetIdle(Uptime);
-            if (machine is { Ledger.IsProvisional: true } && !IsQueue)
-                (_machine, _isReplaced) = (null, true);
+            if (ReceivesDeadLetters && machine is { Ledger: { TakesDeadLetters: false, Holds.Count: 0 }, InFlight: 0 })
+                Install(LetterLedger.Adopt(machine.Ledger, Partition.Replica.LogStart.Value));
+            else if (!IsQueue && !ReceivesDeadLetters
+                && machine is { Ledger.IsProvisional: true, DeadLetters.Count: 0 })
+                Install(null);
         }
 
         Indexer.Schedule();
@@ -324,7 +346,7 @@ internal sealed class SharePartition : Deadline
             _ = Flush();
     }
 
-    /// <summary>Discards the state, and starts at an offset unless that is null.</summary>
+    /// <summary>Discards the state except pending dead letters, and starts at an offset unless it is null.</summary>
     public Task<bool> Replace(long? start, bool onlyIfMissing = false)
     {
         lock (_gate)
@@ -335,14 +357,11 @@ internal sealed class SharePartition : Deadline
             }
             else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
-                _machine = start is { } offset ? new(new ShareLedger(offset), Counts, _resources.MaxEntries) : null;
-                _machine?.Ledger.TakesDeadLetters = IsExtended && Group == Topic
-                    && DeadLetterTopics.IsDefaultName(Topic) && start <= Partition.Replica.LogStart.Value;
+                Install(Restarted(start));
 
                 // Only a fetch has confirmed that this broker's metadata is current.
-                _machine?.Ledger.ConfigIndex = onlyIfMissing ? _resources.Cluster.Image.Index : long.MaxValue;
-                _isReplaced = true;
-                WakeAll();
+                _machine?.Ledger.ConfigIndex =
+                    onlyIfMissing || start is null ? _resources.Cluster.Image.Index : long.MaxValue;
             }
         }
 
@@ -356,6 +375,7 @@ internal sealed class SharePartition : Deadline
         {
             (ErrorCode, string?) result = machine?.Acknowledge(member, acknowledgements)
                 ?? (_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.InvalidRecordState, null);
+            _lastUse = Uptime;
             WakeIfReady();
             return result;
         }
@@ -447,7 +467,7 @@ internal sealed class SharePartition : Deadline
         {
             if (FetchingLike(fetch) is var members && members.Remove(fetch.Member) && members.Count == 0)
                 _fetching.Remove(fetch.Selector?.Text ?? "");
-            _lastFetch = Uptime;
+            _lastFetch = _lastUse = Uptime;
             _waiters.Remove(waiter);
             WakeIfReady();
         }
@@ -460,13 +480,16 @@ internal sealed class SharePartition : Deadline
             if (_isClosed || !Partition.IsAttached || Start is not { } start)
                 return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
 
-            long backlog = Math.Max(0, Partition.HighWatermark.Value - start - (machine?.Ledger.Finished ?? 0));
+            long done = machine?.Ledger is { } ledger ? ledger.Start + ledger.Finished + ledger.Parked : start;
+            long backlog = Math.Max(0, Partition.HighWatermark.Value - done);
+            long inFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held;
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
                 IsReset = machine?.Ledger.ConfigIndex == long.MaxValue,
                 TakesDeadLetters = machine is { Ledger.TakesDeadLetters: true },
-                InFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held,
-                Delayed = machine?.Delayed ?? 0,
+                InFlight = inFlight,
+                Delayed = Math.Min(machine?.Delayed ?? 0, backlog),
+                IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : Uptime - _lastUse,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
                 DeadLetterError = machine?.DeadLetters.Count > 0 ? _deadLetters.Error : null,
@@ -507,6 +530,40 @@ internal sealed class SharePartition : Deadline
 
     protected internal override void Expired() => Partition.Guard(static share => share.OnTimer(), this);
 
+    private bool Has(Func<DeliveryMachine, bool> condition)
+    {
+        using (Enter(out DeliveryMachine? machine))
+            return machine is not null && condition(machine);
+    }
+
+    private ShareLedger? Restarted(long? start)
+    {
+        long logStart = Partition.Replica.LogStart.Value;
+        if (ReceivesDeadLetters)
+            return LetterLedger.Restart(_machine?.Ledger, logStart, start);
+        if (start is { } offset)
+        {
+            ShareLedger next = _machine?.Ledger.Restart(offset) ?? new(offset);
+            next.TakesDeadLetters =
+                IsExtended && Group == Topic && DeadLetterTopics.IsDefaultName(Topic) && offset <= logStart;
+            return next;
+        }
+
+        if (!IsExtended || _machine is not { DeadLetters.Count: > 0 })
+            return null;
+
+        // To clients, a provisional state is none. It stays until its dead letters are written.
+        ShareLedger pending = _machine.Ledger.Restart(IsQueue ? logStart : Partition.HighWatermark.Value);
+        pending.IsProvisional = true;
+        return pending;
+    }
+
+    private void Install(ShareLedger? ledger)
+    {
+        (_machine, _isReplaced) = (ledger is null ? null : new(ledger, Counts, _resources.MaxEntries), true);
+        WakeAll();
+    }
+
     private void OnTimer()
     {
         using (Enter(out _))
@@ -530,6 +587,9 @@ internal sealed class SharePartition : Deadline
         if (config != machine.Config)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
         machine.Configure(config, IsQueue, IsExtended);
+        machine.KeepsLetters = machine.Ledger.TakesDeadLetters && ReceivesDeadLetters;
+        machine.Ledger.SelectForm(allowsDense: _configImage!.Level >= FeatureLevel.DenseShareState);
+        LimitMemory(machine);
         machine.Advance(_resources.Now, Uptime);
         if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
@@ -545,11 +605,26 @@ internal sealed class SharePartition : Deadline
         _wasSaturated = machine.IsSaturated || (_wasSaturated && _budget.IsHalfFull);
     }
 
+    private void LimitMemory(DeliveryMachine machine)
+    {
+        LeaderMemory memory = _resources.LeaderMemory;
+        if (machine.Index is { } index)
+            index.LimitUnpacked(memory.LimitFor(index.Entries) / 8);
+        if (machine.Config.LocksByMemory)
+            machine.Allowance.MaxExtra = _budget.HasSpare ? memory.LimitFor(machine.Allowance.Extra) / 2 : 0;
+    }
+
+    /// <summary>Reports the machine's size to the budgets, and its length to the partition.</summary>
     private void Charge()
     {
-        int entries = _isClosed ? 0 : (_machine?.Entries + _machine?.IndexEntries) ?? 0;
+        DeliveryMachine? machine = _isClosed ? null : _machine;
+        int entries = (machine?.Entries + machine?.IndexEntries) ?? 0;
+        int optional = (machine?.Index?.Entries ?? 0) + (machine?.Allowance.Extra ?? 0);
         _budget.Add(working: entries - _charged);
-        _charged = entries;
+        _resources.LeaderMemory.Add(optional - _chargedToLeader);
+        (_charged, _chargedToLeader) = (entries, optional);
+        if (Group == Topic)
+            Partition.NotWaiting = Partition.Settings.MaxBacklogRecords >= 0 ? machine?.NotWaiting ?? -1 : -1;
     }
 
     private byte[] TakeChanges()
@@ -569,7 +644,7 @@ internal sealed class SharePartition : Deadline
             : LedgerCodec.Update(Group, _machine.Ledger, _machine.Changes);
         _machine?.Changes.Clear();
         _machine?.Repeats.Writing(write.Committed);
-        _isReplaced = false;
+        (_isReplaced, _isSoleChanged) = (false, false);
         return changes;
     }
 

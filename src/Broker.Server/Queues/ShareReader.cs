@@ -51,7 +51,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private SharedRead? _leftover;
 
     // Only the fetch that holds _turns uses these.
-    private readonly BatchScanner _scanner = new(resources);
+    private readonly BatchScanner _scanner = new(share, resources);
     private long _bytesPerOffset = 1 << 10;
     private (long Offset, long Since) _downloading = (-1, 0);
 
@@ -82,12 +82,13 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     public async ValueTask<PartitionFault> AcquireAsync(
         ShareDelivery into, int maxRecords, int maxBytes, bool completesBatch)
     {
-        if (share.MayHaveStaleConfig && !await RefreshConfigAsync())
+        if (!await RefreshConfigAsync())
             return PartitionFault.NotLeader;
 
         Acquisition fetch = into.Acquisition;
-        bool isIndexCurrent =
-            (share.Config.Reorders || fetch.Selector is not null) && await share.Indexer.CatchUpAsync(into);
+        bool isIndexCurrent = (share.Config.Reorders || fetch.Selector is not null || share.DropsOldest)
+            && await share.Indexer.CatchUpAsync(into);
+        BacklogTrimmer.DropOverflow(share);
         await _turns.EnterAsync(CancellationToken.None);
         try
         {
@@ -192,6 +193,19 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             await _oldestDownload.WithinAsync(OldestTimeout, resources.Deadlines.Time, CancellationToken.None);
     }
 
+    /// <summary>False if this broker's config may be older than an earlier leader's, and cannot catch up.</summary>
+    public async ValueTask<bool> RefreshConfigAsync()
+    {
+        if (!share.MayHaveStaleConfig)
+            return true;
+        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+            return false;
+
+        // This lowers the index after an offset reset, or a recovery that shortened the metadata log.
+        share.Update(machine => machine.Ledger.ConfigIndex = resources.Cluster.Image.Index);
+        return true;
+    }
+
     public void DropLeftover() => Interlocked.Exchange(ref _leftover, null)?.Release();
 
     public bool NeedsState()
@@ -247,16 +261,6 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         _scanner.Trim();
         _turns.Leave();
         _ = share.Flush();
-    }
-
-    private async Task<bool> RefreshConfigAsync()
-    {
-        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
-            return false;
-
-        // This lowers the index after an offset reset, or a recovery that shortened the metadata log.
-        share.Update(machine => machine.Ledger.ConfigIndex = resources.Cluster.Image.Index);
-        return true;
     }
 
     private async ValueTask<PartitionFault> PickAsync(Turn turn, RecordPicker picker, bool isIndexCurrent)

@@ -23,6 +23,18 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     /// <summary>The age of the batch that holds the first unfinished record; 0 without a backlog.</summary>
     public long OldestAgeMs { get; init; }
 
+    /// <summary>How long this leader has seen no fetch, lock or acknowledgement.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long IdleMs { get; init; }
+
+    /// <summary>The number of jobs that a purge has finished.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Purged { get; init; }
+
+    /// <summary>For each requested offset: -1 if it is locked, or else the end of its backoff or 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? Jobs { get; init; }
+
     public long PendingDeadLetters { get; init; }
 
     /// <summary>Why the pending dead letters could not be written, if the last attempt failed.</summary>

@@ -6,6 +6,8 @@ namespace Broker.Server.Queues.State;
 /// <summary>The records that one fetch locks in one partition.</summary>
 internal sealed class Acquisition(string member)
 {
+    private bool? _isSequential;
+
     public string Member => member;
 
     /// <summary>In ascending order.</summary>
@@ -31,7 +33,14 @@ internal sealed class Acquisition(string member)
     public bool NeverExpires => Kind == LockKind.Session;
 
     /// <summary>The member handles its records one after another, so it may hold several of an ordered group.</summary>
-    public bool IsSequential => Kind == LockKind.Session;
+    public bool IsSequential
+    {
+        get => _isSequential ?? Kind == LockKind.Session;
+        set => _isSequential = value;
+    }
+
+    /// <summary>The member follows a leadership transfer, so no delivery may be missing from one.</summary>
+    public bool MovesLocks { get; set; }
 
     /// <summary>The member's broker can make it hold a record alone; see <see cref="IsIsolated"/>.</summary>
     public bool CanIsolate => Kind == LockKind.Session;

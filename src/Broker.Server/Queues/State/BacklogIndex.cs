@@ -7,18 +7,19 @@ namespace Broker.Server.Queues.State;
 /// The priorities, ordered groups, correlation ids and expiry times of the unfinished records below <see cref="End"/>.
 /// Each leader derives it from the log and the ledger. Records with none of these take no space. Not thread-safe.
 /// </summary>
-internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
+internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet ready)
 {
     private const int Default = RecordTraits.DefaultPriority;
 
-    // Sorted. A missing block has only finished records and plain ones.
-    private readonly List<IndexBlock> _blocks = [];
+    // A missing block has only finished records and plain ones.
+    private readonly IndexBlocks _blocks = new();
 
     // The last record of each group. Those of finished groups are removed in bulk.
     private readonly Dictionary<ulong, long> _tails = [];
     private readonly long[] _unfinished = new long[RecordTraits.MaxPriority + 1];
-    private int _blockEntries;
-    private int _lastPosition;
+
+    // By priority, the numbers of blocks in which a search has found no record that is both ready and unblocked.
+    private readonly OffsetSet?[] _searched = new OffsetSet?[RecordTraits.MaxPriority + 1];
 
     /// <summary>The first unfinished offset that is not indexed.</summary>
     public long End
@@ -38,52 +39,63 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
     /// <summary>The number of groups with unfinished records.</summary>
     public int Groups { get; private set; }
 
-    public int Entries => _blockEntries + _tails.Count;
+    /// <summary>The number of unfinished offsets that have no record.</summary>
+    public long Gaps { get; private set; }
 
-    public long NextExpiry => _blocks.Count == 0 ? long.MaxValue : _blocks.Min(static block => block.Expiry);
+    public int Entries => _blocks.Entries + _tails.Count;
+
+    /// <summary>No record expires before this time.</summary>
+    public long NextExpiry { get; private set; } = long.MaxValue;
 
     /// <summary>Whether fetches may pass over available records.</summary>
     public bool Reorders => Groups > 0 || _unfinished.AsSpan().ContainsAnyExcept(0);
 
+    /// <summary>Packs the groups' links beyond this many entries.</summary>
+    public void LimitUnpacked(long entries) => _blocks.MaxUnpacked = (int)Math.Min(entries / GroupedEntries, 1 << 20);
+
     public bool MayHave(int priority) => priority == Default || _unfinished[priority] > 0;
 
-    public int MarkOf(long offset) => Find(offset)?.Marks?[offset % Size] ?? Default;
+    public int MarkOf(long offset) => _blocks.Find(offset)?.Marks?[offset % Size] ?? Default;
 
     /// <summary>The next record of the same group, finished or not; 0 if there is none.</summary>
-    public long SuccessorOf(long offset) => Find(offset)?.Successors?[offset % Size] ?? 0;
+    public long SuccessorOf(long offset) => _blocks.Find(offset)?.Successors?[offset % Size] ?? 0;
 
-    public void MarkPipelined(long offset) => Find(offset)!.Marks![offset % Size] |= Pipelined;
+    public void MarkPipelined(long offset) => _blocks.Find(offset)!.Marks![offset % Size] |= Pipelined;
 
     /// <summary>Call it in offset order, for unfinished records only.</summary>
     public void Add(in ScheduledRun run)
     {
         if (run.Traits == default && run.Window == DeliveryWindow.Always)
             return;
-
+        NextExpiry = Math.Min(NextExpiry, run.Window.ExpiresAt);
+        int priority = Default + run.Traits.Urgency;
         for (long offset = run.First; offset < run.End; offset++)
         {
-            IndexBlock block = Append(offset, needsMarks: run.Traits is not { Urgency: 0, Group: 0 });
+            int links = Link(offset, run.Traits.Group);
+            IndexBlock block = Append(offset, run.Traits, needsMarks: run.Traits is not { Urgency: 0, Group: 0 });
             block.HasSchedule |= run.Window != DeliveryWindow.Always;
             block.Expiry = Math.Min(block.Expiry, run.Window.ExpiresAt);
-            _blockEntries -= block.Entries;
-            if (run.Traits.Correlation != 0)
-                (block.Correlations ??= new uint[Size])[offset % Size] = run.Traits.Correlation;
-            if (run.Traits.Group != 0)
-                block.Successors ??= new long[Size];
-            _blockEntries += block.Entries;
-
-            int priority = Default + run.Traits.Urgency;
+            block.Correlations?[offset % Size] = run.Traits.Correlation;
+            block.Marks?[offset % Size] = (byte)(priority | links);
+            block.Priorities |= (ushort)(1 << priority);
             _unfinished[priority] += priority == Default ? 0 : 1;
-            block.Priorities |= 1 << priority;
-            block.Marks?[offset % Size] = (byte)(priority | Link(offset, run.Traits.Group));
+            if ((links & Blocked) == 0)
+                SearchAgain(priority, offset, offset + 1);
         }
     }
 
     /// <inheritdoc cref="Add"/>
     public void AddGap(long first, long end)
     {
-        for (long offset = first; offset < end; offset++)
-            Append(offset, needsMarks: true).Marks![offset % Size] = Gap;
+        for (long offset = first; offset < end; offset++, Gaps++)
+            Append(offset, default, needsMarks: true).Marks![offset % Size] = Gap;
+    }
+
+    /// <summary>Call it when offsets have become ready.</summary>
+    public void OnReady(long first, long end)
+    {
+        for (int priority = 0; priority < _searched.Length; priority++)
+            SearchAgain(priority, first, end);
     }
 
     /// <summary>Call it after the ledger has finished the offsets. Returns the end of the gap after them.</summary>
@@ -91,10 +103,9 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
     {
         if (_blocks.Count == 0)
             return end;
-
-        for (long from = first; from < end && Next(from) is { } block && block.First < end; from = block.End)
+        for (long from = first; from < end && _blocks.Next(from) is { } block && block.First < end; from = block.End)
         {
-            long last = block.Marks is null ? 0 : Math.Min(end, block.End);
+            long last = _blocks.Open(block).Marks is null ? 0 : Math.Min(end, block.End);
             for (long offset = Math.Max(from, block.First); offset < last; offset++)
                 Finish(block, offset);
             RemoveIfFinished(block);
@@ -102,51 +113,76 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
 
         if (_tails.Count > (2 * Groups) + 64)
             PruneTails();
-        while (MarkOf(end) == Gap)
+        while (Gaps > 0 && MarkOf(end) == Gap)
             end++;
         return end;
     }
 
-    /// <summary>The next offsets that may hold unblocked records of a priority, and their mark.</summary>
+    /// <summary>The next offsets that may hold ready and unblocked records of a priority, and their mark.</summary>
     /// <returns>A run that starts at or after the limit if there are none.</returns>
     public OffsetRun<byte> FindUnblocked(long from, long limit, int priority, bool includesGroups)
     {
-        for (int i = PositionOf(from); i < _blocks.Count && from < limit; from = _blocks[i++].End)
+        while (from < limit && _blocks.Next(from) is { } block)
         {
-            IndexBlock block = _blocks[i];
-            if (priority == Default && from < block.First)
-                return new(from, block.First, Default);
-            if ((block.Priorities & (1 << priority)) != 0
-                && block.TryFind(Math.Max(from, block.First), priority, includesGroups, out OffsetRun<byte> run))
-            {
+            // Marking the offsets between blocks too lets the searched ones join into a few runs.
+            long end = from < block.First ? block.First : block.End;
+            if (_searched[priority]?.TryFind(from / Size, out var searched) == true && searched.First == from / Size)
+                end = searched.End * Size;
+            else if (TryFindReady(block, from, end, priority, includesGroups, out OffsetRun<byte> run))
                 return run;
-            }
+            else if (!TryFindReady(block, from - (from % Size), end, priority, includesGroups: true, out _))
+                (_searched[priority] ??= new()).Add(from / Size, end / Size);
+            from = end;
         }
 
         return new(priority == Default ? from : limit, long.MaxValue, Default);
     }
 
-    /// <summary>The next offset whose correlation id has the hash, or the limit.</summary>
+    /// <summary>The next offset whose correlation id may have the hash, or the limit.</summary>
     public long FindCorrelation(long from, long limit, uint hash)
     {
-        for (int i = PositionOf(from); i < _blocks.Count && _blocks[i].First < limit; i++)
+        for (int i = _blocks.PositionOf(from); i < _blocks.Count && _blocks[i] is var block && block.First < limit; i++)
         {
-            int skipped = (int)Math.Max(0, from - _blocks[i].First);
-            if (_blocks[i].Correlations?.AsSpan(skipped).IndexOf(hash) is >= 0 and int at)
-                return Math.Min(limit, _blocks[i].First + skipped + at);
+            int skipped = (int)Math.Max(0, from - block.First);
+            if ((block.LacksCorrelations ? 0 : block.Correlations?.AsSpan(skipped).IndexOf(hash)) is >= 0 and int at)
+                return Math.Min(limit, block.First + skipped + at);
         }
 
         return limit;
     }
 
+    /// <summary>The next unfinished offset without a record, or the limit.</summary>
+    public long FindGap(long from, long limit)
+    {
+        while (Gaps > 0 && from < limit && MarkOf(from) != Gap)
+            from++;
+        return Gaps > 0 ? from : limit;
+    }
+
     /// <summary>The next block that may have expired records.</summary>
-    public IndexBlock? FindExpired(long from, long now) =>
-        _blocks.FindIndex(PositionOf(from), block => block.Expiry <= now) is >= 0 and int at ? _blocks[at] : null;
+    public IndexBlock? FindExpired(long from, long now)
+    {
+        for (int i = _blocks.PositionOf(from); i < _blocks.Count; i++)
+        {
+            if (_blocks[i].Expiry <= now)
+                return _blocks[i];
+        }
+
+        return null;
+    }
+
+    /// <summary>Call it after changing the expiry times of blocks.</summary>
+    public void FindNextExpiry()
+    {
+        NextExpiry = long.MaxValue;
+        for (int i = 0; i < _blocks.Count; i++)
+            NextExpiry = Math.Min(NextExpiry, _blocks[i].Expiry);
+    }
 
     /// <summary>True only if no unfinished record of the range has a delay or an expiry.</summary>
     public bool IsUnscheduled(long first, long end)
     {
-        for (int i = PositionOf(first); i < _blocks.Count && _blocks[i].First < end; i++)
+        for (int i = _blocks.PositionOf(first); i < _blocks.Count && _blocks[i].First < end; i++)
         {
             if (_blocks[i].HasSchedule)
                 return false;
@@ -155,14 +191,36 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
         return end <= End;
     }
 
+    /// <summary>Searches a part of a block, or the offsets before it.</summary>
+    private bool TryFindReady(
+        IndexBlock block, long from, long end, int priority, bool includesGroups, out OffsetRun<byte> run)
+    {
+        run = new(from, end, Default);
+        bool isBefore = from < block.First;
+        if (isBefore ? priority != Default : (block.Priorities & (1 << priority)) == 0)
+            return false;
+        while (from < end && (isBefore || _blocks.Open(block).TryFind(from, priority, includesGroups, out run)))
+        {
+            from = ready.Runs.TryFind(run.First, out OffsetRun<bool> found) ? found.First : end;
+            run = run with { First = from };
+            if (from < run.End)
+                return true;
+        }
+
+        return false;
+    }
+
+    private void SearchAgain(int priority, long first, long end) =>
+        _searched[priority]?.Remove(first / Size, ((end - 1) / Size) + 1);
+
+    /// <summary>Appends a record to its group, and returns the flags of its mark.</summary>
     private int Link(long offset, ulong group)
     {
         if (group == 0)
             return 0;
-
         bool isBlocked = _tails.TryGetValue(group, out long tail) && IsLinked(tail);
         if (isBlocked)
-            Find(tail)!.Successors![tail % Size] = offset;
+            _blocks.Find(tail)!.Successors![tail % Size] = offset;
         else
             Groups++;
         _tails[group] = offset;
@@ -171,14 +229,15 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
         return Grouped | (isBlocked ? Blocked : 0) | (locks.Runs.TryFind(offset, out _) ? Pipelined : 0);
     }
 
-    private bool IsLinked(long offset) =>
-        MarkOf(offset) is var mark && (mark & Grouped) != 0 && (mark & (Blocked | Finished)) != Finished;
+    private bool IsLinked(long offset) => MarkOf(offset) is var mark && (mark & Grouped) != 0 && IsLive((byte)mark);
 
     private void Finish(IndexBlock block, long offset)
     {
-        int mark = block.Marks![offset % Size];
-        block.Marks[offset % Size] |= Finished;
-        if ((mark & Finished) == 0 && (mark & Priority) is not (Default or Gap))
+        int mark = _blocks.Open(block).Marks![offset % Size];
+        block.Marks![offset % Size] |= Finished;
+        if (mark == Gap)
+            Gaps--;
+        else if ((mark & Finished) == 0 && (mark & Priority) != Default)
             _unfinished[mark & Priority]--;
         if ((mark & (Grouped | Blocked | Finished)) != Grouped)
             return;
@@ -186,11 +245,11 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
         // Later records may have finished first: by expiry, or in a session that held several.
         for (long next = block.Successors![offset % Size]; next != 0;)
         {
-            IndexBlock later = Find(next)!;
+            IndexBlock later = _blocks.Find(next)!;
             mark = later.Marks![next % Size] ^= Blocked;
             if ((mark & Finished) == 0)
             {
-                later.Priorities |= 1 << (mark & Priority);
+                SearchAgain(mark & Priority, next, next + 1);
                 return;
             }
 
@@ -204,18 +263,20 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
 
     private void RemoveIfFinished(IndexBlock block)
     {
-        bool isFinished = block.Marks is { } marks
+        bool isFinished = _blocks.Open(block).Marks is { } marks
             ? !marks.AsSpan().ContainsAnyExceptInRange(Finished, (byte)(Finished + Blocked - 1))
             : ledger.IsFinished(block.First, block.End);
         if (!isFinished)
             return;
-        _blocks.RemoveAt(PositionOf(block.First));
-        _blockEntries -= block.Entries;
+        _blocks.Remove(block);
+        foreach (OffsetSet? searched in _searched)
+            searched?.Remove(0, ledger.Start / Size);
     }
 
     private void PruneTails()
     {
-        foreach ((ulong group, long tail) in _tails)
+        // In offset order, so that no block is unpacked twice.
+        foreach ((ulong group, long tail) in _tails.OrderBy(static each => each.Value))
         {
             if (!IsLinked(tail))
                 _tails.Remove(group);
@@ -224,45 +285,23 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks)
         _tails.TrimExcess();
     }
 
-    private IndexBlock Append(long offset, bool needsMarks)
+    private IndexBlock Append(long offset, in RecordTraits traits, bool needsMarks)
     {
-        if (_blocks is [.., var block] && offset < block.End)
-            _blockEntries -= block.Entries;
-        else
-            _blocks.Add(block = new IndexBlock(offset - (offset % Size)));
-        if (needsMarks && block.Marks is null)
+        IndexBlock block = _blocks.Append(offset);
+        bool addsMarks = needsMarks && block.Marks is null;
+        bool addsCorrelations = traits.Correlation != 0 && block.Correlations is null;
+        if (addsMarks || addsCorrelations || (traits.Group != 0 && block.Successors is null))
+            _blocks.AddColumns(block, needsMarks, traits.Group != 0, addsCorrelations);
+        if (!addsMarks)
+            return block;
+
+        Array.Fill(block.Marks!, (byte)(Default | Finished));
+        foreach (OffsetRun<RecordState> run in ledger.Unfinished(block.First, block.End))
         {
-            block.Marks = new byte[Size];
-            Array.Fill(block.Marks, (byte)(Default | Finished));
-            foreach (OffsetRun<RecordState> run in ledger.Unfinished(block.First, block.End))
-                Array.Fill(block.Marks, (byte)Default, (int)(run.First - block.First), (int)run.Length);
+            if (run.Value.Status != RecordStatus.Parked)
+                Array.Fill(block.Marks!, (byte)Default, (int)(run.First - block.First), (int)run.Length);
         }
 
-        _blockEntries += block.Entries;
         return block;
-    }
-
-    private IndexBlock? Find(long offset) => Next(offset) is { } block && block.First <= offset ? block : null;
-
-    private IndexBlock? Next(long offset) => PositionOf(offset) is var at && at < _blocks.Count ? _blocks[at] : null;
-
-    /// <summary>The position of the first block that ends after an offset.</summary>
-    private int PositionOf(long offset)
-    {
-        // Blocks are usually consecutive.
-        long guess = _lastPosition < _blocks.Count
-            ? _lastPosition + (offset / Size) - (_blocks[_lastPosition].First / Size)
-            : -1;
-        if (guess >= 0 && guess < _blocks.Count && _blocks[(int)guess].First == offset - (offset % Size))
-            return (int)guess;
-
-        int low = 0;
-        for (int high = _blocks.Count; low < high;)
-        {
-            int middle = (low + high) / 2;
-            (low, high) = _blocks[middle].End > offset ? (low, middle) : (middle + 1, high);
-        }
-
-        return _lastPosition = low;
     }
 }

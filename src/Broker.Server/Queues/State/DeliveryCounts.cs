@@ -18,6 +18,11 @@ internal enum DeliveryEvent
     Exhausted,
     Expired,
     DeadLettered,
+    Delivered,
+    Purged,
+
+    /// <summary>The queue's length limit displaced the record.</summary>
+    Dropped,
 
     /// <summary>The record failed, and no dead letter has its content.</summary>
     Discarded,

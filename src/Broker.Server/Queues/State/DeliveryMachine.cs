@@ -12,12 +12,16 @@ internal sealed class DeliveryMachine
 {
     private const int MaxErrors = 4_096;
 
+    /// <summary>The budget for share-partitions covers this much of the derived sets.</summary>
+    private const int BaseEntries = 16;
+
     private readonly LockTable _locks = new();
     private readonly RetryPolicy _retries = new();
     private readonly FailedRecords _failures;
     private readonly TransactionHolds _holds;
     private readonly ReadySet _ready;
     private readonly ReturnWatch _returns;
+    private readonly BackoffWatch _backoffs = new();
     private readonly DeliveryCounts _counts;
     private readonly int _maxEntries;
     private long _now;
@@ -30,13 +34,14 @@ internal sealed class DeliveryMachine
     private long _frontier;
 
     // Unexamined offsets below the frontier: records that fetches passed over, or could not download.
-    private readonly RangeMap<bool> _passed = new();
+    private readonly OffsetSet _passed = new();
 
     /// <param name="maxEntries">With this many runs and timers, no new records are examined until some finish.</param>
     public DeliveryMachine(ShareLedger ledger, DeliveryCounts counts, int maxEntries)
     {
-        (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.Start);
-        _ready = new ReadySet(ledger, _locks);
+        (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.FinishedEnd);
+        _ready = new ReadySet(ledger, _locks) { Added = (first, end) => Index?.OnReady(first, end) };
+        Allowance = new LockAllowance(_locks, _ready);
         _returns = new ReturnWatch(ledger);
         _failures = new FailedRecords(ledger, counts);
         _holds = new TransactionHolds(ledger, _locks, _ready, _retries, _failures, counts, NoteFinished);
@@ -45,7 +50,7 @@ internal sealed class DeliveryMachine
         Succession = new LockSuccession(ledger, _locks, _ready, Repeats);
         foreach (OffsetRun<RecordState> run in ledger.Runs)
         {
-            _frontier = run.End;
+            _frontier = Math.Max(_frontier, run.End);
             if (run.Value.IsDeadLetter)
                 DeadLetters.Set(run.First, run.End, run.Value);
         }
@@ -57,6 +62,17 @@ internal sealed class DeliveryMachine
     public BacklogIndex? Index { get; private set; }
 
     public SelectorSearches Searches { get; }
+
+    public LockAllowance Allowance { get; }
+
+    public LockTable Locks => _locks;
+
+    /// <inheritdoc cref="RetryPolicy.KeepsLetters"/>
+    public bool KeepsLetters
+    {
+        get => _retries.KeepsLetters;
+        set => _retries.KeepsLetters = value;
+    }
 
     public RepeatMarks Repeats { get; }
 
@@ -77,7 +93,12 @@ internal sealed class DeliveryMachine
     public int Entries => Ledger.Entries + _ready.Timers;
 
     /// <summary>These count in the budget, but have limits of their own.</summary>
-    public int IndexEntries => (Index?.Entries ?? 0) + Searches.Entries;
+    public int IndexEntries => (Index?.Entries ?? 0) + Searches.Entries + Allowance.Extra
+        + Math.Max(0, _ready.Runs.Entries + _passed.Entries - BaseEntries);
+
+    /// <summary>The number of offsets from 0 on that are not waiting jobs.</summary>
+    public long NotWaiting => Ledger.Start + Ledger.Finished + Ledger.Parked + Ledger.Held + InFlight
+        + DeadLetters.Length + (Index?.Gaps ?? 0);
 
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
     public bool IsOverBudget { get; set; }
@@ -89,6 +110,9 @@ internal sealed class DeliveryMachine
         || (IsOverBudget && Entries >= (IsExhausted ? ShareBudget.MinEntries : ShareBudget.GuaranteedEntries));
 
     public bool HasLoopingRecord => _returns.IsLooping(_uptime);
+
+    /// <summary>Whether later records have lately spent long waiting for the retries of ungrouped ones.</summary>
+    public bool WaitsForRetries => !Config.OvertakesRetries && _backoffs.IsLong(_now);
 
     public long? LastLoss => _failures.LastLoss;
 
@@ -108,13 +132,13 @@ internal sealed class DeliveryMachine
     /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
     public void Configure(ShareGroupConfig config, bool isQueue, bool isExtended)
     {
-        bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted)
-            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted);
-        (_retries.Config, _isQueue, _isExtended) = (config, isQueue, isExtended);
+        bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.RecordTtlMs)
+            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.RecordTtlMs);
+        (_retries.Config, Allowance.Config, _isQueue, _isExtended) = (config, config, isQueue, isExtended);
         if (!isExtended || !(isQueue || config.Reorders))
             Index = null;
         else if (Index is null || !keepsIndex)
-            Index = new BacklogIndex(Ledger, _locks);
+            Index = new BacklogIndex(Ledger, _locks, _ready);
     }
 
     /// <summary>Kafka consumers of a plain, unordered share group keep Kafka's delivery counts.</summary>
@@ -150,7 +174,9 @@ internal sealed class DeliveryMachine
         if (logStart <= Ledger.Start)
             return 0;
 
-        long removed = Ledger.IsProvisional ? 0 : Ledger.Unfinished(0, logStart).Sum(run => run.Length);
+        long removed = Ledger.IsProvisional
+            ? 0
+            : Ledger.Unfinished(0, logStart).Sum(run => run.Value.Status == RecordStatus.Parked ? 0 : run.Length);
         foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(0, logStart))
             _locks.Remove(run);
         DeadLetters.Remove(0, logStart);
@@ -183,7 +209,7 @@ internal sealed class DeliveryMachine
             isFound = _ready.Runs.TryFind(passed.End, out run);
         }
 
-        return isFound && InFlight < Config.MaxRecordLocks
+        return isFound && Allowance.HasFree
             && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
     }
 
@@ -210,47 +236,21 @@ internal sealed class DeliveryMachine
     {
         _ready.IsSelective = Index is { Reorders: true } || Searches.Entries > 0;
         _ready.EndDelays(_now);
-        long ceiling = Math.Min(Config.MaxRecordLocks - InFlight, completesBatch ? 2L * maxRecords : maxRecords);
-        int rivals = 0, members = _locks.Holders;
-        foreach (string member in fetching)
-        {
-            rivals += member == into.Member ? 0 : 1;
-            members += _locks.HeldBy(member) == 0 ? 1 : 0;
-        }
-
-        if (rivals > 0)
-        {
-            long ready = 0;
-            foreach (OffsetRun<bool> run in _ready.Runs.Within(0, limit))
-            {
-                if ((ready += run.Length) >= ceiling * (rivals + 1))
-                    break;
-            }
-
-            (long share, long held) = (Math.Max(1, Config.MaxRecordLocks / members), _locks.HeldBy(into.Member));
-
-            // A member that still holds half its share waits, or prefetching would decay into many tiny fetches.
-            long locks = held > share / 2 && share - held < maxRecords ? 0 : share - held;
-            ceiling = Math.Min(ceiling, Math.Min(locks, (ready + rivals) / (rivals + 1)));
-        }
-
-        // Locks that never expire could starve a later member forever, so many of the free ones are left unused.
-        if (into.NeverExpires && _locks.HeldBy(into.Member) is var own)
-        {
-            long allowed = Math.Max(1, (Config.MaxRecordLocks - InFlight + own) / (members == 1 ? 2 : 4));
-            ceiling = _locks.HasUnclaimed(into.Member) ? 0 : Math.Min(ceiling, allowed - own);
-        }
-
+        (int ceiling, int members, bool hasRivals) =
+            Allowance.For(into, maxRecords, completesBatch ? 2L * maxRecords : maxRecords, fetching, limit);
         into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, _locks, _ready, Index)
         {
-            KeepsOrder = Config.Ordering != ShareOrdering.None && into.IsSequential
+            KeepsOrder = Config is { Ordering: not ShareOrdering.None, OvertakesRetries: false } && into.IsSequential
                 && members == 1 && into.Selector is null,
         };
         into.Picker?.Select(Searches, _uptime);
-        into.Picker?.ShareGroups(rivals > 0 ? members : 1);
-        into.IsThrottled = false;
-        into.Ceiling = (int)Math.Max(0, ceiling);
-        into.Target = Math.Min(into.Ceiling, maxRecords);
+        into.Picker?.ShareGroups(hasRivals ? members : 1);
+        (into.IsThrottled, into.Ceiling, into.Target) = (false, ceiling, Math.Min(ceiling, maxRecords));
+        if (into.Picker?.FirstBackoff(0) is < long.MaxValue and long retry
+            && _ready.Runs.TryFind(retry, out OffsetRun<bool> later) && later.First < limit)
+        {
+            _backoffs.Add(_now, Ledger.At(retry).Value.NotBefore);
+        }
     }
 
     /// <summary>Finishes offsets without a deliverable record: gaps, control records and aborted records.</summary>
@@ -282,14 +282,19 @@ internal sealed class DeliveryMachine
         {
             IndexGap(at, run.First);
             at = Math.Max(at, run.End);
-            if (run.First >= Ledger.FinishedEnd)
+            if (Ledger.Parked == 0 && run.First >= Ledger.FinishedEnd)
             {
                 Index.Add(run);
                 continue;
             }
 
-            foreach (OffsetRun<RecordState> open in Ledger.Unfinished(run.First, run.End))
-                Index.Add(run with { First = open.First, End = open.End });
+            for (long first = Math.Max(run.First, Ledger.Start); first < run.End;)
+            {
+                OffsetRun<RecordState> known = Ledger.At(first);
+                first = Math.Min(known.End, run.End);
+                if (known.Value.Status is not (RecordStatus.Finished or RecordStatus.Parked))
+                    Index.Add(run with { First = known.First, End = first });
+            }
         }
 
         IndexGap(at, end);
@@ -305,7 +310,7 @@ internal sealed class DeliveryMachine
             bool isDue = records.Window.ExpiresAt <= _now && state.Status == RecordStatus.Available
                 && !(_ready.BackingOff.TryFind(first, out var backoff) && backoff.First < end)
                 && !(IsSaturated && first - Ledger.Start >= Config.MaxRecordLocks);
-            remains |= !isDue && !state.IsDeadLetter;
+            remains |= !isDue && !state.IsDeadLetter && state.Status != RecordStatus.Parked;
             for (long at = first; isDue && at < end;)
             {
                 bool isLocked = _locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked) && locked.First < end;
@@ -428,6 +433,74 @@ internal sealed class DeliveryMachine
                 _ready.Add(run.First, run.End);
             }
         }
+    }
+
+    /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
+    public long Purge(long limit)
+    {
+        var waiting = new OffsetSet();
+        waiting.Add(Ledger.Start, limit);
+        foreach (OffsetRun<RecordLock> run in _locks.Runs)
+            waiting.Remove(run.First, run.End);
+        foreach (OffsetRun<RecordState> run in Ledger.Runs)
+            waiting.Remove(run.First, run.Value.Status == RecordStatus.Available ? run.First : run.End);
+
+        // Indexing the few records that remain is cheaper than unlinking all others.
+        long before = NotWaiting;
+        Index = Index is null ? null : new BacklogIndex(Ledger, _locks, _ready);
+        foreach (OffsetRun<bool> run in waiting.Within(0, limit))
+        {
+            TakeReady(run.First, run.End);
+            Store(run.First, run.End, RecordState.Finished);
+        }
+
+        ForgetDelays();
+        long purged = Math.Max(0, NotWaiting - before);
+        _counts.Add(DeliveryEvent.Purged, purged);
+        return purged;
+    }
+
+    /// <summary>Gives up the oldest waiting records, until at most so many wait among the indexed ones.</summary>
+    /// <returns>Whether there were too many.</returns>
+    public bool DropOldest(long maxWaiting, long limit)
+    {
+        long end = Math.Min(limit, Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
+        if (excess <= 0)
+            return false;
+        for (long at = Ledger.Start, stop; excess > 0 && at < end; at = stop)
+        {
+            (_, stop, RecordState state) = Ledger.At(at);
+            if (_locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked))
+                stop = locked.First == at ? locked.End : Math.Min(stop, locked.First);
+            if (state.Status != RecordStatus.Available || (locked.Length > 0 && locked.First == at))
+                continue;
+            stop = Index!.FindGap(at, Math.Min(Math.Min(stop, end), at + excess));
+            if (stop == at)
+            {
+                Skip(at, ++stop);
+                continue;
+            }
+
+            Withdraw(at, stop);
+            Abandon(at, stop, RecordStatus.Dropped, state.Deliveries);
+            excess -= stop - at;
+        }
+
+        // The timers of dropped records would otherwise stay until they are due.
+        if (_ready.Timers > (2 * (maxWaiting + InFlight)) + 64)
+            ForgetDelays();
+        return true;
+    }
+
+    /// <summary>Takes unfinished records out of delivery for good, and ends their locks. None may be held.</summary>
+    public void Park(long first, long end, RecordState parked)
+    {
+        foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(first, end))
+            _locks.Remove(run);
+        DeadLetters.Remove(first, end);
+        Withdraw(first, end);
+        Store(first, end, parked);
+        NoteFinished(first, end);
     }
 
     public void FinishDeadLetters(long first, long end)
@@ -589,18 +662,25 @@ internal sealed class DeliveryMachine
 
     private void Abandon(long first, long end, RecordStatus reason, int deliveries)
     {
-        RecordState state = Config.DeadLetterTopic is null ? RecordState.Finished : new(reason, deliveries);
+        RecordState state = _retries.Discards ? RecordState.Finished : new(reason, deliveries);
         Store(first, end, state);
         _failures.Add(first, end, reason, state, _uptime);
+    }
+
+    /// <summary>For unlocked records that may also be backing off or delayed. Their state must change next.</summary>
+    private void Withdraw(long first, long end)
+    {
+        _ready.BackingOff.Remove(first, end);
+        TakeReady(first, end);
     }
 
     private void TakeReady(long first, long end)
     {
         _ready.Runs.Remove(first, end);
-        if (first < _frontier && _passed.Count > 0)
+        if (first < _frontier)
             _passed.Remove(first, end);
         else if (Math.Max(_frontier, _logStart) is var reached && first > reached)
-            _passed.Set(reached, first, true);
+            _passed.Add(reached, first);
         _frontier = Math.Max(_frontier, end);
     }
 

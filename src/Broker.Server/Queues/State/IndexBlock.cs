@@ -1,7 +1,8 @@
 namespace Broker.Server.Queues.State;
 
 /// <summary>
-/// The part of a <see cref="BacklogIndex"/> for <see cref="Size"/> offsets. A column is null until a record needs it.
+/// The part of a <see cref="BacklogIndex"/> for <see cref="Size"/> offsets. A column is null until a record needs it,
+/// and while the block is packed.
 /// </summary>
 internal sealed class IndexBlock(long first)
 {
@@ -23,6 +24,14 @@ internal sealed class IndexBlock(long first)
 
     public const byte Finished = 0x80;
 
+    /// <summary>The size of an unpacked block with groups, in the units of <see cref="ShareBudget"/>.</summary>
+    public const int GroupedEntries = 2 + MarkEntries + SuccessorEntries;
+
+    private const int MarkEntries = 6;
+    private const int SuccessorEntries = 44;
+
+    private byte[]? _packed;
+
     public long First => first;
 
     public long End => first + Size;
@@ -34,17 +43,41 @@ internal sealed class IndexBlock(long first)
 
     public uint[]? Correlations { get; set; }
 
-    /// <summary>A bit for each priority that may have a record which is neither blocked nor finished.</summary>
-    public int Priorities { get; set; } = 1 << RecordTraits.DefaultPriority;
+    /// <summary>A bit for each priority that a record may have.</summary>
+    public ushort Priorities { get; set; } = 1 << RecordTraits.DefaultPriority;
 
     /// <summary>Whether a record has a delay or an expiry.</summary>
     public bool HasSchedule { get; set; }
 
+    /// <summary>Packing has dropped its correlation ids, so any of its records may have a given one.</summary>
+    public bool LacksCorrelations { get; private set; }
+
     /// <summary>No unfinished record expires before this time.</summary>
     public long Expiry { get; set; } = long.MaxValue;
 
+    public bool IsPacked => _packed is not null;
+
     /// <summary>The size in the units of <see cref="ShareBudget"/>.</summary>
-    public int Entries => 2 + (Marks is null ? 0 : 6) + (Successors is null ? 0 : 44) + (Correlations is null ? 0 : 22);
+    public int Entries => 2 + (Marks is null ? 0 : MarkEntries) + (Successors is null ? 0 : SuccessorEntries)
+        + (Correlations is null ? 0 : 22) + (((_packed?.Length ?? 0) + 40) / ShareBudget.EntryBytes);
+
+    /// <summary>Whether a record still needs its mark: it is unfinished, or a link of a waiting group.</summary>
+    public static bool IsLive(byte mark) => (mark & (Finished | Blocked)) != Finished;
+
+    /// <summary>Compresses a block that has successors.</summary>
+    public void Pack()
+    {
+        // Only unblocked records are searched for, so a long wait for a group should not keep their ids in memory.
+        if (Correlations is not null && Array.TrueForAll(Marks!, static mark => (mark & (Finished | Blocked)) != 0))
+            (Correlations, LacksCorrelations) = (null, true);
+        (_packed, Marks, Successors) = (PackedLinks.Pack(first, Marks!, Successors!), null, null);
+    }
+
+    public void Unpack()
+    {
+        PackedLinks.Unpack(_packed!, first, Marks = new byte[Size], Successors = new long[Size]);
+        _packed = null;
+    }
 
     /// <summary>Finds consecutive records of a priority that are all without a group, or all first in theirs.</summary>
     public bool TryFind(long from, int priority, bool includesGroups, out OffsetRun<byte> run)
@@ -57,11 +90,7 @@ internal sealed class IndexBlock(long first)
         ReadOnlySpan<byte> rest = Marks.AsSpan((int)(from - first));
         int at = includesGroups ? rest.IndexOfAny(plain, head, pipelined) : rest.IndexOf(plain);
         if (at < 0)
-        {
-            if (!Marks.AsSpan().ContainsAny(plain, head, pipelined))
-                Priorities &= ~(1 << priority);
             return false;
-        }
 
         int length = rest[at..].IndexOfAnyExcept(rest[at]);
         run = new(from + at, length < 0 ? End : from + at + length, rest[at]);

@@ -8,7 +8,9 @@ namespace Broker.Server.Queues.State;
 /// offset, the config index, the number of runs, and for each run its distance from the previous one, its length and
 /// its state. Numbers are unsigned varints. A deletion ends after the group. With <see cref="HoldsFlag"/>, the number
 /// of producers follows, and for each its id and its runs of holds. With <see cref="ExtensionFlag"/>, the rest is:
-/// a byte of flags, all sent runs, the errors of the changed records, and an optional lock transfer.
+/// a byte of flags, the sole consumer if they name one, all sent runs, the errors of the changed records, and an
+/// optional lock transfer. A replacement with <see cref="DenseFlag"/> has no finished runs, but an
+/// <see cref="OffsetSet"/> of them after the config index.
 /// </summary>
 internal static class LedgerCodec
 {
@@ -22,8 +24,16 @@ internal static class LedgerCodec
     /// <summary>From feature level 10.</summary>
     private const byte ExtensionFlag = 0x20;
 
+    /// <summary>From feature level 11.</summary>
+    private const byte DenseFlag = 0x40;
+
     private const byte ProvisionalBit = 1;
     private const byte TakesDeadLettersBit = 2;
+
+    // From feature level 11.
+    private const byte SoleBit = 0x20;
+    private const byte ExclusiveBit = 0x40;
+    private const byte AwaitedBit = 0x80;
 
     public static byte[] Update(string group, ShareLedger ledger, RangeMap<RecordState> changes) =>
         Encode(UpdateCode, group, ledger, changes, []);
@@ -36,14 +46,14 @@ internal static class LedgerCodec
     /// <param name="ledger">Null deletes the group's state.</param>
     public static byte[] Replace(string group, ShareLedger? ledger) => ledger is null
         ? Encode(DeleteCode, group, null, null, [])
-        : Encode(ReplaceCode, group, ledger, ledger.Runs, ledger.Holds);
+        : Encode(ReplaceCode, group, ledger, ledger.IsDense ? ledger.Runs : AllRuns(ledger), ledger.Holds);
 
     /// <returns>The change in <see cref="ShareLedger.Entries"/>.</returns>
     public static int Apply(byte[] change, IDictionary<string, ShareLedger> ledgers)
     {
         using var reader = new BinaryReader(new MemoryStream(change));
         byte code = reader.ReadByte();
-        int operation = code & ~(HoldsFlag | ExtensionFlag);
+        int operation = code & ~(HoldsFlag | ExtensionFlag | DenseFlag);
         if (operation is < UpdateCode or > DeleteCode)
             throw new StorageException($"Share state operation {code} is unsupported: upgrade this broker.");
 
@@ -60,6 +70,9 @@ internal static class LedgerCodec
         if (operation == ReplaceCode || ledger is null)
             ledgers[group] = ledger = new ShareLedger(start);
         ledger.ConfigIndex = reader.Read7BitEncodedInt64();
+        (ledger.IsDense, ledger.SoleConsumer) = ((code & DenseFlag) != 0, null);
+        if (ledger.IsDense && operation == ReplaceCode)
+            ledger.Restore(OffsetSet.Read(reader));
         foreach (OffsetRun<RecordState> run in ReadRuns(reader, ReadState))
             ledger.Set(run.First, run.End, run.Value);
         for (int left = (code & HoldsFlag) == 0 ? 0 : reader.Read7BitEncodedInt(); left > 0; left--)
@@ -76,6 +89,14 @@ internal static class LedgerCodec
         return ledger.Entries - before;
     }
 
+    private static RangeMap<RecordState> AllRuns(ShareLedger ledger)
+    {
+        RangeMap<RecordState> all = ledger.Runs.Clone();
+        foreach (OffsetRun<bool> run in ledger.FinishedOffsets.Within(0, long.MaxValue))
+            all.Set(run.First, run.End, RecordState.Finished);
+        return all;
+    }
+
     private static byte[] Encode(
         byte operation,
         string group,
@@ -85,15 +106,18 @@ internal static class LedgerCodec
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        bool isExtended = ledger
-            is not (null or { IsProvisional: false, TakesDeadLetters: false, Sent.Count: 0, Errors.Count: 0 });
-        writer.Write((byte)(operation | (holds.Count > 0 ? HoldsFlag : 0) | (isExtended ? ExtensionFlag : 0)));
+        bool isExtended = ledger is not (null
+            or { IsProvisional: false, TakesDeadLetters: false, Sent.Count: 0, Errors.Count: 0, SoleConsumer: null });
+        writer.Write((byte)(operation | (holds.Count > 0 ? HoldsFlag : 0) | (isExtended ? ExtensionFlag : 0)
+            | (ledger is { IsDense: true } ? DenseFlag : 0)));
         writer.Write(group);
         if (ledger is null || runs is null)
             return bytes.ToArray();
 
         writer.Write7BitEncodedInt64(ledger.Start);
         writer.Write7BitEncodedInt64(ledger.ConfigIndex);
+        if (ledger.IsDense && operation == ReplaceCode)
+            ledger.FinishedOffsets.Write(writer);
         WriteRuns(writer, runs, WriteState);
         if (holds.Count > 0)
             writer.Write7BitEncodedInt(holds.Count);
@@ -125,8 +149,12 @@ internal static class LedgerCodec
 
     private static void WriteExtension(BinaryWriter writer, ShareLedger ledger, RangeMap<WorkerError> errors)
     {
-        writer.Write(
-            (byte)((ledger.IsProvisional ? ProvisionalBit : 0) | (ledger.TakesDeadLetters ? TakesDeadLettersBit : 0)));
+        SoleConsumer? sole = ledger.SoleConsumer;
+        writer.Write((byte)((ledger.IsProvisional ? ProvisionalBit : 0)
+            | (ledger.TakesDeadLetters ? TakesDeadLettersBit : 0) | (sole is null ? 0 : SoleBit)
+            | (sole is { IsExclusive: true } ? ExclusiveBit : 0) | (sole is { IsAwaited: true } ? AwaitedBit : 0)));
+        if (sole is not null)
+            writer.Write(sole.Member);
         WriteRuns(writer, ledger.Sent, static (_, _) => { });
         WriteRuns(writer, errors, static (to, error) => to.Write(error.Text));
         writer.Write(ledger.Transfer is not null);
@@ -141,6 +169,8 @@ internal static class LedgerCodec
         byte flags = reader.ReadByte();
         ledger.IsProvisional = (flags & ProvisionalBit) != 0;
         ledger.TakesDeadLetters = (flags & TakesDeadLettersBit) != 0;
+        if ((flags & SoleBit) != 0)
+            ledger.SoleConsumer = new(reader.ReadString(), (flags & ExclusiveBit) != 0, (flags & AwaitedBit) != 0);
         ReadInto(ledger.Sent, reader, static _ => true);
         ReadInto(ledger.Errors, reader, static from => new WorkerError(from.ReadString()));
         if (!reader.ReadBoolean())

@@ -22,7 +22,10 @@ internal sealed class ReadySet
     }
 
     /// <summary>The last run is endless: it stands for the records that no fetch has reached.</summary>
-    public RangeMap<bool> Runs { get; } = new();
+    public OffsetSet Runs { get; private set; } = new();
+
+    /// <summary>Receives the first offset and the end of records that have become ready.</summary>
+    public Action<long, long>? Added { get; set; }
 
     public RangeMap<bool> BackingOff { get; } = new();
 
@@ -42,9 +45,12 @@ internal sealed class ReadySet
 
     public void Add(long first, long end, long notBefore = 0)
     {
+        if (first >= end)
+            return;
         if (notBefore == 0)
         {
-            Runs.Set(first, end, true);
+            Runs.Add(first, end);
+            Added?.Invoke(first, end);
             return;
         }
 
@@ -60,8 +66,9 @@ internal sealed class ReadySet
         while (_backoffs.TryPeek(out (long First, long End) range, out long due) && due <= now)
         {
             _backoffs.Dequeue();
+            foreach (OffsetRun<bool> waiting in BackingOff.Within(range.First, range.End))
+                Add(waiting.First, waiting.End);
             BackingOff.Remove(range.First, range.End);
-            Add(range.First, range.End);
             if (_backoffs.Count == 0)
                 _backoffs.TrimExcess();
         }
@@ -85,17 +92,21 @@ internal sealed class ReadySet
     /// <summary>Starts over from the ledger. Fetches will find the delayed records again.</summary>
     public void Rebuild()
     {
-        Runs.Clear();
         _backoffs.Clear();
         _delays.Clear();
         BackingOff.Clear();
-        for (long at = _ledger.Start; at < long.MaxValue;)
+        Runs = _ledger.FinishedOffsets.Complement();
+        Runs.Remove(0, _ledger.Start);
+        foreach (OffsetRun<RecordLock> locked in _locks.Runs)
+            Runs.Remove(locked.First, locked.End);
+        foreach (OffsetRun<RecordState> run in _ledger.Runs)
         {
-            OffsetRun<RecordState> run = _ledger.At(at);
+            Runs.Remove(run.First, run.End);
             if (run.Value.Status == RecordStatus.Available)
-                AddUnlocked(at, run.End, run.Value.NotBefore);
-            at = run.End;
+                AddUnlocked(run.First, run.End, run.Value.NotBefore);
         }
+
+        Added?.Invoke(0, long.MaxValue);
     }
 
     private void AddUnlocked(long first, long end, long notBefore)

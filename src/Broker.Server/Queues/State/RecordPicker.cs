@@ -73,7 +73,7 @@ internal sealed class RecordPicker(
         do
             _priority--;
         while (_priority >= 0 && !index!.MayHave(_priority));
-        _passEnd = Math.Min(IsBeyondIndex ? long.MaxValue : _indexEnd, KeepsOrder ? FirstBackoff() : long.MaxValue);
+        _passEnd = Math.Min(IsBeyondIndex ? long.MaxValue : _indexEnd, FirstBackoff(_priority));
         return _priority >= (isIndexCurrent && index is not null ? 0 : -1);
     }
 
@@ -98,6 +98,25 @@ internal sealed class RecordPicker(
 
         run = default;
         return false;
+    }
+
+    /// <summary>
+    /// The offset of the backoff that later records of a priority must wait for, or <see cref="long.MaxValue"/>. A
+    /// grouped record holds up only its group, and none holds up a higher priority.
+    /// </summary>
+    public long FirstBackoff(int priority)
+    {
+        int left = MaxBackoffsChecked;
+        foreach (OffsetRun<bool> run in ready.BackingOff.Within(0, KeepsOrder ? long.MaxValue : 0))
+        {
+            int mark = index?.MarkOf(run.First) ?? RecordTraits.DefaultPriority;
+            if ((mark & Grouped) == 0 && (mark & Priority) >= priority)
+                return run.First;
+            if (--left == 0)
+                break;
+        }
+
+        return long.MaxValue;
     }
 
     /// <summary>Notes that offsets do not match the selector, if there is one.</summary>
@@ -195,21 +214,5 @@ internal sealed class RecordPicker(
     {
         if (offset != 0)
             _successors.Set(offset, offset + 1, index!.MarkOf(offset) & Priority);
-    }
-
-    /// <summary>A grouped record holds up only its group, and none holds up a higher priority.</summary>
-    private long FirstBackoff()
-    {
-        int left = MaxBackoffsChecked;
-        foreach (OffsetRun<bool> run in ready.BackingOff)
-        {
-            int mark = index?.MarkOf(run.First) ?? RecordTraits.DefaultPriority;
-            if ((mark & Grouped) == 0 && (mark & Priority) >= _priority)
-                return run.First;
-            if (--left == 0)
-                break;
-        }
-
-        return long.MaxValue;
     }
 }

@@ -1,6 +1,6 @@
 namespace Broker.Server.Queues.State;
 
-/// <summary>The numbers are stored. Rejected, Exhausted and Expired are pending dead letters.</summary>
+/// <summary>The numbers are stored. Rejected, Exhausted, Expired and Dropped are pending dead letters.</summary>
 internal enum RecordStatus
 {
     Available = 0,
@@ -11,6 +11,12 @@ internal enum RecordStatus
 
     /// <summary>Acknowledged in an open transaction.</summary>
     Held = 5,
+
+    /// <summary>A dead letter that its topic's own group does not receive again. From feature level 11.</summary>
+    Parked = 6,
+
+    /// <summary>Displaced by the queue's length limit. From feature level 11.</summary>
+    Dropped = 7,
 }
 
 /// <summary>The durable state of a record, packed as it is stored. The default is a record never delivered.</summary>
@@ -30,7 +36,8 @@ internal readonly record struct RecordState(long Bits)
     /// <summary>The end of the retry backoff in Unix milliseconds, or 0.</summary>
     public long NotBefore => Bits >> 18;
 
-    public bool IsDeadLetter => Status is RecordStatus.Rejected or RecordStatus.Exhausted or RecordStatus.Expired;
+    public bool IsDeadLetter =>
+        Status is RecordStatus.Rejected or RecordStatus.Exhausted or RecordStatus.Expired or RecordStatus.Dropped;
 }
 
 /// <summary>

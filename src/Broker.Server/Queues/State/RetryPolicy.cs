@@ -14,6 +14,12 @@ internal sealed class RetryPolicy
     /// </summary>
     public RangeMap<bool> Suspects { get; } = new();
 
+    /// <summary>The group receives dead letters, so one that fails again is parked.</summary>
+    public bool KeepsLetters { get; set; }
+
+    /// <summary>Whether a record that is given up finishes, instead of becoming a pending dead letter.</summary>
+    public bool Discards => Config.DeadLetterTopic is null && !KeepsLetters;
+
     public int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
 
     /// <summary>The state of records whose delivery has failed.</summary>

@@ -34,6 +34,9 @@ internal sealed class ShareBudget(long limit, StateBudget broker, string topic)
 
     public bool IsHalfFull => Volatile.Read(ref _used) >= limit / 2 || broker.Used >= broker.Limit / 2;
 
+    /// <summary>Whether indexes and extra locks may grow. They leave some entries to the state itself.</summary>
+    public bool HasSpare => Volatile.Read(ref _used) < limit / 8 * 7 && !IsFull;
+
     /// <summary>Counts a change in the committed state, or in the leader's working copy.</summary>
     public void Add(long committed = 0, long working = 0)
     {

@@ -26,7 +26,7 @@ internal sealed class TransactionHolds(
                 AcknowledgeType.Reject => new RecordState(RecordStatus.Rejected, run.Value.Deliveries),
                 _ => released,
             };
-            var hold = new Hold(committed, released, Discards: retries.Config.DeadLetterTopic is null);
+            var hold = new Hold(committed, released, retries.Discards);
             locks.Remove(run);
             ledger.AddHold(producer, run.First, run.End, hold);
             added.Set(run.First, run.End, hold);
