@@ -322,7 +322,12 @@ internal sealed class MetadataCache
         }
 
         // A topic never loses partitions: a lagging broker must not change where keys go.
-        IEnumerable<PartitionLeader> added = known?.Id == topic.TopicId ? known.Leaders.Skip(leaders.Length) : [];
-        return new TopicSnapshot(name, topic.TopicId, [.. leaders, .. added]);
+        if (known?.Id == topic.TopicId && known.Leaders.Length > leaders.Length)
+            return known with { Leaders = [.. leaders, .. known.Leaders.Skip(leaders.Length)] };
+        return new TopicSnapshot(name, topic.TopicId, [.. leaders])
+        {
+            OrderedPartitions = topic.OrderedPartitions,
+            OrderedKeys = topic.OrderedKeys,
+        };
     }
 }

@@ -13,30 +13,36 @@ internal sealed class Partitioner(ProducerOptions settings)
     private readonly Dictionary<string, Turn> _unkeyed = [];
     private Turn? _chosen;
 
-    public int Choose(in OutgoingRecord record, int partitions, int size, ClusterSnapshot cluster)
+    public int Choose(in OutgoingRecord record, TopicSnapshot topic, int size, ClusterSnapshot cluster)
     {
+        int partitions = topic.Leaders.Length;
         if (settings.Partitioner is { } custom)
         {
             return custom.Partition(record.Topic, record.Key, partitions);
         }
+
+        // Ordered groups stay where they were before partitions were added.
+        int ordered = topic.OrderedPartitions > 0 ? Math.Min(topic.OrderedPartitions, partitions) : partitions;
+        bool hasGroupId = false;
 
         // Always murmur2, so that a group has one partition through every protocol. A header that was only copied from
         // a job yields to the key, because this topic may be partitioned or compacted by key.
         for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
         {
             (string name, byte[]? group) = record.Headers![i];
-            if (name == QueueHeaders.GroupId && group is { Length: > 0 }
-                && (record.Key is null || record.PartitionsByGroup))
-            {
-                return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)partitions);
-            }
+            if (name != QueueHeaders.GroupId || group is not { Length: > 0 })
+                continue;
+            if (record.Key is null || record.PartitionsByGroup)
+                return (int)((Murmur2.Hash(group) & int.MaxValue) % (uint)ordered);
+            hasGroupId = true;
         }
 
         // librdkafka treats an empty key as no key.
         bool isCrc = settings.KeyHash == KeyHash.Crc32;
         if (record.Key is { } key && !(isCrc && key.IsEmpty))
         {
-            return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % (uint)partitions);
+            uint count = (uint)(topic.OrdersKey(hasGroupId) ? ordered : partitions);
+            return (int)((isCrc ? Crc32.Hash(key.Span) : Murmur2.Hash(key.Span) & int.MaxValue) % count);
         }
 
         Turn turn = _chosen = CollectionsMarshal.GetValueRefOrAddDefault(_unkeyed, record.Topic, out _) ??= new();

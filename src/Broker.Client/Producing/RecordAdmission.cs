@@ -123,9 +123,9 @@ internal sealed class RecordAdmission(
                 ArgumentNullException.ThrowIfNull(record.Topic);
                 int size = SizeOf(record);
                 if (fields is null && (_waiting.Count == 0 || !_waiting.ContainsKey(record.Topic))
-                    && KnownPartitions(record) is > 0 and int partitions && budget.TryReserve(size))
+                    && KnownTopic(record) is { } topic && budget.TryReserve(size))
                 {
-                    return Append(record, partitions, size);
+                    return Append(record, topic, size);
                 }
 
                 later = Enqueue(new Waiting(record.Copy(), fields, options.Clock.GetTimestamp(), token));
@@ -152,18 +152,19 @@ internal sealed class RecordAdmission(
     private static int SizeOf(in OutgoingRecord record) =>
         RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
-    /// <summary>The topic's partition count; 0 if the cached metadata is not enough to place the record.</summary>
-    private int KnownPartitions(in OutgoingRecord record) =>
+    /// <summary>Null if the cached metadata is not enough to place the record.</summary>
+    private TopicSnapshot? KnownTopic(in OutgoingRecord record) =>
         metadata.Current.Topics.TryGetValue(record.Topic, out TopicSnapshot? topic)
-        && (record.Partition ?? 0) < topic.Leaders.Length
-            ? topic.Leaders.Length
-            : 0;
+        && Math.Max(0, record.Partition ?? 0) < topic.Leaders.Length
+            ? topic
+            : null;
 
-    private ProducerBatch Append(in OutgoingRecord record, int partitions, int reserved)
+    private ProducerBatch Append(in OutgoingRecord record, TopicSnapshot topic, int reserved)
     {
         try
         {
-            int partition = record.Partition ?? _partitioner.Choose(record, partitions, reserved, metadata.Current);
+            int partitions = topic.Leaders.Length;
+            int partition = record.Partition ?? _partitioner.Choose(record, topic, reserved, metadata.Current);
             ProducerBatch batch = (uint)partition < (uint)partitions
                 ? queues.Append(new TopicPartition(record.Topic, partition), record, reserved)
                 : throw new ArgumentOutOfRangeException(
@@ -202,7 +203,8 @@ internal sealed class RecordAdmission(
                 continue;
             try
             {
-                int size = SizeOf(record), partitions = await PartitionCountAsync(next).ConfigureAwait(false);
+                int size = SizeOf(record);
+                TopicSnapshot known = await FindTopicAsync(next).ConfigureAwait(false);
                 ValueTask reserved = budget.ReserveAsync(size, next.Token);
                 if (!reserved.IsCompleted)
                     queues.Wake();
@@ -212,7 +214,7 @@ internal sealed class RecordAdmission(
                     if (next.Admitted.Task.IsCompleted)
                         budget.Release(size);
                     else
-                        next.Admitted.SetResult(Append(record, partitions, size));
+                        next.Admitted.SetResult(Append(record, known, size));
                 }
             }
             catch (Exception e) when (e is RequestException or UnreachableException)
@@ -281,9 +283,9 @@ internal sealed class RecordAdmission(
         }
     }
 
-    private async ValueTask<int> PartitionCountAsync(Waiting waiting)
+    private async ValueTask<TopicSnapshot> FindTopicAsync(Waiting waiting)
     {
-        if (KnownPartitions(waiting.Record) is > 0 and int cached)
+        if (KnownTopic(waiting.Record) is { } cached)
             return cached;
 
         string topic = waiting.Record.Topic;
@@ -298,7 +300,7 @@ internal sealed class RecordAdmission(
                 ClusterSnapshot snapshot = await metadata.RefreshForWriterAsync(topic, waiting.Token)
                     .ConfigureAwait(false);
                 if (snapshot.Topics.TryGetValue(topic, out TopicSnapshot? known) && known.Leaders.Length > 0)
-                    return known.Leaders.Length;
+                    return known;
             }
             catch (UnreachableException e) when (!settings.FailFastIfUnreachable)
             {

@@ -29,6 +29,7 @@ public static class TopicConfigPlanner
             ?? ExtendedTopicConfigs.Validate(image, configs)
             ?? LeaderRacks.ValidateTopic(image, configs)
             ?? QueueConfigs.Validate(image, topic.Name, configs)
+            ?? OrderedPartitions.Validate(image, topic.Partitions.Count, configs)
             ?? TieringConfigs.Validate(image, topic.Name, topic.Settings.IsTiered, configs, defaults)
             ?? CheckInternal(topic, configs, defaults);
         if (refusal is not null)
@@ -52,6 +53,12 @@ public static class TopicConfigPlanner
         if (topic.Settings.IsQueue)
         {
             configs = configs.SetItem(QueueConfigs.IsQueue, "true");
+        }
+
+        // The broker has stored this one, and without it ordered groups would move.
+        if (topic.Configs.TryGetValue(OrderedPartitions.Config, out string? ordered))
+        {
+            configs = configs.SetItem(OrderedPartitions.Config, ordered);
         }
 
         HashSet<string> named = [];

@@ -106,7 +106,7 @@ public static class TopicConfigTable
     [
         .. Basic.Concat(ExtendedTopicConfigs.Definitions).Concat(IgnoredTopicConfigs.All)
             .Concat(QueueConfigs.Definitions).Concat(TieringConfigs.Definitions)
-            .Concat(SchemaConfigs.Definitions).Append(LeaderRacks.Definition)
+            .Concat(SchemaConfigs.Definitions).Append(LeaderRacks.Definition).Append(OrderedPartitions.Definition)
             .OrderBy(definition => definition.Name, StringComparer.Ordinal),
     ];
 

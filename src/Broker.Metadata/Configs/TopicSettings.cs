@@ -61,6 +61,9 @@ public sealed record TopicSettings(
     /// <summary>How long a queue may have no consumer before it is deleted.</summary>
     public long UnusedExpiryMs { get; init; } = -1;
 
+    /// <summary>The number of partitions over which ordered groups are spread; -1 for all.</summary>
+    public int OrderedPartitions { get; init; } = -1;
+
     /// <summary>Whether records are uploaded to remote storage and evicted from local disks.</summary>
     public bool IsTiered { get; init; }
 
@@ -118,6 +121,7 @@ public sealed record TopicSettings(
             MaxBacklogRecords = Whole(QueueConfigs.MaxBacklogRecords),
             DropsOldest = Text(QueueConfigs.Overflow) == QueueConfigs.DropOldest,
             UnusedExpiryMs = Whole(QueueConfigs.UnusedExpiryMs),
+            OrderedPartitions = (int)Whole(Metadata.OrderedPartitions.Config),
             FlushMessages = Whole(TopicConfigTable.FlushMessages),
             FlushMs = Whole(TopicConfigTable.FlushMs),
             SegmentJitterMs = Whole(TopicConfigTable.SegmentJitterMs),

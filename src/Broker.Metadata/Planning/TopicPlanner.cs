@@ -39,6 +39,7 @@ public static class TopicPlanner
         refusal = wish.Assignments.IsDefaultOrEmpty
             ? Place(image, wish, defaults, doubted, racks, out ImmutableArray<ImmutableArray<BrokerId>> partitions)
             : TakeAssignments(image, wish, defaults, out partitions);
+        refusal ??= OrderedPartitions.Validate(image, partitions.Length, configs);
         return refusal is not null
             ? refusal
             : Plan.Of(new TopicCreated(wish.Id, wish.Name, partitions, configs));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Broker.Model;
 
 namespace Broker.Server.Controller;
@@ -8,4 +9,9 @@ namespace Broker.Server.Controller;
 /// <param name="Assignments">
 /// The replicas of each new partition, preferred leader first; empty for automatic placement.
 /// </param>
-public sealed record PartitionsWish(string Topic, int Total, ImmutableArray<ImmutableArray<BrokerId>> Assignments);
+public sealed record PartitionsWish(string Topic, int Total, ImmutableArray<ImmutableArray<BrokerId>> Assignments)
+{
+    /// <summary>Whether an ordered share group other than a queue's own may read the topic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOrderedReaders { get; init; }
+}

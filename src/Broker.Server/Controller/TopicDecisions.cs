@@ -82,6 +82,7 @@ internal static class TopicDecisions
                 draft.Image, wish.Topic, wish.Total, wish.Assignments, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
                 plan = PinPlanner.PinCreated(image, plan);
+            plan = OrderedPartitions.Keep(draft.Image, plan, wish.HasOrderedReaders);
             draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Topic)!);
         }
 

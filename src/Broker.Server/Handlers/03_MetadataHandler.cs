@@ -127,6 +127,12 @@ internal sealed class MetadataHandler(
         HashSet<BrokerId> named)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
+        if (OrderedPartitions.Of(topic) is var ordered && ordered < topic.Partitions.Count)
+        {
+            entry.OrderedPartitions = ordered;
+            entry.OrderedKeys = (sbyte)OrderedPartitions.KeysOf(cluster.Image, topic);
+        }
+
         for (int i = 0; i < topic.Partitions.Count; i++)
         {
             PartitionListing shown = search is null

@@ -14,6 +14,9 @@ internal sealed record OutgoingRecord(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<
 
     /// <summary>Unix milliseconds; null for now.</summary>
     public long? Timestamp { get; init; }
+
+    /// <summary>If set, this batch of one record is written, and the other fields only select the partition.</summary>
+    public byte[]? Batch { get; init; }
 }
 
 /// <param name="Partition">-1 if none was selected.</param>

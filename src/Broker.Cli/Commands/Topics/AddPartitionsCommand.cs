@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -8,6 +9,8 @@ namespace Broker.Cli.Commands.Topics;
 /// <summary><c>broker topic add-partitions</c></summary>
 internal sealed class AddPartitionsCommand : ClientCommand
 {
+    private const string OrderedPartitions = "broker.ordered.partitions";
+
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<int?> _total = new("--partitions", "-p", "--total")
@@ -29,9 +32,36 @@ internal sealed class AddPartitionsCommand : ClientCommand
         string name = parsed.GetRequiredValue(_topic);
         int total = parsed.GetAtLeast(_total, 1).GetValueOrDefault();
         await client.Admin.AddPartitionsAsync(name, total, token);
+        int? ordered = await FindOrderedPartitionsAsync(client, name, total, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
-            Json.Print(new JsonObject { ["name"] = name, ["partitions"] = total });
-        else
-            Console.WriteLine($"topic '{name}' now has {total} partitions");
+        {
+            Json.Print(new JsonObject { ["name"] = name, ["partitions"] = total, ["orderedPartitions"] = ordered });
+            return;
+        }
+
+        Console.WriteLine($"topic '{name}' now has {total} partitions");
+        if (ordered < total)
+        {
+            Console.Error.WriteLine(
+                $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client or an "
+                + "SDK before 1.2.0 produces them\nto spread them, stop the producers, let the jobs finish, and run: "
+                + $"broker topic alter {name} -c {OrderedPartitions}={total}");
+        }
+    }
+
+    /// <summary>Null if the configs cannot be read, which must not make the finished change look failed.</summary>
+    private static async Task<int?> FindOrderedPartitionsAsync(
+        BrokerClient client, string name, int total, CancellationToken token)
+    {
+        try
+        {
+            var configs = await client.Admin.DescribeTopicConfigsAsync(name, token);
+            string? text = configs.GetValueOrDefault(OrderedPartitions);
+            return int.TryParse(text, CultureInfo.InvariantCulture, out int count) && count > 0 ? count : total;
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException)
+        {
+            return null;
+        }
     }
 }

@@ -1,4 +1,3 @@
-using Broker.Client.Producing;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -30,8 +29,7 @@ internal sealed class RecordWriter(
 
         long now = leaders.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var request = new WriteRequest(records, now, leaders.Deadlines.After(access.Caller.Timeout));
-        bool hasGroups = topic.Settings.IsQueue && leaders.Cluster.Image.ConfigsOfGroup(topic.Name)
-            .GetValueOrDefault(ShareConfigTable.Ordering) is "group" or "key";
+        var placement = new RecordPlacement(leaders.Cluster.Image, topic);
         List<PartitionWriter> touched = [];
         lock (Gate)
         {
@@ -39,11 +37,8 @@ internal sealed class RecordWriter(
             for (int i = 0; i < records.Count; i++)
             {
                 OutgoingRecord record = records[i];
-                int index = record.Partition ?? ((GroupOf(record, hasGroups) ?? record.Key) is { } key
-                    ? (int)((Murmur2.Hash(key.Span) & int.MaxValue) % topic.Partitions.Count)
-                    : sticky ??= StickyPartition(topic));
-                int bytes =
-                    RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
+                int index = record.Partition ?? placement.PartitionOf(record) ?? (sticky ??= StickyPartition(topic));
+                int bytes = SizeOf(record);
                 if (Rejection(topic, index, bytes) is { } rejection)
                     request.Complete(i, new ProduceResult(index, -1, rejection));
                 else if (WriterOf(new(topic.Id, index)) is var writer && writer.Add(new(request, i, bytes)))
@@ -63,22 +58,10 @@ internal sealed class RecordWriter(
         Math.Min(options.At(leaders.Cluster.Image).Topics.Configs.SettingsOf(topic).MaxMessageBytes, MaxBatchBytes)
         - RecordBatchLayout.HeaderSize;
 
-    /// <param name="hasGroups">If not, AMQP messages keep the order of their session, whatever their group.</param>
-    private static ReadOnlyMemory<byte>? GroupOf(OutgoingRecord record, bool hasGroups)
-    {
-        // Any other topic may be partitioned or compacted by key.
-        if (!hasGroups && record.Key is not null)
-            return null;
-
-        for (int i = (record.Headers?.Count ?? 0) - 1; i >= 0; i--)
-        {
-            (string name, byte[]? id) = record.Headers![i];
-            if ((name == QueueHeaders.GroupId || (hasGroups && name == "amqp.group-id")) && id is { Length: > 0 })
-                return id;
-        }
-
-        return null;
-    }
+    /// <summary>A finished batch counts as a full one, so that no other record joins it.</summary>
+    private static int SizeOf(OutgoingRecord record) => record.Batch is { } batch
+        ? Math.Max(batch.Length, MaxBatchBytes)
+        : RecordBatchBuilder.MaxSizeOf(record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
 
     private static RouteError? Rejection(TopicImage topic, int index, int bytes) =>
         (uint)index >= topic.Partitions.Count
