@@ -4,7 +4,9 @@ using Broker.Protocol.Records;
 namespace Broker.Client.Queues;
 
 /// <summary>The origin of a record in the dead-letter topic of a share group or a hosted topic handler.</summary>
-/// <param name="Reason"><c>rejected</c>, <c>delivery-limit</c>, <c>expired</c> or <c>handler-failed</c>.</param>
+/// <param name="Reason">
+/// <c>rejected</c>, <c>delivery-limit</c>, <c>expired</c>, <c>overflow</c> or <c>handler-failed</c>.
+/// </param>
 /// <param name="Timestamp">The original record's timestamp, if it had one.</param>
 public sealed record DeadLetter(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)

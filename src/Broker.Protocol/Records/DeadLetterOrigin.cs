@@ -5,7 +5,9 @@ using Broker.Model;
 namespace Broker.Protocol.Records;
 
 /// <summary>The content of a dead letter's headers, as the broker and the SDK read them.</summary>
-/// <param name="Reason"><c>rejected</c>, <c>delivery-limit</c>, <c>expired</c> or <c>handler-failed</c>.</param>
+/// <param name="Reason">
+/// <c>rejected</c>, <c>delivery-limit</c>, <c>expired</c>, <c>overflow</c> or <c>handler-failed</c>.
+/// </param>
 /// <param name="Timestamp">The original record's timestamp, if it had one.</param>
 public sealed record DeadLetterOrigin(
     string Group, TopicPartition Partition, Offset Offset, int DeliveryCount, string Reason, DateTimeOffset? Timestamp)

@@ -48,7 +48,7 @@ public static class QueueHeaders
     /// <summary>How many times the record was delivered.</summary>
     public const string DeadLetterDeliveryCount = DeadLetterPrefix + "delivery-count";
 
-    /// <summary>One of <c>rejected</c>, <c>delivery-limit</c> and <c>expired</c>.</summary>
+    /// <summary>One of <c>rejected</c>, <c>delivery-limit</c>, <c>expired</c> and <c>overflow</c>.</summary>
     public const string DeadLetterReason = DeadLetterPrefix + "reason";
 
     /// <summary>The first 512 bytes of the error that the worker gave for the last delivery, if any.</summary>
@@ -59,7 +59,7 @@ public static class QueueHeaders
 
     /// <summary>
     /// Present if the dead letter lacks the original key, value and headers. The value is the cause: <c>disabled</c>,
-    /// <c>compacted</c>, <c>too-large</c> or <c>unreadable</c>.
+    /// <c>compacted</c>, <c>unreadable</c>, or <c>too-large</c> from brokers before 1.2.0.
     /// </summary>
     public const string DeadLetterOmitted = DeadLetterPrefix + "omitted";
 

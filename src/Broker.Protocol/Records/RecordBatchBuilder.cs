@@ -88,14 +88,41 @@ public sealed class RecordBatchBuilder(CompressionType compression = Compression
         Build(RecordBatchAttributes.Of(compression).AsControl(), producerId, producerEpoch, baseSequence: -1);
 
     /// <summary>Names another producer or sequence in a batch that is built already, and renews the checksum.</summary>
-    public void Restamp(ProducerId producerId, short producerEpoch, int baseSequence)
+    public void Restamp(ProducerId producerId, short producerEpoch, int baseSequence) =>
+        Restamp(_batch.WrittenForUpdate, producerId, producerEpoch, baseSequence);
+
+    /// <summary>Sets the producer of a finished batch that has none, and renews the checksum.</summary>
+    public static void SetProducer(
+        Span<byte> batch, ProducerId producerId, short producerEpoch, int baseSequence, bool isTransactional)
     {
-        Span<byte> batch = _batch.WrittenForUpdate;
+        CompressionType codec = RecordBatchHeader.Read(batch).Attributes.Compression;
+        RecordBatchAttributes attributes = RecordBatchAttributes.Of(codec, isTransactional);
+        BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchLayout.Attributes..], attributes.Bits);
+        Restamp(batch, producerId, producerEpoch, baseSequence);
+    }
+
+    internal static void Restamp(Span<byte> batch, ProducerId producerId, short producerEpoch, int baseSequence)
+    {
         BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.ProducerId..], producerId.Value);
         BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchLayout.ProducerEpoch..], producerEpoch);
         BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.BaseSequence..], baseSequence);
         uint crc = Crc32C.Compute(batch[RecordBatchLayout.Attributes..]);
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchLayout.Crc..], crc);
+    }
+
+    /// <summary>Writes the fields that <c>Restamp</c> does not.</summary>
+    internal static void WriteHeader(
+        Span<byte> batch, RecordBatchAttributes attributes, int records, long baseTimestamp, long maxTimestamp)
+    {
+        int batchLength = batch.Length - RecordBatchLayout.LogOverhead;
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.BatchLength..], batchLength);
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.LeaderEpoch..], -1);
+        batch[RecordBatchLayout.Magic] = RecordBatchLayout.CurrentMagic;
+        BinaryPrimitives.WriteInt16BigEndian(batch[RecordBatchLayout.Attributes..], attributes.Bits);
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.LastOffsetDelta..], records - 1);
+        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.BaseTimestamp..], baseTimestamp);
+        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchLayout.MaxTimestamp..], maxTimestamp);
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchLayout.RecordCount..], records);
     }
 
     public void Reset()
@@ -119,16 +146,7 @@ public sealed class RecordBatchBuilder(CompressionType compression = Compression
             CompressRecords();
         }
 
-        Span<byte> header = _batch.WrittenForUpdate;
-        int batchLength = header.Length - RecordBatchLayout.LogOverhead;
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchLayout.BatchLength..], batchLength);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchLayout.LeaderEpoch..], -1);
-        header[RecordBatchLayout.Magic] = RecordBatchLayout.CurrentMagic;
-        BinaryPrimitives.WriteInt16BigEndian(header[RecordBatchLayout.Attributes..], attributes.Bits);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchLayout.LastOffsetDelta..], RecordCount - 1);
-        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchLayout.BaseTimestamp..], _baseTimestamp);
-        BinaryPrimitives.WriteInt64BigEndian(header[RecordBatchLayout.MaxTimestamp..], _maxTimestamp);
-        BinaryPrimitives.WriteInt32BigEndian(header[RecordBatchLayout.RecordCount..], RecordCount);
+        WriteHeader(_batch.WrittenForUpdate, attributes, RecordCount, _baseTimestamp, _maxTimestamp);
         Restamp(producerId, producerEpoch, baseSequence);
         return _batch.WrittenMemory;
     }

@@ -39,7 +39,8 @@ public ref struct RecordScanner
     /// <summary>False if the current record's key is null.</summary>
     public bool HasKey { get; private set; }
 
-    internal readonly bool ExceededLimit => _decoder is { ExceededLimit: true };
+    /// <summary>Whether decompression has failed because of a limit, and not because of corrupt input.</summary>
+    public readonly bool ExceededLimit => _decoder is { ExceededLimit: true };
 
     /// <summary>The uncompressed bytes of the records so far, including the current one.</summary>
     public readonly long Consumed => _chunkStart + _position;

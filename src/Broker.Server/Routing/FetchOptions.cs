@@ -16,6 +16,9 @@ internal readonly record struct FetchOptions(int MaxRecords, TimeSpan Wait)
     /// <summary>For reads: a position before the log start moves there, instead of OFFSET_OUT_OF_RANGE.</summary>
     public bool SkipsDeleted { get; init; }
 
+    /// <summary>Returns a record above the decompression limit as <see cref="IncomingRecord.Large"/>.</summary>
+    public bool AllowsLargeRecords { get; init; }
+
     /// <summary>For receives: a JMS selector. Records that do not match stay available to other consumers.</summary>
     public string? Selector { get; init; }
 

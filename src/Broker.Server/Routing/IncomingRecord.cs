@@ -15,6 +15,9 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
 
     public ReadOnlyMemory<byte> HeaderBytes { get; init; }
 
+    /// <summary>If set, it has the content instead. See <see cref="FetchOptions.AllowsLargeRecords"/>.</summary>
+    public LargeRecord? Large { get; init; }
+
     // Not public: the generated ToString prints public properties, and cannot box a ref struct.
     internal RecordHeaderEnumerator Headers => HeadersOnly.Headers;
 
@@ -27,7 +30,8 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
     public Receipt Receipt { get; init; }
 
     /// <summary>Its approximate size in memory, which is what <see cref="FetchOptions.MaxBytes"/> limits.</summary>
-    public long Size => ((HeaderCount + 1L) * 96) + HeaderBytes.Length + (Key?.Length ?? 0) + (Value?.Length ?? 0);
+    public long Size =>
+        Large?.Length ?? (((HeaderCount + 1L) * 96) + HeaderBytes.Length + (Key?.Length ?? 0) + (Value?.Length ?? 0));
 }
 
 /// <summary>Identifies a locked record, on any broker.</summary>

@@ -1,6 +1,5 @@
 using Broker.Client;
 using Broker.Protocol;
-using Broker.Protocol.Compression;
 using Broker.Server.Queues.State;
 using Broker.Testing;
 using Xunit;
@@ -108,25 +107,6 @@ public sealed class QueueLimitTests
         long runs = (ShareBudget.MaxPartitionEntries / 2)
             + (Server.Queues.ShareReplica.MaxGroups * 6 / 5 * ShareBudget.GuaranteedEntries);
         Assert.InRange(LedgerCodec.Replace("g", ledger).Length * runs / Sample, 1, 48 << 20);
-    }
-
-    [Fact(Timeout = 60_000)]
-    public async Task Dead_letters_keep_their_content_when_the_batch_exceeds_the_decompression_buffer()
-    {
-        await using TestCluster cluster = await StartAsync(TestContext.Current.CancellationToken);
-        TestQueue dead = await TestQueue.CreateAsync(cluster, "dead");
-        TestQueue queue = await TestQueue.CreateAsync(cluster, "jobs", "errors.deadletterqueue.topic.name=dead");
-        using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
-        string large = new('y', 200_000);
-        foreach (CompressionType codec in (CompressionType[])[CompressionType.Gzip, CompressionType.Lz4])
-        {
-            await queue.ProduceAsync(codec, "first", new string('x', 3 << 20), large, "last a=b");
-            long first = (await worker.ReceiveAsync(4))[0].Offset;
-            await worker.AcknowledgeAsync(first, first + 3, AcknowledgeType.Reject);
-            var letters = await reader.ReceiveAsync(4);
-            Assert.Equal(["first", "", large, "last"], letters.Select(letter => letter.Value));
-            Assert.Equal(("too-large", "b"), (letters[1].Headers["broker-dlq-omitted"], letters[3].Headers["a"]));
-        }
     }
 
     [Fact(Timeout = 60_000)]

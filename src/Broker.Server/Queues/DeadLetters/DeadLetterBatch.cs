@@ -37,12 +37,13 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
     public int Looping { get; private set; }
 
-    /// <summary>The dead letters that have only their origin.</summary>
-    public int WithoutContent => _letters.Count(letter => letter.Headers[^1].Key == QueueHeaders.DeadLetterOmitted);
+    /// <summary>The records that were left out for that reason, or whose dead letters have only their origin.</summary>
+    public RangeMap<bool> Lost { get; } = new();
 
     /// <summary>Returns null if there is nothing to write. May decompress, so it can be slow.</summary>
     /// <param name="read">The log from the first pending record on.</param>
     /// <param name="copies">False writes only the origin of each record.</param>
+    /// <exception cref="InvalidOperationException">A record cannot be copied, and must stay pending.</exception>
     public byte[]? Build(LogSlices read, bool copies, ResourceLimits limits)
     {
         int maxBytes = 2 * limits.DecompressionBytes;
@@ -52,14 +53,28 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         if (_letters.Count == 0)
             return null;
 
-        long limit = Math.Max(limits.MaxBatchBytes, TargetBytes) + HeaderAllowance;
-        byte[] built = Encode(_bytes > limit ? CompressionType.Zstd : CompressionType.None);
-        if (built.Length <= limit)
-            return built;
-
         // A record above the target size is alone in its batch.
-        _letters[0] = OriginOnly(_letters[0].Offset, "too-large");
-        return Encode(CompressionType.None);
+        int limit = Math.Max(limits.MaxBatchBytes, TargetBytes) + HeaderAllowance;
+        if (_letters[0] is { Source: { } source, Headers: var added })
+            return Compress(source, CopiedName, added, limit);
+        byte[] built = Encode();
+        return built.Length <= limit ? built : Compress(new(built, 0, maxBytes), static name => name, [], limit);
+    }
+
+    /// <summary>Null for a header of an earlier dead-lettering. Delay and expiry must no longer apply.</summary>
+    private static string? CopiedName(string name) =>
+        name is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt or QueueHeaders.TimeToLive
+            ? QueueHeaders.DeadLetterOriginalPrefix + name
+        : name.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)
+            && !name.StartsWith(QueueHeaders.DeadLetterOriginalPrefix, StringComparison.Ordinal) ? null
+        : name;
+
+    private static List<Header> HeadersOf(in RecordView record)
+    {
+        List<Header> headers = [];
+        foreach (RecordHeaderView header in record.Headers)
+            headers.Add(new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null));
+        return headers;
     }
 
     private static Header Text(string name, string value) => new(name, Encoding.UTF8.GetBytes(value));
@@ -79,7 +94,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
             reader.Open(batch);
             while (reader.TryRead(out RecordView record))
             {
-                if (!TryAddIfPending(header, record, copies, hasContent: true))
+                if (!TryAddIfPending(header, record, copies, readLarge: null))
                     return false;
             }
 
@@ -96,26 +111,36 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     {
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
         var rules = new BatchRules(int.MaxValue, OpenCompressed: true, int.MaxValue) { MaxBufferBytes = maxBytes };
+        using var buffer = new BoundedBuffer(maxBytes);
+        using var records = new RecordScanner(batch, rules);
         try
         {
-            using var buffer = new BoundedBuffer(maxBytes);
-            using var records = new RecordScanner(batch, rules);
             for (int i = 0; i < header.RecordCount && pending.TryFind(End, out _); i++)
             {
-                bool hasContent = records.ReadContent(buffer, out RecordView record);
-                if (!TryAddIfPending(header, record, copies, hasContent))
+                int index = i;
+                bool fits = records.ReadContent(buffer, out RecordView record);
+                if (!TryAddIfPending(header, record, copies, fits ? null : () => new(batch, index, maxBytes)))
                     return false;
             }
 
             return true;
         }
-        catch (ProtocolException)
+        catch (ProtocolException) when (!records.ExceededLimit)
         {
             return TryAddMissing(header.NextOffset.Value, "unreadable");
         }
+        catch (ProtocolException limit)
+        {
+            // A broker with a larger heap has accepted the batch. The earlier dead letters go first.
+            return _letters.Count > 0 ? false : throw new InvalidOperationException(
+                $"The batch at offset {header.BaseOffset} needs more memory to decompress. Raise this broker's heap.",
+                limit);
+        }
     }
 
-    private bool TryAddIfPending(in RecordBatchHeader header, in RecordView record, bool copies, bool hasContent)
+    /// <param name="readLarge">Null unless the record exceeds the buffer, so that it has only its deltas.</param>
+    private bool TryAddIfPending(
+        in RecordBatchHeader header, in RecordView record, bool copies, Func<LargeRecord>? readLarge)
     {
         long offset = header.BaseOffset.Value + record.OffsetDelta;
         if (offset < End || !pending.TryFind(offset, out OffsetRun<RecordState> next) || next.First != offset)
@@ -123,46 +148,40 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         long timestamp = StoredBatches.TimestampOf(header, record.TimestampDelta);
         if (!TryAddMissing(offset, "compacted"))
             return false;
-        if (!hasContent)
-            return TryAdd(OriginOnly(offset, "too-large"));
+        if (readLarge is not null)
+            return _letters.Count == 0 && TryAddRecord(offset, timestamp, record, copies, readLarge());
         if (next.Value.Status != RecordStatus.Expired || Selection?.Matches(record, timestamp) != false)
-            return TryAddRecord(offset, timestamp, record, copies);
+            return TryAddRecord(offset, timestamp, record, copies, large: null);
         End = offset + 1;
         return true;
     }
 
-    private bool TryAddRecord(long offset, long timestamp, in RecordView record, bool copies)
+    private bool TryAddRecord(long offset, long timestamp, in RecordView record, bool copies, LargeRecord? large)
     {
         List<Header> headers = [];
         uint hops = 0;
-        foreach (RecordHeaderView header in record.Headers)
+        foreach ((string name, byte[]? value) in large?.Headers ?? HeadersOf(record))
         {
-            string name = Encoding.UTF8.GetString(header.Key);
-            if (name == QueueHeaders.DeadLetterHops && uint.TryParse(header.Value, out uint earlier))
+            if (name == QueueHeaders.DeadLetterHops && uint.TryParse(value.AsSpan(), out uint earlier))
                 hops = earlier;
-            if (name is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.ExpiresAt
-                or QueueHeaders.TimeToLive)
-            {
-                name = QueueHeaders.DeadLetterOriginalPrefix + name;
-            }
-
-            bool isReplaced = name.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)
-                && !name.StartsWith(QueueHeaders.DeadLetterOriginalPrefix, StringComparison.Ordinal);
-            if (copies && !isReplaced)
-                headers.Add(new Header(name, header.HasValue ? header.Value.ToArray() : null));
+            if (copies && large is null && CopiedName(name) is { } copied)
+                headers.Add(new Header(copied, value));
         }
 
         if (hops >= MaxHops)
         {
+            Lost.Set(offset, offset + 1, true);
             (Looping, End) = (Looping + 1, offset + 1);
             return true;
         }
 
         headers.AddRange(OriginOf(offset, timestamp, hops + 1));
         if (!copies)
-            headers.Add(Text(QueueHeaders.DeadLetterOmitted, "disabled"));
-        byte[]? key = copies && record.HasKey ? record.Key.ToArray() : null;
-        return TryAdd(new Letter(offset, key, copies && record.HasValue ? record.Value.ToArray() : null, headers));
+            return TryAdd(new(offset, null, null, [.. headers, Text(QueueHeaders.DeadLetterOmitted, "disabled")]));
+        if (large is not null)
+            return TryAdd(new(offset, null, null, headers) { Source = large });
+        byte[]? key = record.HasKey ? record.Key.ToArray() : null;
+        return TryAdd(new(offset, key, record.HasValue ? record.Value.ToArray() : null, headers));
     }
 
     private bool TryAddMissing(long end, string cause)
@@ -178,10 +197,13 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
 
     private bool TryAdd(Letter letter)
     {
-        int size = RecordBatchBuilder.MaxSizeOf(letter.Key?.Length ?? 0, letter.Value?.Length ?? 0, letter.Headers);
+        int size = letter.Source?.Length
+            ?? RecordBatchBuilder.MaxSizeOf(letter.Key?.Length ?? 0, letter.Value?.Length ?? 0, letter.Headers);
         if (_letters.Count > 0 && _bytes + size > TargetBytes)
             return false;
         _letters.Add(letter);
+        if (letter.Headers[^1].Key == QueueHeaders.DeadLetterOmitted)
+            Lost.Set(letter.Offset, letter.Offset + 1, true);
         (_bytes, End) = (_bytes + size, letter.Offset + 1);
         return true;
     }
@@ -215,13 +237,25 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         ];
     }
 
-    private byte[] Encode(CompressionType compression)
+    /// <summary>Exceeds this broker's limit if it must, as for a record that a larger heap has accepted.</summary>
+    private byte[] Compress(LargeRecord record, Func<string, string?> rename, List<Header> added, int limit) =>
+        record.ToBatch(now, rename, added, limit)
+        ?? record.ToBatch(now, rename, added, ResourceLimits.Unlimited.MaxBatchBytes + HeaderAllowance)
+        ?? throw new InvalidOperationException(
+            $"Offset {_letters[0].Offset} does not compress to 64 MiB. Save it with `broker consume`, and remove it "
+            + "with `broker topic delete-records`.");
+
+    private byte[] Encode()
     {
-        using var builder = new RecordBatchBuilder(compression);
+        using var builder = new RecordBatchBuilder();
         foreach (Letter letter in _letters)
             builder.Append(now, letter.Key, letter.Value, letter.Headers);
         return builder.Build().ToArray();
     }
 
-    private sealed record Letter(long Offset, byte[]? Key, byte[]? Value, List<Header> Headers);
+    private sealed record Letter(long Offset, byte[]? Key, byte[]? Value, List<Header> Headers)
+    {
+        /// <summary>If set, it supplies the key, the value and the original headers.</summary>
+        public LargeRecord? Source { get; init; }
+    }
 }

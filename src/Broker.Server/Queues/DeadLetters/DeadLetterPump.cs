@@ -164,7 +164,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         }
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
-        Finish(machine, pending, batch.End, batch.Looping, batch.Looping + batch.WithoutContent);
+        Finish(machine, pending, batch.End, batch.Looping, batch.Lost.Length);
         return null;
     }
 

@@ -98,7 +98,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             next = offset;
             if (IsFull)
                 return false;
-            if (!hasContent)
+            if (!hasContent && !options.AllowsLargeRecords)
                 throw new ProtocolException($"it decompresses to more than {maxBytes} bytes");
 
             ReadOnlyMemory<byte> bytes = (byte[])[.. view.Key, .. view.Value, .. view.HeaderBytes];
@@ -109,6 +109,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
                 Value = view.HasValue ? bytes[keyEnd..valueEnd] : default(ReadOnlyMemory<byte>?),
                 HeaderCount = view.HeaderCount,
                 HeaderBytes = bytes[valueEnd..],
+                Large = hasContent ? null : new(batch.ToArray(), i, maxBytes),
                 DeliveryCount = isListed ? part.Ranges[range].DeliveryCount : 0,
                 Receipt = call is ReceiveCall receive ? new(call.Topic, part.Index, offset, receive.Holder) : default,
             });

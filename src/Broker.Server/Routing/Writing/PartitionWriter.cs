@@ -170,15 +170,7 @@ internal sealed class PartitionWriter(
     private async Task SendAsync(RecordBatchBuilder builder, ProducerStream stream, Batch batch)
     {
         batch.Result = null;
-        builder.Reset();
-        foreach ((WriteRequest request, int index, _) in batch.Records)
-        {
-            OutgoingRecord record = request.Records[index];
-            builder.Append(record.Timestamp ?? request.Timestamp, record.Key, record.Value, record.Headers);
-        }
-
-        ReadOnlyMemory<byte> bytes =
-            builder.Build(stream.Producer, stream.Epoch, batch.Sequence, producers.Transaction is not null);
+        ReadOnlyMemory<byte> bytes = Encode(builder, stream, batch);
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.Length);
         bytes.CopyTo(buffer.Memory[EntryFrame.HeaderSize..]);
         var records = new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.Length, Exclusive: true);
@@ -188,6 +180,25 @@ internal sealed class PartitionWriter(
         batch.IsUncertain |= result.IsUncertain;
         batch.Result = result;
         _wake.Set();
+    }
+
+    private ReadOnlyMemory<byte> Encode(RecordBatchBuilder builder, ProducerStream stream, Batch batch)
+    {
+        bool isTransactional = producers.Transaction is not null;
+        if (batch.Records is [var only] && only.Request.Records[only.Index].Batch is { } finished)
+        {
+            RecordBatchBuilder.SetProducer(finished, stream.Producer, stream.Epoch, batch.Sequence, isTransactional);
+            return finished;
+        }
+
+        builder.Reset();
+        foreach ((WriteRequest request, int index, _) in batch.Records)
+        {
+            OutgoingRecord record = request.Records[index];
+            builder.Append(record.Timestamp ?? request.Timestamp, record.Key, record.Value, record.Headers);
+        }
+
+        return builder.Build(stream.Producer, stream.Epoch, batch.Sequence, isTransactional);
     }
 
     /// <summary>The oldest batch has failed. Only its error counts: the later ones may be its consequence.</summary>

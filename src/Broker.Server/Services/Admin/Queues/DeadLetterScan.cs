@@ -18,7 +18,8 @@ internal sealed class DeadLetterScan(
     private const int MaxGroups = 100;
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
-    private static readonly FetchOptions Page = new(10_000, TimeSpan.Zero) { SkipsDeleted = true };
+    private static readonly FetchOptions Page =
+        new(10_000, TimeSpan.Zero) { SkipsDeleted = true, AllowsLargeRecords = true };
 
     private readonly Dictionary<string, Dictionary<TopicPartition, (long Offset, string? Metadata)>> _redriven = [];
     private readonly long[] _next = new long[topic.Partitions.Count];

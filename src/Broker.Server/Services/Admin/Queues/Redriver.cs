@@ -39,6 +39,8 @@ internal sealed class Redriver(
     /// <summary>Limits the batches in memory.</summary>
     private readonly Turns _batches = new(4);
 
+    private RedriveEncoder Encoder => field ??= new(cluster, options, router.Decompression, time);
+
     private BrokerOptions Options => options.At(cluster.Image);
 
     /// <summary>The consumer group and transactional id of a group's redrives.</summary>
@@ -98,7 +100,7 @@ internal sealed class Redriver(
                 || found.Offset != offset)
                 throw new AdminException(ErrorCode.ResourceNotFound, $"There is no record in {position}.");
 
-            var batch = new RedriveBatch(call, session, groups, group, request.TargetTopic, request.DryRun, MaxBytesOf);
+            var batch = new RedriveBatch(call, session, groups, Encoder, group, request.TargetTopic, request.DryRun);
             await batch.AddAsync(source, found, batch.OriginOf(found) ?? throw new AdminException(
                 ErrorCode.InvalidRequest,
                 $"The record in {position} is not a dead letter of '{group}', or it has only its origin. "
@@ -140,7 +142,7 @@ internal sealed class Redriver(
         if (cursor.NextPartition() is not (>= 0 and int partition))
             return ResponseOf(source, cursor, continues: false);
 
-        var batch = new RedriveBatch(call, session, groups, group, request.TargetTopic, request.DryRun, MaxBytesOf);
+        var batch = new RedriveBatch(call, session, groups, Encoder, group, request.TargetTopic, request.DryRun);
         (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
@@ -206,8 +208,12 @@ internal sealed class Redriver(
         return QueueContents.RecordsOf(page);
     }
 
-    private FetchOptions LimitsOf(int maxRecords) =>
-        new(maxRecords, TimeSpan.Zero) { MaxBytes = Options.Resources.Share(256, 8 << 20), SkipsDeleted = true };
+    private FetchOptions LimitsOf(int maxRecords) => new(maxRecords, TimeSpan.Zero)
+    {
+        MaxBytes = Options.Resources.Share(256, 8 << 20),
+        SkipsDeleted = true,
+        AllowsLargeRecords = true,
+    };
 
     private async Task<Destination> FindSourceAsync(
         CallContext call, ICallerSession session, string group, string? source, string? target)
@@ -255,10 +261,6 @@ internal sealed class Redriver(
             _batches.Leave();
         }
     }
-
-    private int MaxBytesOf(Destination topic) => cluster.Image.FindTopic(topic.Id) is { } found
-        ? Options.Topics.Configs.SettingsOf(found).MaxMessageBytes
-        : int.MaxValue;
 
     private void Require(CallContext call, AclOperation operation, Resource resource)
     {
