@@ -94,7 +94,7 @@ internal sealed class ControllerService
             {
                 Balancer = await Balancer.DescribeAsync(describe.IsPreview, cancellation),
             },
-            _ => await _decisions.DecideAsync(image => Decide(image, request), cancellation),
+            _ => await _decisions.DecideAsync(KindOf(request), image => Decide(image, request), cancellation),
         };
     }
 
@@ -116,6 +116,14 @@ internal sealed class ControllerService
                 await TickAsync(cancellation);
         }
     }
+
+    private static DecisionKind KindOf(ControllerRequest request) => request switch
+    {
+        CreateTopics or CreatePartitions or AlterTopicConfigs or AlterGroupConfigs => DecisionKind.Update,
+        DeleteTopics or BeginQueueDeletion or CommitQueueDeletion or EndQueueDeletion => DecisionKind.Deletion,
+        AtomicChange change when change.Steps.Select(KindOf).Distinct().ToArray() is [var kind] => kind,
+        _ => DecisionKind.Exclusive,
+    };
 
     private Decision Decide(ClusterImage image, ControllerRequest request) => request switch
     {
@@ -150,6 +158,7 @@ internal sealed class ControllerService
 
         IReadOnlyList<MetadataRecord> judged = [];
         ControllerReply reply = await _decisions.DecideAsync(
+            DecisionKind.Update,
             image => new Decision(
                 [.. LeadershipPlanner.Merge(image, reports).Records, .. judged = Judge(image)],
                 new ControllerReply(ControllerStatus.Done)),

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
@@ -7,51 +8,164 @@ namespace Broker.Server.Controller;
 
 /// <summary>
 /// Serializes the metadata leader's decisions. Each is made on an image that includes all earlier ones, and is
-/// committed only in the term in which it was made. On any other broker it returns NotLeader.
+/// committed only in the term in which it was made. Those of one <see cref="DecisionKind"/> that arrive during a commit
+/// share the next entry. On any other broker it returns NotLeader. Thread-safe.
 /// </summary>
 internal sealed class DecisionQueue(BrokerId self, IMetadataLog log)
 {
+    /// <summary>An entry takes no further decision once it is this large.</summary>
+    public const int BatchBytes = 256 << 10;
+
     // Only this broker proposes in its term, but entries of the previous term may still be applied in between.
     private const int Tries = 3;
 
     private readonly Turns _turn = new(1);
+    private readonly Lock _gate = new();
+
+    /// <summary>The requests that no batch has taken, in order of arrival.</summary>
+    private readonly LinkedList<Request> _waiting = [];
 
     public bool Leads => log.Leadership.Leader == self;
 
+    public Task<ControllerReply> DecideAsync(Func<ClusterImage, Decision> decide, CancellationToken cancellation) =>
+        DecideAsync(DecisionKind.Exclusive, decide, cancellation);
+
+    /// <param name="decide">May be called more than once, and on the thread of another caller.</param>
     public async Task<ControllerReply> DecideAsync(
-        Func<ClusterImage, Decision> decide, CancellationToken cancellation)
+        DecisionKind kind, Func<ClusterImage, Decision> decide, CancellationToken cancellation)
     {
-        await _turn.EnterAsync(cancellation);
+        var own = new LinkedListNode<Request>(new(kind, decide));
+        lock (_gate)
+            _waiting.AddLast(own);
         try
         {
-            for (int left = Tries; left > 0; left--)
-            {
-                MetadataLeadership leadership = log.Leadership;
-                if (leadership.Leader != self)
-                    return new ControllerReply(ControllerStatus.NotLeader);
+            await _turn.EnterAsync(cancellation);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = TryTake(own);
+            throw;
+        }
 
-                ClusterImage image = log.Image;
-                Decision decision = decide(image);
-                if (decision.Records.Count == 0)
-                    return decision.Reply with { Index = image.Index };
-
-                ProposeOutcome outcome = await log.ProposeAsync(leadership.Term, decision.Records, cancellation);
-                switch (outcome.Status)
-                {
-                    case ProposeStatus.Committed:
-                        return decision.Reply with { Index = outcome.Index };
-                    case ProposeStatus.NotLeader:
-                        return new ControllerReply(ControllerStatus.NotLeader);
-                    case ProposeStatus.Unknown:
-                        return new ControllerReply(ControllerStatus.Unknown);
-                }
-            }
-
-            return new ControllerReply(ControllerStatus.Unknown);
+        try
+        {
+            if (TryTake(own))
+                await CommitAsync([own.Value], cancellation);
+            own.Value.Failure?.Throw();
+            return own.Value.Reply;
         }
         finally
         {
             _turn.Leave();
+        }
+    }
+
+    private bool TryTake(LinkedListNode<Request> node)
+    {
+        lock (_gate)
+        {
+            if (node.List is null)
+                return false;
+            _waiting.Remove(node);
+            return true;
+        }
+    }
+
+    private bool TryExtend(List<Request> batch)
+    {
+        lock (_gate)
+        {
+            if (_waiting.First?.Value is not { } next || next.Kind == DecisionKind.Exclusive
+                || next.Kind != batch[0].Kind)
+            {
+                return false;
+            }
+
+            _waiting.RemoveFirst();
+            batch.Add(next);
+            return true;
+        }
+    }
+
+    /// <summary>Adds waiting requests to the batch, and sets all replies. An exception leaves them Unknown.</summary>
+    private async Task CommitAsync(List<Request> batch, CancellationToken cancellation)
+    {
+        for (int left = Tries; left > 0; left--)
+        {
+            MetadataLeadership leadership = log.Leadership;
+            if (leadership.Leader != self)
+            {
+                batch.ForEach(each => each.Reply = new(ControllerStatus.NotLeader));
+                return;
+            }
+
+            ClusterImage image = log.Image;
+            List<Decision> decisions = Decide(image, batch);
+            MetadataRecord[] records = [.. decisions.SelectMany(each => each.Records)];
+            ProposeOutcome outcome = records.Length == 0
+                ? ProposeOutcome.Committed(image.Index)
+                : await log.ProposeAsync(leadership.Term, records, cancellation);
+            if (outcome.Status == ProposeStatus.Conflict)
+                continue;
+
+            // A refusal waits for the commit too, because it may rest on an earlier decision of the batch.
+            foreach ((Request request, Decision decision) in batch.Zip(decisions))
+            {
+                request.Reply = outcome.Status switch
+                {
+                    ProposeStatus.Committed => decision.Reply with { Index = outcome.Index },
+                    ProposeStatus.Unknown when decision.Records.Count > 0 => new(ControllerStatus.Unknown),
+                    _ => new(ControllerStatus.NotLeader),
+                };
+            }
+
+            return;
+        }
+    }
+
+    private List<Decision> Decide(ClusterImage image, List<Request> batch)
+    {
+        List<Decision> decisions = [];
+        int bytes = 0;
+        do
+        {
+            Decision decision = batch[decisions.Count].Decide(ref image);
+            decisions.Add(decision);
+            bytes += decision.Records.Count == 0 ? 0 : RecordCodec.Encode(decision.Records).Length;
+        }
+        while (decisions.Count < batch.Count || (bytes < BatchBytes && TryExtend(batch)));
+        return decisions;
+    }
+
+    /// <summary>Only the holder of the turn changes it or reads its outcome.</summary>
+    private sealed class Request(DecisionKind kind, Func<ClusterImage, Decision> decide)
+    {
+        public DecisionKind Kind => kind;
+
+        public ControllerReply Reply { get; set; } = new(ControllerStatus.Unknown);
+
+        public ExceptionDispatchInfo? Failure { get; private set; }
+
+        /// <summary>Advances the image. A decision that throws or does not apply affects no other.</summary>
+        public Decision Decide(ref ClusterImage image)
+        {
+            Failure = null;
+            try
+            {
+                Decision decision = decide(image);
+                if (kind != DecisionKind.Exclusive && decision.Records.Count > 0)
+                    image = image.Apply(decision.Records, image.Index + 1);
+                return decision;
+            }
+            catch (MetadataRecordException)
+            {
+                return new([], new(ControllerStatus.Unknown));
+            }
+            catch (Exception failure)
+            {
+                Failure = ExceptionDispatchInfo.Capture(failure);
+                return new([], new(ControllerStatus.Unknown));
+            }
         }
     }
 }

@@ -16,6 +16,9 @@ internal sealed class MetadataGroupFake
     /// <summary>What the next proposal is answered with although it is (or is not) committed.</summary>
     public (ProposeStatus Status, bool Commits)? NextOutcome { get; set; }
 
+    /// <summary>Proposals return their outcome only when it has completed.</summary>
+    public Task Delay { get; set; } = Task.CompletedTask;
+
     public IMetadataLog Join(BrokerId broker)
     {
         var member = new Member(this, broker);
@@ -59,9 +62,13 @@ internal sealed class MetadataGroupFake
 
         public ClusterImage Image => group.Image;
 
-        public ValueTask<ProposeOutcome> ProposeAsync(
-            long term, IReadOnlyList<MetadataRecord> records, CancellationToken cancellation) =>
-            new(group.Propose(broker, term, records));
+        public async ValueTask<ProposeOutcome> ProposeAsync(
+            long term, IReadOnlyList<MetadataRecord> records, CancellationToken cancellation)
+        {
+            ProposeOutcome outcome = group.Propose(broker, term, records);
+            await group.Delay;
+            return outcome;
+        }
 
         public ValueTask BarrierAsync(CancellationToken cancellation) => ValueTask.CompletedTask;
 
