@@ -21,6 +21,9 @@ public sealed record ImageTotals
             (left, right) => left.SequenceEqual(right),
             list => list.Aggregate(0, (hash, broker) => unchecked((hash * 257) + broker.Value))));
 
+    /// <summary>The partitions of all topics.</summary>
+    public int Partitions { get; private init; }
+
     /// <summary>The partitions that are being reassigned.</summary>
     public int Reassignments { get; private init; }
 
@@ -29,6 +32,12 @@ public sealed record ImageTotals
 
     /// <summary>The topic names, compared as metric names are.</summary>
     internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
+
+    /// <summary>
+    /// True only if no topic was created, deleted or given more partitions in between. False after a snapshot too.
+    /// </summary>
+    public bool HasSameTopicsAs(ImageTotals earlier) =>
+        ReferenceEquals(Names, earlier.Names) && Partitions == earlier.Partitions;
 
     internal static ImageTotals Of(ClusterImage image) => image.Topics.Values
         .Aggregate(Zero, (totals, topic) => totals.Add(topic, 1))
@@ -71,15 +80,21 @@ public sealed record ImageTotals
     private ImageTotals Add(IEnumerable<PartitionImage> partitions, int sign)
     {
         var placements = Placements.ToBuilder();
-        (int reassignments, long bytes) = (Reassignments, Bytes);
+        (int reassignments, int added) = (Reassignments, 0);
         foreach (PartitionImage partition in partitions)
         {
             if ((placements[partition.Replicas] = placements.GetValueOrDefault(partition.Replicas) + sign) == 0)
                 placements.Remove(partition.Replicas);
             reassignments += partition.Reassignment is null ? 0 : sign;
-            bytes += sign * ImageSizes.Entry;
+            added += sign;
         }
 
-        return this with { Placements = placements.ToImmutable(), Reassignments = reassignments, Bytes = bytes };
+        return this with
+        {
+            Placements = placements.ToImmutable(),
+            Partitions = Partitions + added,
+            Reassignments = reassignments,
+            Bytes = Bytes + ((long)added * ImageSizes.Entry),
+        };
     }
 }

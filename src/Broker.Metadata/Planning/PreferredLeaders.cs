@@ -17,14 +17,14 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
     private SortedDictionary<BrokerId, (ProcessIncarnation Process, TimeSpan Since)> _up = [];
     private SortedDictionary<PartitionId, (Term Term, TimeSpan Since, int Attempts)> _led = [];
 
-    /// <summary>Something that is led here belongs elsewhere: to be looked at again though nothing happens.</summary>
-    public bool HasAny => _led.Count > 0;
+    /// <summary>The partitions that are led here but belong elsewhere, as of the last decision.</summary>
+    public IEnumerable<PartitionId> Misplaced => _led.Keys;
 
     /// <summary>
     /// At most so many, in turn for each broker that gets some. What is named here is not named again for another
     /// patience: if it was not taken, there is a reason.
     /// </summary>
-    /// <param name="led">Of every partition that is led here, as it would be reported now.</param>
+    /// <param name="led">The current reports of at least the partitions that may belong elsewhere.</param>
     public IReadOnlyList<Handover> Decide(
         ClusterImage image, IEnumerable<LeadershipReport> led, TimeSpan now, int most)
     {

@@ -22,22 +22,8 @@ public static class Waiting
     /// <exception cref="OperationCanceledException">The token was cancelled first; the task keeps running.</exception>
     public static async Task OrCancelledAsync(this Task task, CancellationToken token)
     {
-        if (token.CanBeCanceled && !task.IsCompleted)
-        {
-            TaskCompletionSource<Task> first = NewRace();
-            using (token.UnsafeRegister(static over => ((TaskCompletionSource<Task>)over!).TrySetResult(null!), first))
-            {
-                Enter(task, first, token);
-                await first.Task;
-            }
-
-            if (!task.IsCompleted)
-            {
-                IgnoreFailure(task);
-                token.ThrowIfCancellationRequested();
-            }
-        }
-
+        if (token.CanBeCanceled && !task.IsCompleted && !await CompletesAsync(task, token))
+            token.ThrowIfCancellationRequested();
         await task;
     }
 
@@ -57,7 +43,14 @@ public static class Waiting
         using var either = CancellationTokenSource.CreateLinkedTokenSource(expiry.Token, token);
         try
         {
-            await task.OrCancelledAsync(either.Token);
+            // Timeouts are frequent, and an exception for each would cost more than the wait.
+            if (!task.IsCompleted && !await CompletesAsync(task, either.Token))
+            {
+                token.ThrowIfCancellationRequested();
+                return false;
+            }
+
+            await task;
             return true;
         }
         catch (OperationCanceledException) when (expiry.IsCancellationRequested && !token.IsCancellationRequested)
@@ -96,6 +89,22 @@ public static class Waiting
         }
 
         failure?.Throw();
+    }
+
+    /// <summary>Returns false if the token is cancelled first.</summary>
+    private static async Task<bool> CompletesAsync(Task task, CancellationToken token)
+    {
+        TaskCompletionSource<Task> first = NewRace();
+        using (token.UnsafeRegister(static over => ((TaskCompletionSource<Task>)over!).TrySetResult(null!), first))
+        {
+            Enter(task, first, token);
+            await first.Task;
+        }
+
+        if (task.IsCompleted)
+            return true;
+        IgnoreFailure(task);
+        return false;
     }
 
     private static TaskCompletionSource<Task> NewRace() => new(TaskCreationOptions.RunContinuationsAsynchronously);

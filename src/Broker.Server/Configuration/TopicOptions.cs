@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
@@ -6,6 +7,9 @@ namespace Broker.Server.Configuration;
 /// <summary>The broker's defaults and limits for topics.</summary>
 public sealed record TopicOptions
 {
+    // A field would be copied by a with expression, and compared by Equals.
+    private static readonly ConditionalWeakTable<TopicOptions, TopicConfigDefaults> ConfigsByInstance = [];
+
     public required int Partitions { get; init; }
 
     /// <summary>
@@ -54,8 +58,8 @@ public sealed record TopicOptions
         MinInSyncReplicas = MinInSyncReplicas,
     };
 
-    /// <summary>These defaults as topic configs. Each call builds a new instance.</summary>
-    public TopicConfigDefaults Configs => new(this);
+    /// <summary>These defaults as topic configs.</summary>
+    public TopicConfigDefaults Configs => ConfigsByInstance.GetValue(this, static options => new(options));
 
     /// <summary>The replication factor of a topic that is created without one.</summary>
     internal int ReplicationFactorIn(ClusterImage image, int voters) =>

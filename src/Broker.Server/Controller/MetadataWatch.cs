@@ -14,6 +14,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     private readonly TopicChanges _topics = new();
     private volatile ClusterImage _image = ClusterImage.Empty;
     private long _topology;
+    private long _preferences;
 
     /// <summary>
     /// Raised after every change, in order, on the log's thread. Handlers must be quick and not throw.
@@ -35,6 +36,11 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     /// image is published.
     /// </summary>
     public long Topology => Volatile.Read(ref _topology);
+
+    /// <summary>
+    /// Like <see cref="Topology"/>, for the changes that may give an existing partition another preferred leader.
+    /// </summary>
+    public long Preferences => Volatile.Read(ref _preferences);
 
     public MetadataLeadership Leadership => log.Leadership;
 
@@ -117,6 +123,10 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     void IMetadataSubscriber.LeadershipChanged(MetadataLeadership leadership) => Tell();
 
+    private static bool KeepsPreferences(MetadataRecord record) => record
+        is TopicCreated or SingleReplicaCreated or PartitionsAdded or TopicDeleted or LeadershipReported
+        or GroupConfigsChanged or QueueDeletionChanged or ProducerIdsAllocated or AccessChanged;
+
     private void Publish(ClusterImage image, IReadOnlyList<MetadataRecord>? records)
     {
         lock (_gate)
@@ -124,6 +134,8 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
             _image = image;
             if (_topics.Add(records))
                 Interlocked.Increment(ref _topology);
+            if (records?.All(KeepsPreferences) != true)
+                Interlocked.Increment(ref _preferences);
         }
 
         Tell();

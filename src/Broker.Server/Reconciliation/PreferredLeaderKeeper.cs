@@ -28,12 +28,14 @@ internal sealed class PreferredLeaderKeeper(
 
     private readonly PreferredLeaders _preferred = new(self, options.Own.Leadership.RebalanceDelay);
     private readonly long _epoch = time.GetTimestamp();
-    private ClusterImage _seen = ClusterImage.Empty;
+    private readonly ChangedPartitions _elected = new();
+    private long _preferences = -1;
 
     private int Rate => options.At(watch.Image).Leadership.RebalanceRate;
 
     public async Task RunAsync(Func<TimeSpan> diskLatency, CancellationToken cancellation)
     {
+        watch.LeaderTold += OnLeaderReported;
         while (true)
         {
             await watch.UntilAsync(
@@ -73,20 +75,36 @@ internal sealed class PreferredLeaderKeeper(
         }
     }
 
-    // Decisions depend only on the image and the time. Skip the scan of thousands of replicas while the image is
-    // unchanged and no transfer is pending.
-    private IReadOnlyList<Handover> Due()
+    // Enabling the transfers or ending maintenance changes the preferences, so a scan then finds what this skips.
+    private void OnLeaderReported(PartitionId partition, BrokerId leader)
     {
         ClusterImage image = watch.Image;
-        if (ReferenceEquals(image, _seen) && !_preferred.HasAny)
-            return [];
+        if (leader == self && options.At(image).Leadership.IsRebalanced && !image.IsInMaintenance(self))
+            _elected.Add(partition);
+    }
 
-        _seen = image;
-        IEnumerable<LeadershipReport> led = host.Replicas
-            .Where(replica => replica.Status.IsLeaderReady)
-            .Select(replica => reportOf(replica.Id))
-            .OfType<LeadershipReport>();
-        return _preferred.Decide(image, led, time.GetElapsedTime(_epoch), Rate);
+    // While the preferences are unchanged, only new leaderships and the misplaced ones need a look.
+    private IReadOnlyList<Handover> Due()
+    {
+        SortedSet<PartitionId> candidates = _elected.Take();
+        long preferences = watch.Preferences;
+        if (preferences != _preferences)
+            candidates.UnionWith(host.Replicas.Where(each => each.Status.IsLeader).Select(each => each.Id));
+        _preferences = preferences;
+        candidates.UnionWith(_preferred.Misplaced);
+
+        List<LeadershipReport> led = [];
+        foreach (PartitionId id in candidates)
+        {
+            if (host.Find(id)?.Status is not { IsLeader: true } status)
+                continue;
+            if (status.IsLeaderReady && reportOf(id) is { } report)
+                led.Add(report);
+            else
+                _elected.Add(id);
+        }
+
+        return _preferred.Decide(watch.Image, led, time.GetElapsedTime(_epoch), Rate);
     }
 
     private async Task GiveAsync(Handover handover, CancellationToken cancellation)

@@ -107,9 +107,9 @@ public sealed class PreferredLeadersTests
     public void Without_anything_that_belongs_elsewhere_there_is_nothing_to_look_at()
     {
         Decide(Led(1));
-        Assert.False(_broker3.HasAny);
+        Assert.Empty(_broker3.Misplaced);
         Decide(Led(0));
-        Assert.True(_broker3.HasAny);
+        Assert.NotEmpty(_broker3.Misplaced);
     }
 
     private static LeadershipReport Led(int partition, int term = 5) => Cluster.Report(1, partition, term, 3, 1, 2, 3);

@@ -82,7 +82,7 @@ internal sealed class BalancerRound
     public async Task<MoveQueue> PreviewAsync(
         IMetadataLog log, BalancerOptions options, TimeSpan now, CancellationToken token)
     {
-        if (_preview is not null && now - _preview.MadeAt < TimeSpan.FromSeconds(PartitionsOf(log.Image) / 5000))
+        if (_preview is not null && now - _preview.MadeAt < TimeSpan.FromSeconds(log.Image.Totals.Partitions / 5000))
             return _preview;
 
         await Survey.TakeAsync(log.Image, now, token);
@@ -113,11 +113,9 @@ internal sealed class BalancerRound
         double SecondsLeft() => Math.Ceiling((options.Delay - (now - (_unevenSince ?? now))).TotalSeconds);
     }
 
-    private static int PartitionsOf(ClusterImage image) => image.Topics.Values.Sum(topic => topic.Partitions.Count);
-
     // Surveys and plans cost time for each partition, so a large cluster has them less often.
     private static TimeSpan IntervalOf(ClusterImage image, BalancerOptions options) => TimeSpan.FromSeconds(Math.Max(
-        PartitionsOf(image) / 500.0, Math.Clamp(options.Delay.TotalSeconds, 1, SurveyInterval.TotalSeconds)));
+        image.Totals.Partitions / 500.0, Math.Clamp(options.Delay.TotalSeconds, 1, SurveyInterval.TotalSeconds)));
 
     private MoveQueue Plan(ClusterImage image, BalancerOptions options, TimeSpan now)
     {

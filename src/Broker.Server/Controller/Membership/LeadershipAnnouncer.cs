@@ -29,10 +29,10 @@ internal sealed partial class LeadershipAnnouncer(
 
     private readonly Subject _ended = new(EndedCall, former.Replace);
     private readonly Subject _begun = new(BegunCall, unreported.Replace);
-    private bool _hasChanges = true;
+    private readonly ChangedPartitions _changed = new();
 
-    /// <summary>The image or a replica's status has changed. Any thread.</summary>
-    public void Changed() => Volatile.Write(ref _hasChanges, true);
+    /// <summary>The partition's leader in the image, or the status of its replica, has changed. Any thread.</summary>
+    public void Changed(PartitionId partition) => _changed.Add(partition);
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -41,12 +41,14 @@ internal sealed partial class LeadershipAnnouncer(
         for (long round = 0; ; round++)
         {
             await Task.Delay(Interval, time, cancellation);
-            (Leadership[] ended, Leadership[] begun) =
-                Interlocked.Exchange(ref _hasChanges, false) ? Find() : (_ended.Previous, _begun.Previous);
+            (Leadership[] ended, Leadership[] begun) = Find(isFirst: round == 0);
             await Waiting.AllAsync(
                 [UpdateAsync(_ended, ended, round, cancellation), UpdateAsync(_begun, begun, round, cancellation)]);
         }
     }
+
+    private static IEnumerable<PartitionId> PartitionsOf(TopicImage topic) =>
+        Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index));
 
     private void Serve(Subject subject) => mesh.Serve(subject.Call, (caller, leaderships) =>
     {
@@ -54,24 +56,32 @@ internal sealed partial class LeadershipAnnouncer(
         return default;
     });
 
-    private (Leadership[] Ended, Leadership[] Begun) Find()
+    private (Leadership[] Ended, Leadership[] Begun) Find(bool isFirst)
     {
         List<Leadership> ended = [], begun = [];
         BrokerId self = mesh.Self.Broker;
-        foreach (TopicImage topic in watch.Image.Topics.Values)
+        SortedSet<PartitionId> changed = _changed.Take();
+        ClusterImage image = watch.Image;
+        if (isFirst)
+            changed.UnionWith(image.Topics.Values.SelectMany(PartitionsOf));
+        foreach (PartitionId id in changed)
         {
-            for (int index = 0; index < topic.Partitions.Count; index++)
+            if (image.FindPartition(id) is not { } partition
+                || (partition.Leader != self && !partition.Replicas.Contains(self)))
             {
-                PartitionImage partition = topic.Partitions[index];
-                if (partition.Leader != self && !partition.Replicas.Contains(self))
-                    continue;
-
-                LeaderView? own = ownReplica(new PartitionId(topic.Id, index));
-                if (partition.Leader == self && (own?.Leader ?? BrokerId.None) == BrokerId.None)
-                    ended.Add(new Leadership(topic.Id.Value, index, partition.Term.Value));
-                else if (own is { } current && current.Leader == self && current.Epoch > partition.Term)
-                    begun.Add(new Leadership(topic.Id.Value, index, current.Epoch.Value));
+                continue;
             }
+
+            LeaderView? own = ownReplica(id);
+            if (partition.Leader == self && (own?.Leader ?? BrokerId.None) == BrokerId.None)
+                ended.Add(new Leadership(id.Topic.Value, id.Index, partition.Term.Value));
+            else if (own is { } current && current.Leader == self && current.Epoch > partition.Term)
+                begun.Add(new Leadership(id.Topic.Value, id.Index, current.Epoch.Value));
+            else
+                continue;
+
+            // The next round checks whether it still holds.
+            _changed.Add(id);
         }
 
         return ([.. ended], [.. begun]);

@@ -11,8 +11,11 @@ namespace Broker.Server.Controller.Membership;
 /// </summary>
 internal sealed class LeadershipReporter
 {
-    /// <summary>Heartbeats between two comparisons of all led partitions with the image.</summary>
+    /// <summary>Idle heartbeats between two comparisons of all led partitions with the image.</summary>
     public const int BeatsPerSweep = 10;
+
+    // Heartbeats with changes are up to ten times as frequent, and must not make the sweeps so.
+    private const int WeightOfIdleBeat = 10;
 
     // A burst, as when a broker returns with thousands of partitions, is spread over several heartbeats.
     private const int MostPerBeat = 2_000;
@@ -62,8 +65,10 @@ internal sealed class LeadershipReporter
 
     public ImmutableArray<LeadershipReport> Take(ClusterImage image)
     {
-        if (++_beats % BeatsPerSweep == 0)
+        _beats += HasUnsaid ? 1 : WeightOfIdleBeat;
+        if (_beats >= BeatsPerSweep * WeightOfIdleBeat)
         {
+            _beats = 0;
             foreach (PartitionId id in Led().Where(id => Unreported(id, image) is not null))
                 Changed(id);
         }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Broker.Metadata;
 using Broker.Model;
@@ -9,10 +8,10 @@ namespace Broker.Server.Groups.Consumer;
 /// <param name="shapes">By name, in ordinal order.</param>
 /// <param name="racksOf">Returns the known racks of a partition's replicas.</param>
 internal sealed class KnownTopics(
-    ImmutableSortedDictionary<string, TopicShape> shapes, Func<PartitionId, IReadOnlyList<string>> racksOf)
+    IReadOnlyDictionary<string, TopicShape> shapes, Func<PartitionId, IReadOnlyList<string>> racksOf)
 {
     /// <summary>The same instance until a topic is created, deleted or given more partitions.</summary>
-    public ImmutableSortedDictionary<string, TopicShape> Shapes { get; } = shapes;
+    public IReadOnlyDictionary<string, TopicShape> Shapes { get; } = shapes;
 
     public IReadOnlyList<string> RacksOf(PartitionId partition) => racksOf(partition);
 

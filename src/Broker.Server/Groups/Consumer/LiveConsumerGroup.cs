@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Groups.Consumer;
@@ -23,7 +22,7 @@ internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Acti
     public ConsumerGroup? Moved { get; set; }
 
     /// <summary>The topic metadata of the last successful round. Null before this coordinator's first.</summary>
-    public ImmutableSortedDictionary<string, TopicShape>? Seen { get; set; }
+    public IReadOnlyDictionary<string, TopicShape>? Seen { get; set; }
 
     /// <summary>When the timer fires, or null if it is not set.</summary>
     public TimeSpan? ArmedFor { get; set; }

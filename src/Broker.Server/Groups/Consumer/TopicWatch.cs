@@ -1,17 +1,15 @@
-using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller;
 
 namespace Broker.Server.Groups.Consumer;
 
-/// <summary>
-/// The topic metadata that all groups of a broker share, rebuilt on first use after a metadata change. Thread-safe.
-/// </summary>
+/// <summary>The topic metadata that all groups of a broker share. Thread-safe.</summary>
 internal sealed class TopicWatch(IClusterView cluster)
 {
     private readonly Lock _gate = new();
     private ClusterImage? _seen;
+    private ImageTotals? _totals;
     private KnownTopics _topics = new(ConsumerGroup.NoTopics, _ => []);
 
     public KnownTopics Current
@@ -24,19 +22,14 @@ internal sealed class TopicWatch(IClusterView cluster)
                 if (ReferenceEquals(image, _seen))
                     return _topics;
 
-                _seen = image;
-                return _topics = new KnownTopics(ShapesOf(image), partition => RacksOf(image, partition));
+                ImageTotals totals = image.Totals;
+                IReadOnlyDictionary<string, TopicShape> shapes = _totals is not null && totals.HasSameTopicsAs(_totals)
+                    ? _topics.Shapes
+                    : new TopicShapes(image.Topics);
+                (_seen, _totals) = (image, totals);
+                return _topics = new KnownTopics(shapes, partition => RacksOf(image, partition));
             }
         }
-    }
-
-    private ImmutableSortedDictionary<string, TopicShape> ShapesOf(ClusterImage image)
-    {
-        IEnumerable<KeyValuePair<string, TopicShape>> shapes = image.Topics.Select(topic =>
-            KeyValuePair.Create(topic.Key, new TopicShape(topic.Value.Id, topic.Value.Partitions.Count)));
-        return _topics.Shapes.Count == image.Topics.Count && _topics.Shapes.SequenceEqual(shapes)
-            ? _topics.Shapes
-            : ConsumerGroup.NoTopics.AddRange(shapes);
     }
 
     private static IReadOnlyList<string> RacksOf(ClusterImage image, PartitionId partition) =>

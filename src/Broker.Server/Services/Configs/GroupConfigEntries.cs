@@ -6,6 +6,9 @@ namespace Broker.Server.Services.Configs;
 /// <summary>A group's effective configs: those set on it, then the broker's "group." settings.</summary>
 internal static class GroupConfigEntries
 {
+    private static readonly Dictionary<string, SettingDefinition?> SettingsByConfig = GroupConfigTable.All.ToDictionary(
+        config => config.Name, config => Settings.All.FirstOrDefault(setting => setting.Key == $"group.{config.Name}"));
+
     public static IEnumerable<ConfigEntry> Of(string group, BrokerOptions own, ClusterImage image)
     {
         var ofQueue = QueueConfigs.GroupDefaults(group, image);
@@ -26,7 +29,7 @@ internal static class GroupConfigEntries
 
     private static IEnumerable<ConfigSynonym> Fallbacks(
         TopicConfigDefinition config, BrokerOptions own, ClusterImage image) =>
-        Settings.All.FirstOrDefault(setting => setting.Key == $"group.{config.Name}") is { } setting
+        SettingsByConfig[config.Name] is { } setting
             ? ConfigSynonym.Of(setting, own, image)
             : [new ConfigSynonym(config.Name, config.Default, ConfigSynonym.Default)];
 }
