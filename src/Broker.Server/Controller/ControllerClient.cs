@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Controller.Messages;
 
 namespace Broker.Server.Controller;
@@ -14,6 +15,8 @@ internal sealed class ControllerClient(
     TimeProvider time)
     : IController
 {
+    public ImageLease? Lease { get; init; }
+
     public async Task<ImmutableArray<TopicAnswer>> CreateTopicsAsync(
         ImmutableArray<TopicWish> wishes, bool validateOnly, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -125,7 +128,7 @@ internal sealed class ControllerClient(
         bool isAtomic = watch.Image.Level >= FeatureLevel.AtomicQueues;
         foreach (ControllerRequest step in isAtomic ? [new AtomicChange(steps)] : steps)
         {
-            ControllerReply? reply = await route.AskAsync(step, timeout - time.GetElapsedTime(began), cancellation);
+            ControllerReply? reply = await SendAsync(step, timeout - time.GetElapsedTime(began), cancellation);
             if (reply is not { Status: ControllerStatus.Done })
                 return (FaultOf(reply), reply?.Refusal);
             if (watch.Image.Index < reply.Index)
@@ -137,6 +140,11 @@ internal sealed class ControllerClient(
 
         return (ControllerFault.None, null);
     }
+
+    /// <summary>Waits until this broker's image meets a condition. Returns false after the timeout.</summary>
+    public Task<bool> UntilAsync(
+        Func<ClusterImage, bool> condition, TimeSpan timeout, CancellationToken cancellation) =>
+        watch.UntilAsync(condition, timeout, cancellation);
 
     public ValueTask<ProducerId?> NextProducerIdAsync(CancellationToken cancellation) =>
         producerIds.NextAsync(cancellation);
@@ -162,8 +170,32 @@ internal sealed class ControllerClient(
     }
 
     private Task<ControllerReply?> AskAsync(
-        ControllerRequest request, TimeSpan timeout, CancellationToken cancellation) => route.AskAsync(
+        ControllerRequest request, TimeSpan timeout, CancellationToken cancellation) => SendAsync(
             request, timeout < timings.Patience ? timeout : timings.Patience, cancellation);
+
+    private async Task<ControllerReply?> SendAsync(
+        ControllerRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        long began = time.GetTimestamp();
+        ControllerReply? reply = await route.AskAsync(request, timeout, cancellation);
+        TimeSpan left = timeout - time.GetElapsedTime(began);
+        if (Lease is not null && reply is { Status: ControllerStatus.Done } && MayEndQueue(request)
+            && left > TimeSpan.Zero)
+        {
+            await Lease.AwaitPeersAsync(reply.Index, cancellation).WithinAsync(left, time, cancellation);
+        }
+
+        return reply;
+    }
+
+    private static bool MayEndQueue(ControllerRequest request) => request switch
+    {
+        DeleteTopics or CommitQueueDeletion => true,
+        AlterTopicConfigs { ValidateOnly: false } alter =>
+            alter.Wishes.SelectMany(each => each.Changes).Any(change => change.Name == QueueConfigs.IsQueue),
+        AtomicChange change => change.Steps.Any(MayEndQueue),
+        _ => false,
+    };
 
     private static ControllerFault FaultOf(ControllerReply? reply) => reply?.Status switch
     {

@@ -70,7 +70,9 @@ internal sealed class NodeControl
         Route = new ControllerRoute(identity.Broker, Watch, _service, peers.Mesh, timings, time, logger);
         var producerIds = new ProducerIdBlock(
             Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
-        Client = new ControllerClient(Route, Watch, producerIds, timings, time);
+        var lease = new ImageLease(identity.Broker, Watch, peers.Mesh, time);
+        peers.Mesh.Serve(ImageLease.Call, (_, index, token) => lease.RespondAsync(index, token));
+        Client = new ControllerClient(Route, Watch, producerIds, timings, time) { Lease = lease };
         Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);
         Watch.Changed += Settling.Changed;
         peers.Gone.Lost += Settling.Lost;
@@ -85,7 +87,7 @@ internal sealed class NodeControl
         Links.Register(parts.Health, parts.Metrics.Meter);
         Announcer = new LeadershipAnnouncer(
             peers.Mesh, Watch, View.FormerLeaders, View.UnreportedLeaders, id => hosted()?.Find(id)?.Leader, time);
-        Watch.Changed += Announcer.Changed;
+        Watch.LeaderTold += (partition, _) => Announcer.Changed(partition);
         Reporter = new LeadershipReporter(id => ReportOf(hosted()?.Find(id))) { Led = () => hosted()?.Led() ?? [] };
         Watch.LeaderTold += (partition, leader) => Reporter.Told(partition, leader == identity.Broker);
         Lifecycle = new BrokerLifecycle(
@@ -95,6 +97,7 @@ internal sealed class NodeControl
                 parts.Storage.Resources.Reserve.IsShort ? 100 : (int)(100 * parts.Storage.Usage.Fullest.Used),
             IsImpaired = () => Reach.AsksForFence,
             Acknowledged = Reach.MetadataLeaderResponded,
+            Lease = lease,
         };
         Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
         Unreplicated.Register(parts.Health);
@@ -141,7 +144,7 @@ internal sealed class NodeControl
     public void StatusChanged(PartitionId partition)
     {
         Reporter.Changed(partition);
-        Announcer.Changed();
+        Announcer.Changed(partition);
         Settling.Changed();
     }
 

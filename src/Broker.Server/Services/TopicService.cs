@@ -27,9 +27,7 @@ internal sealed class TopicService(
         HashSet<string> twice = DuplicateNames.In(topics.Select(topic => topic.Name));
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
-            topic => Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, twice)
-                ?? ShareConfigCheck.OfTopic(call, topic.Name, topic.Configs.IsDefault ? [] : topic.Configs, authorizer)
-                ?? RefuseIfCutOff(),
+            topic => CheckCreation(call, topic, twice.Contains(topic.Name)) ?? RefuseIfCutOff(),
             valid => controller.CreateTopicsAsync(
                 [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
                 validateOnly,
@@ -39,6 +37,11 @@ internal sealed class TopicService(
             audit.Changed(call, "CreateTopic", Resource.Topic(topics[i].Name), results[i].Code);
         return results;
     }
+
+    /// <summary>The checks of a creation that need no metadata leader. Null if they pass.</summary>
+    public (ErrorCode Code, string? Message)? CheckCreation(in CallContext call, TopicWish topic, bool isNamedTwice) =>
+        Denial(call, AclOperation.Create, topic.Name) ?? Rejection(topic, isNamedTwice)
+        ?? ShareConfigCheck.OfTopic(call, topic.Name, topic.Configs.IsDefault ? [] : topic.Configs, authorizer);
 
     public async Task<ChangeResult[]> CreatePartitionsAsync(
         CallContext call, IReadOnlyList<PartitionsWish> topics, bool validateOnly)
@@ -110,10 +113,10 @@ internal sealed class TopicService(
             ? null
             : authorizer.Denial(call, operation, Resource.Topic(topic));
 
-    private (ErrorCode Code, string? Message)? Rejection(TopicWish topic, HashSet<string> twice)
+    private (ErrorCode Code, string? Message)? Rejection(TopicWish topic, bool isNamedTwice)
     {
         int longest = Options.Topics.MaxNameLength;
-        if (twice.Contains(topic.Name))
+        if (isNamedTwice)
             return (ErrorCode.InvalidRequest, $"Topic '{topic.Name}' is named twice in the request.");
 
         if (topic.Name == ClusterService.MetadataTopic)

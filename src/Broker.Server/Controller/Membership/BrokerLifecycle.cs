@@ -29,6 +29,8 @@ internal sealed class BrokerLifecycle(
     /// <summary>Called whenever the metadata leader accepts a registration or a heartbeat.</summary>
     public Action Acknowledged { get; init; } = () => { };
 
+    public ImageLease? Lease { get; init; }
+
     /// <summary>Completes when this process's first registration is accepted.</summary>
     public Task Registered => _registered.Task;
 
@@ -89,9 +91,14 @@ internal sealed class BrokerLifecycle(
             DiskPercent = DiskPercent(),
             IsImpaired = IsImpaired(),
         };
+        long sentAt = time.GetTimestamp();
         ControllerReply? reply = await route.AskAsync(beat, timings.Heartbeat, cancellation);
         if (reply?.Status == ControllerStatus.Done)
+        {
             Acknowledged();
+            Lease?.Renew(sentAt, reply.Index);
+        }
+
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
 

@@ -58,8 +58,7 @@ internal sealed class ConfigAlteration(
                 answers[i] = loggers.Alter(resource, validateOnly || defersLevels);
             else if (resource.Type == ConfigResource.Group)
                 answers[i] = isCurrent ? await AlterGroupAsync(call, resource, validateOnly, cancellation) : NoLeader;
-            else if (ShareConfigCheck.OfTopic(
-                call, resource.Name, resource.Changes.ToDictionary(c => c.Name, c => c.Value), authorizer) is { } queue)
+            else if (CheckTopic(call, resource) is { } queue)
                 answers[i] = queue;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
             {
@@ -85,6 +84,36 @@ internal sealed class ConfigAlteration(
         }
 
         return answers;
+    }
+
+    /// <summary>
+    /// Authorizes and validates a change to a topic or a group on this broker's image, without the metadata leader.
+    /// The metadata budget is not checked. Null if the change is valid.
+    /// </summary>
+    public (ErrorCode, string?)? Validate(in CallContext call, ConfigResource resource)
+    {
+        Resource guarded = ConfigResource.ProtectedBy(resource.Type, resource.Name);
+        if ((authorizer.Denial(call, AclOperation.AlterConfigs, guarded) ?? Objection(resource, [])) is { } objection)
+            return objection;
+
+        ClusterImage image = cluster.Image;
+        Plan plan;
+        if (resource.Type == ConfigResource.Group)
+        {
+            if (CheckGroup(call, resource, image) is { } invalid)
+                return invalid;
+            plan = GroupConfigPlanner.Change(image, SpecOf(call, resource, image));
+        }
+        else
+        {
+            if (CheckTopic(call, resource) is { } denial)
+                return denial;
+            if (WishOf(resource, isCurrent: true, out (ErrorCode, string?) error) is not { } spec)
+                return error;
+            plan = TopicConfigPlanner.Change(image, spec, options.At(image).TopicDefaultsIn(image, []));
+        }
+
+        return plan.Refusal is null ? null : RefusalCode.Of(ControllerFault.Refused, plan.Refusal);
     }
 
     // Values are left out, so that a secret can never reach the log.
@@ -142,21 +171,28 @@ internal sealed class ConfigAlteration(
             : null;
     }
 
+    private (ErrorCode, string?)? CheckTopic(in CallContext call, ConfigResource topic) =>
+        ShareConfigCheck.OfTopic(call, topic.Name, topic.Changes.ToDictionary(c => c.Name, c => c.Value), authorizer);
+
+    // The level is checked here too, because a metadata leader of an older version cannot decode the request.
+    private (ErrorCode, string?)? CheckGroup(in CallContext call, ConfigResource group, ClusterImage image) =>
+        GroupConfigPlanner.Require(image, group.Changes) is { } tooOld
+            ? RefusalCode.Of(ControllerFault.Refused, tooOld)
+            : ShareConfigCheck.Of(call, group, options.Own.Groups.Share, image, authorizer);
+
+    private GroupConfigSpec SpecOf(in CallContext call, ConfigResource group, ClusterImage image) => new(
+        group.Name, group.ReplacesAll, DeadLetterOwner.Record(call, group.Changes),
+        GroupConfigEntries.Defaults(options.Own, image));
+
     private async Task<(ErrorCode, string?)> AlterGroupAsync(
         CallContext call, ConfigResource resource, bool validateOnly, CancellationToken cancellation)
     {
-        // Checked here too, because a metadata leader of an older version cannot decode the request.
         ClusterImage image = cluster.Image;
-        if (GroupConfigPlanner.Require(image, resource.Changes) is { } tooOld)
-            return RefusalCode.Of(ControllerFault.Refused, tooOld);
-        if (ShareConfigCheck.Of(call, resource, options.Own.Groups.Share, image, authorizer) is { } invalid)
+        if (CheckGroup(call, resource, image) is { } invalid)
             return invalid;
 
-        Dictionary<string, string> defaults = GroupConfigEntries.Defaults(options.Own, image);
-        var spec = new GroupConfigSpec(
-            resource.Name, resource.ReplacesAll, DeadLetterOwner.Record(call, resource.Changes), defaults);
         (ControllerFault fault, Refusal? refusal) = await controller.AlterGroupConfigsAsync(
-            spec, validateOnly, Limit, cancellation);
+            SpecOf(call, resource, image), validateOnly, Limit, cancellation);
         return RefusalCode.Of(fault, refusal);
     }
 

@@ -15,6 +15,8 @@ namespace Broker.Server.Services.Admin.Queues;
 internal sealed class QueueChanges(
     IClusterView cluster, ControllerClient controller, LiveOptions options, RandomIds ids, AuditLog audit)
 {
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(1);
+
     public static ImmutableArray<ConfigChange> Set(Dictionary<string, string?> configs) =>
     [
         .. configs.OrderBy(each => each.Key, StringComparer.Ordinal)
@@ -37,6 +39,27 @@ internal sealed class QueueChanges(
     {
         if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
             AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+    }
+
+    /// <summary>
+    /// Makes sure that this broker's image has every completed deletion, if a metadata leader can be reached. It calls
+    /// no other broker while the <see cref="ImageLease"/> holds, and never fails.
+    /// </summary>
+    public async Task RefreshAsync(CallContext call)
+    {
+        if (controller.Lease is not { IsHeld: true } && !cluster.MayMissChanges)
+            await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
+    }
+
+    /// <summary>Waits until a deletion of the queue, if any, has deleted its topic or is rolled back.</summary>
+    public async Task AwaitDeletionAsync(CallContext call, string queue)
+    {
+        if (!await controller.UntilAsync(IsDecided, call.Timeout, call.Cancellation))
+            throw new AdminException(ErrorCode.RequestTimedOut, "the queue is being deleted; try again");
+
+        bool IsDecided(ClusterImage image) =>
+            image.QueueDeletions.GetValueOrDefault(queue) is not { } deletion
+            || image.FindTopic(deletion.Topic) is null;
     }
 
     /// <summary>Returns once this broker's image has the outcome.</summary>

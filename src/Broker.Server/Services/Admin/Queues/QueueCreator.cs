@@ -14,7 +14,8 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>
 /// Creates a queue, or gives another share group a queue's safe defaults. Everything is validated first, and then the
-/// topics and configs are committed as one metadata change. Thread-safe.
+/// topics and configs are committed as one metadata change. A repeated creation that has nothing to restore uses only
+/// this broker's image. Thread-safe.
 /// </summary>
 internal sealed class QueueCreator(
     IClusterView cluster,
@@ -44,6 +45,10 @@ internal sealed class QueueCreator(
     /// <summary>Hash order differs between processes, and would change the trace of a simulation.</summary>
     public static Dictionary<string, string?> InOrder(IReadOnlyDictionary<string, string> defaults) => defaults
         .OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary(each => each.Key, string? (each) => each.Value);
+
+    /// <summary>Whether a reader has created the dead-letter topic, which then has the cluster's retention.</summary>
+    private static bool IsAutoCreated(TopicImage deadLetters, string group) =>
+        deadLetters.Configs.IsEmpty && deadLetters.Name == QueueConfigs.DeadLetterTopicOf(group);
 
     private static async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
     {
@@ -78,9 +83,28 @@ internal sealed class QueueCreator(
         }
 
         int replicas = request.ReplicationFactor ?? -1;
-        var spec = new TopicWish(name, default, request.Partitions ?? -1, replicas, [], [.. ofTopic]);
+
+        // A length limit applies to each partition, so it is exact only with one.
+        string? length = ofTopic.GetValueOrDefault(QueueConfigs.MaxBacklogRecords);
+        bool hasLength = long.TryParse(length, CultureInfo.InvariantCulture, out long jobs) && jobs >= 0;
+        var spec = new TopicWish(name, default, request.Partitions ?? (hasLength ? 1 : -1), replicas, [], [.. ofTopic]);
+        AdminException.ThrowIfFailed(topics.CheckCreation(call, spec, isNamedTwice: false));
+        bool needsDeadLetters = deadLetters is not null || !request.IsTemporary;
+        if (IsComplete(name, needsDeadLetters))
+            await changes.RefreshAsync(call);
+        if (IsComplete(name, needsDeadLetters))
+        {
+            Validate(call, ConfigResource.Group, name, ofGroup);
+            Validate(call, ConfigResource.Topic, name, ofTopic);
+            if (!request.IsTemporary)
+                AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
+            return new(Created: false);
+        }
+
+        await changes.AwaitDeletionAsync(call, name);
         await ValidateAsync(call, spec);
-        await ValidateAsync(call, ConfigResource.Group, name, ofGroup);
+        await changes.CatchUpAsync(call);
+        Validate(call, ConfigResource.Group, name, ofGroup);
         ClusterImage image = cluster.Image;
         TopicImage? topic = image.FindTopic(name);
         bool exists = topic is { Settings.IsQueue: true };
@@ -93,7 +117,7 @@ internal sealed class QueueCreator(
         }
 
         if (topic is not null)
-            await ValidateAsync(call, ConfigResource.Topic, name, ofTopic);
+            Validate(call, ConfigResource.Topic, name, ofTopic);
         if (exists)
             ofGroup.Clear();
         if (!exists && image.Level >= FeatureLevel.QueueSemantics)
@@ -137,6 +161,19 @@ internal sealed class QueueCreator(
         return new(Created: !exists);
     }
 
+    /// <summary>Whether this broker's image has the queue and its dead-letter topic, and no deletion of them.</summary>
+    private bool IsComplete(string name, bool needsDeadLetters)
+    {
+        ClusterImage image = cluster.Image;
+        return image.FindTopic(name) is { Settings.IsQueue: true } && !image.QueueDeletions.ContainsKey(name)
+            && image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) switch
+            {
+                null => false,
+                "" => !needsDeadLetters,
+                var letters => image.FindTopic(letters) is { } topic && !IsAutoCreated(topic, name),
+            };
+    }
+
     /// <summary>Raises only Kafka's default limit, and none that the request or an operator has chosen.</summary>
     private TopicWish WithSizeLimit(TopicWish queue) =>
         options.At(cluster.Image).Topics.MaxMessageBytes != TopicSettings.Default.MaxMessageBytes
@@ -155,7 +192,7 @@ internal sealed class QueueCreator(
         {
             // A caller who may not create the dead-letter topic still gets the other defaults.
             missing.Remove(DeadLetterConfig, out string? topic);
-            await ValidateAsync(call, ConfigResource.Group, group, missing);
+            Validate(call, ConfigResource.Group, group, missing);
             await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, "", -1));
             missing = topic is null ? [] : new() { [DeadLetterConfig] = topic };
             await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, topic ?? "", -1));
@@ -185,10 +222,9 @@ internal sealed class QueueCreator(
             await ValidateAsync(call, spec);
             steps.Add(changes.Create(spec));
         }
-        else if (existing is { Configs.IsEmpty: true } && deadLetters == QueueConfigs.DeadLetterTopicOf(group))
+        else if (existing is not null && IsAutoCreated(existing, group))
         {
-            // A reader has auto-created it, with the cluster's retention.
-            await ValidateAsync(call, ConfigResource.Topic, deadLetters, defaults);
+            Validate(call, ConfigResource.Topic, deadLetters, defaults);
             steps.Add(QueueChanges.Configure(existing, defaults));
         }
 
@@ -208,10 +244,8 @@ internal sealed class QueueCreator(
             AdminException.ThrowIfFailed(code, message);
     }
 
-    /// <summary>Throws unless the caller could set the configs. Afterwards this broker's image is current.</summary>
-    private async Task ValidateAsync(CallContext call, sbyte type, string name, Dictionary<string, string?> values)
-    {
-        ConfigResource resource = new(type, name, ReplacesAll: false, QueueChanges.Set(values));
-        AdminException.ThrowIfFailed((await configs.AlterAsync(call, [resource], validateOnly: true))[0]);
-    }
+    /// <summary>Throws unless the caller could set the configs.</summary>
+    private void Validate(CallContext call, sbyte type, string name, Dictionary<string, string?> values) =>
+        AdminException.ThrowIfFailed(
+            configs.Validate(call, new ConfigResource(type, name, ReplacesAll: false, QueueChanges.Set(values))));
 }
