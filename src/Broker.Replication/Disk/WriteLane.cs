@@ -60,6 +60,12 @@ internal sealed class WriteLane : IDisposable
     /// </summary>
     public void AddDirectory(string path) => _round.AddDirectory(path);
 
+    /// <summary>
+    /// DISK, from a job. Flushes the added directories now. Call it before they may be deleted, which would fail the
+    /// next round.
+    /// </summary>
+    public void FlushDirectories() => _round.FlushDirectories();
+
     /// <summary>Any thread: the group's log has something to write.</summary>
     public void Enqueue(GroupOwner owner)
     {

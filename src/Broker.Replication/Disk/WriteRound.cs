@@ -21,6 +21,14 @@ internal sealed class WriteRound(
         HasDirectories = true;
     }
 
+    /// <summary>Only between two rounds.</summary>
+    public void FlushDirectories()
+    {
+        if (HasDirectories)
+            planner.Flush();
+        HasDirectories = false;
+    }
+
     /// <param name="truncations">The log's count of truncations before it was written.</param>
     /// <param name="forcesFlush">Flushes a relaxed log too, so that its file can be closed.</param>
     public void Add(GroupOwner owner, int truncations, in WriteOutcome outcome, bool forcesFlush)

@@ -227,7 +227,18 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         await begun.Task;
         return owner.Replica;
 
-        GroupOwner Open() => _opening.Open(spec, machine, loop, lane);
+        GroupOwner Open()
+        {
+            try
+            {
+                return _opening.Open(spec, machine, loop, lane);
+            }
+            catch (Exception failure) when (!spec.HasDirectory && failure is not FlushFailedException)
+            {
+                lane.FlushDirectories();
+                throw;
+            }
+        }
     }
 
     /// <summary>
@@ -289,14 +300,17 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// Drops the votes and log positions of deleted topics, also for replicas that had moved away. Their deletion must
     /// be committed, and their replicas stopped.
     /// </summary>
-    public void ForgetTopics(Predicate<TopicId> isDeleted)
+    public void ForgetTopics(Predicate<TopicId> isDeleted) =>
+        Forget([.. _environment.Storage.Journal.Groups().Where(group => isDeleted(group.Topic))]);
+
+    /// <summary>Like <see cref="ForgetTopics"/>, for a caller that knows the partitions of those topics.</summary>
+    public void Forget(IReadOnlyCollection<PartitionId> deleted)
     {
-        VoteJournal journal = _environment.Storage.Journal;
-        PartitionId[] deleted = [.. journal.Groups().Where(group => isDeleted(group.Topic))];
-        if (deleted.Length == 0)
+        if (deleted.Count == 0)
             return;
 
-        Array.ForEach(deleted, journal.Forget);
+        foreach (PartitionId id in deleted)
+            _environment.Storage.Journal.Forget(id);
         _opening.ForgetDirectories();
         _votes.FlushSoon();
     }
@@ -483,6 +497,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         await owner.Lane.RunAsync(() =>
         {
             owner.IsClosed = true;
+            owner.Lane.FlushDirectories();
             owner.Log.Log.UseJournal(null);
             if (checkpoint && !owner.HasFailed)
                 owner.Log.Log.Close();

@@ -22,8 +22,8 @@ internal sealed class LocalReplicas(
         {
             Id = assignment.Id,
             Voters = VoterSet.Of(assignment.Voters.AsSpan()),
-            Directory = storage.MakeDirectory(assignment.Id),
-            HasDirectory = true,
+            Directory = storage.DirectoryOf(assignment.Id, out bool exists),
+            HasDirectory = exists,
             Log = ReplicaPort.OptionsOf(assignment.Settings),
             CampaignAtOnce = assignment.IsPreferred,
             Abstains = assignment.LostItsPast,
@@ -54,6 +54,8 @@ internal sealed class LocalReplicas(
     }
 
     public void ForgetTopics(Predicate<TopicId> isDeleted) => host.ForgetTopics(isDeleted);
+
+    public void Forget(IReadOnlyCollection<PartitionId> deleted) => host.Forget(deleted);
 
     // The loss of the log is recorded durably before the deletion, so files that survive it or reappear are not
     // trusted.

@@ -86,11 +86,12 @@ internal sealed class NodeStorage : IDisposable
 
     public IReadOnlyList<PartitionId> Partitions() => _directory.Partitions();
 
-    // The replica host flushes the names of existing directories, once per topic.
-    public string MakeDirectory(PartitionId id)
+    /// <summary>The replica host creates a missing directory, and makes the name of an existing one durable.</summary>
+    public string DirectoryOf(PartitionId id, out bool exists)
     {
         string path = _directory.PartitionPath(id);
-        return Resources.FileSystem.DirectoryExists(path) ? path : _directory.MakePartition(id);
+        exists = Resources.FileSystem.DirectoryExists(path);
+        return path;
     }
 
     public void Delete(PartitionId id)

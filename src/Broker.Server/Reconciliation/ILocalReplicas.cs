@@ -27,6 +27,9 @@ internal interface ILocalReplicas
     /// <summary>Drops the votes of deleted topics. Their data must have been deleted.</summary>
     void ForgetTopics(Predicate<TopicId> isDeleted);
 
+    /// <summary>Like <see cref="ForgetTopics"/>, without a search of all votes.</summary>
+    void Forget(IReadOnlyCollection<PartitionId> deleted);
+
     /// <summary>
     /// Deletes a replica's data after its reassignment to other brokers is committed. The votes are kept: if the
     /// partition returns, this broker is the same Raft member, with a lost log.

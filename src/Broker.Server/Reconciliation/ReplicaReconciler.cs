@@ -101,7 +101,10 @@ internal sealed class ReplicaReconciler(
         bool done = await RemoveAsync(plan, running) && closed;
         if (done && !ReferenceEquals(image.DeletedTopics, _forgotten))
         {
-            replicas.ForgetTopics(image.DeletedTopics.ContainsKey);
+            if (topics is null)
+                replicas.ForgetTopics(image.DeletedTopics.ContainsKey);
+            else
+                replicas.Forget([.. topics.Where(image.DeletedTopics.ContainsKey).SelectMany(PartitionsOf)]);
             _forgotten = image.DeletedTopics;
         }
 
@@ -110,9 +113,12 @@ internal sealed class ReplicaReconciler(
         return await StartAsync(due, cancellation) && done;
     }
 
-    private IEnumerable<PartitionId> RunningOf(TopicId topic) =>
+    private IEnumerable<PartitionId> PartitionsOf(TopicId topic) =>
         Enumerable.Range(0, _matched!.FindTopic(topic)?.Partitions.Count ?? 0)
-            .Select(index => new PartitionId(topic, index)).Where(id => partitions.Find(id) is not null);
+            .Select(index => new PartitionId(topic, index));
+
+    private IEnumerable<PartitionId> RunningOf(TopicId topic) =>
+        PartitionsOf(topic).Where(id => partitions.Find(id) is not null);
 
     // A closed replica is assigned but not running, so the same pass starts it again.
     private async Task<bool> CloseForReopeningAsync(ClusterImage image)
