@@ -88,6 +88,13 @@ internal sealed class Outbox
         _unsaved = false;
     }
 
+    /// <summary>Frees the unused part of the buffers, which a hibernating replica would otherwise keep.</summary>
+    public void TrimExcess()
+    {
+        _held.TrimExcess();
+        _sendable.TrimExcess();
+    }
+
     private void DropSuperseded(MessageKind kind, BrokerId to) =>
         _held.RemoveAll(held => held.Kind == kind && held.To == to);
 }

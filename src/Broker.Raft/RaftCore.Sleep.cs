@@ -35,6 +35,8 @@ public sealed partial class RaftCore
     public bool TrySleep(bool isIdle)
     {
         IsAsleep = IsAsleep || _role.TrySleep(isIdle && IsQuiescent);
+        if (IsAsleep)
+            _outbox.TrimExcess();
         return IsAsleep;
     }
 

@@ -365,6 +365,8 @@ public sealed partial class RaftCore
         into.Clear();
         _role.BeforeReady();
         _outbox.MoveTo(into);
+        if (IsAsleep)
+            _outbox.TrimExcess();
         into.Configuration = (_role as Leader)?.OfferConfiguration();
         into.NoOp = _noOp ?? (into.Configuration is null ? (_role as Leader)?.OfferBarrier() : null);
         into.Commit = CommitIndex != _reportedCommit ? CommitIndex : null;

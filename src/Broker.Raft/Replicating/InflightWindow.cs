@@ -9,7 +9,7 @@ namespace Broker.Raft;
 /// </summary>
 internal sealed class InflightWindow(int maxMessages, long maxBytes)
 {
-    private const int FirstSize = 16;
+    private const int FirstSize = 1;
 
     private (LogIndex Last, long Bytes)[] _ring = new (LogIndex, long)[Math.Min(FirstSize, maxMessages)];
     private int _first;

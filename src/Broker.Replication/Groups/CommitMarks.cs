@@ -8,7 +8,7 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class CommitMarks
 {
-    private Mark[] _ring = new Mark[16];
+    private Mark[] _ring = [];
     private int _head;
     private int _count;
 
@@ -41,11 +41,17 @@ internal sealed class CommitMarks
         return _count > 0 ? At(_count - 1).NextOffset : null;
     }
 
+    public void TrimExcess()
+    {
+        if (_count == 0)
+            (_ring, _head) = ([], 0);
+    }
+
     private ref Mark At(int place) => ref _ring[(_head + place) & (_ring.Length - 1)];
 
     private void Grow()
     {
-        var larger = new Mark[_ring.Length * 2];
+        var larger = new Mark[Math.Max(4, _ring.Length * 2)];
         for (int i = 0; i < _count; i++)
             larger[i] = At(i);
         _ring = larger;

@@ -183,6 +183,14 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         Applied = commit;
     }
 
+    /// <summary>Frees the buffers that a hibernating group does not need.</summary>
+    public void TrimExcess()
+    {
+        _marks.TrimExcess();
+        _received.TrimExcess();
+        _proposed.TrimExcess();
+    }
+
     public void Close()
     {
         _received.ReleaseAll();

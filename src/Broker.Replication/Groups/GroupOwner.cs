@@ -17,7 +17,7 @@ internal sealed partial class GroupOwner
 
     private readonly GroupContext _context;
     private readonly RaftCore _core;
-    private readonly Ready _ready = new();
+    private readonly Ready _ready;
     private readonly EntrySender _sender;
     private readonly SpareFollowers _spares;
     private readonly InSyncReplicas _inSync;
@@ -47,6 +47,7 @@ internal sealed partial class GroupOwner
         Directory = parts.Directory;
         Unflushed = new UnflushedWrites(Log, parts.IsRelaxed, context.Options.RelaxedFlushBytes);
         _core = parts.Core;
+        _ready = loop.Ready;
         _sender = new EntrySender(context, this);
         _inSync = new InSyncReplicas(
             _core, context.Options.InTicks(context.Options.LagLimit), 3 * context.Options.Raft.HeartbeatTicks);

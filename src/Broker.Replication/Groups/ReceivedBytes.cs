@@ -30,5 +30,7 @@ internal sealed class ReceivedBytes(PeerMemory memory)
         }
     }
 
+    public void TrimExcess() => _held.TrimExcess();
+
     public void ReleaseAll() => Truncated(LogIndex.Zero);
 }

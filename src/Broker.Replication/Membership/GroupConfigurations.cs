@@ -41,5 +41,6 @@ internal sealed class GroupConfigurations
         foreach (ConfigurationEntry entry in _unsaid)
             core.ConfigurationAppended(entry);
         _unsaid.Clear();
+        _unsaid.Capacity = 0;
     }
 }

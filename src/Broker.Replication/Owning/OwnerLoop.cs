@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Broker.Model;
+using Broker.Raft;
 using Broker.Storage;
 
 namespace Broker.Replication;
@@ -62,6 +63,9 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER. A scratch buffer that its groups share, for one read at a time.</summary>
     public LogSlices Slices { get; } = new();
+
+    /// <summary>OWNER. Its groups share it, because each carries out its work before another takes any.</summary>
+    public Ready Ready { get; } = new();
 
     /// <summary>Any thread.</summary>
     public void Post(in ReplicaEvent item)
@@ -227,6 +231,8 @@ internal sealed class OwnerLoop : IDisposable
             group.IsTicked = group.NeedsTicks;
             if (group.IsTicked)
                 _ticked[kept++] = group;
+            else
+                group.Log.TrimExcess();
         }
 
         _ticked.RemoveRange(kept, _ticked.Count - kept);

@@ -17,10 +17,10 @@ internal static class BudgetSettings
         new("producers", 1, 16, "producer ids in partitions", "Reuse producers, lower producer.id.expiration.ms"),
         new("aborted_transactions", 1, 16, "indexes of aborted transactions",
             "Finalize the upgrade, delete old records"),
-        new("share_partitions", 1, 16, "share groups in partitions", "Delete unused queues"),
+        new("share_partitions", 3, 32, "share groups in partitions", "Delete unused queues"),
         new("share_state", 1, 8, "the delivery state of queues", "Finish or delete the records of large queues"),
         new("replicas", 7, 16, "partition replicas", "Delete unused topics, add brokers"),
-        new("metadata", 1, 16, "topics, their configs and group configs", "Delete unused topics or group configs"),
+        new("metadata", 3, 32, "topics, their configs and group configs", "Delete unused topics or group configs"),
         new("access", 1, 32, "ACLs, users and quotas", "Use prefixes, roles and default quotas"),
     ];
 

@@ -13,7 +13,9 @@ namespace Broker.Server.Controller;
 /// </summary>
 internal sealed class MetadataBudget(StateBudgets budgets)
 {
-    private const int ReplicaBytes = 16 << 10;
+    /// <summary>The heap of a hibernating replica, 10.5 KiB. Its entries and producers have their own limits.</summary>
+    public const int ReplicaBytes = 10_752;
+
     private const int EntryBytes = ImageSizes.Entry;
 
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>

@@ -14,15 +14,16 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
     private const uint Magic = 0x54504B42; // "BKPT"
     private const int HeaderSize = 40;
 
-    private readonly string _path = Path.Combine(directory, Name);
-    private readonly string _lossAccepted = Path.Combine(directory, Name + ".loss-accepted");
+    private string FilePath => Path.Combine(directory, Name);
+
+    private string LossAcceptedPath => FilePath + ".loss-accepted";
 
     /// <summary>Whether a recovery has given up the missing checkpoint, and none was written since.</summary>
-    public bool IsLossAccepted() => fileSystem.FileExists(_lossAccepted);
+    public bool IsLossAccepted() => fileSystem.FileExists(LossAcceptedPath);
 
     public void AcceptLoss()
     {
-        fileSystem.Open(_lossAccepted, FileMode.OpenOrCreate).Dispose();
+        fileSystem.Open(LossAcceptedPath, FileMode.OpenOrCreate).Dispose();
         fileSystem.FlushDirectory(directory);
     }
 
@@ -37,7 +38,7 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
         state.CopyTo(bytes.AsSpan(HeaderSize));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(8), Crc32C.Compute(bytes.AsSpan(12)));
 
-        string fresh = _path + ".new";
+        string fresh = FilePath + ".new";
         using (IFile file = fileSystem.Open(fresh, FileMode.OpenOrCreate))
         {
             file.SetLength(0);
@@ -45,9 +46,9 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
             file.FlushWithMetadata();
         }
 
-        fileSystem.Rename(fresh, _path);
+        fileSystem.Rename(fresh, FilePath);
         if (IsLossAccepted())
-            fileSystem.DeleteFile(_lossAccepted);
+            fileSystem.DeleteFile(LossAcceptedPath);
         fileSystem.FlushDirectory(directory);
     }
 
@@ -56,9 +57,9 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
     public LogCheckpoint? Read(out bool isDamaged, bool fromDisk = false)
     {
         isDamaged = false;
-        if (!fileSystem.FileExists(_path))
+        if (!fileSystem.FileExists(FilePath))
             return null;
-        using IFile file = fileSystem.Open(_path, FileMode.Open);
+        using IFile file = fileSystem.Open(FilePath, FileMode.Open);
         byte[] bytes = new byte[file.Length];
         if (fromDisk)
             file.DropCacheBehind(0, bytes.Length);
@@ -68,7 +69,7 @@ internal sealed class CheckpointFile(IFileSystem fileSystem, string directory)
                 BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(4)),
                 BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(8)),
                 bytes.AsSpan(12),
-                _path)
+                FilePath)
             || BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(28)) != bytes.Length - HeaderSize;
         if (isDamaged)
             return null;

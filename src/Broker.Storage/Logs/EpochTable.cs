@@ -5,7 +5,7 @@ namespace Broker.Storage;
 /// <summary>Where each term of a log begins. Guarded by the log's gate.</summary>
 internal sealed class EpochTable
 {
-    private readonly List<Epoch> _epochs = [];
+    private readonly List<Epoch> _epochs = new(capacity: 1);
 
     /// <summary>The term of the entry before the log's first.</summary>
     public Term Before { get; private set; }

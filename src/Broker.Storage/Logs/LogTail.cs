@@ -41,7 +41,7 @@ internal sealed class LogTail
     {
         entry.Buffer.Retain();
         if (Count == _slots.Length)
-            Resize(Math.Max(8, _slots.Length * 2));
+            Resize(Math.Max(1, _slots.Length * 2));
         int charge = entry.Buffer.Capacity;
         long grown = charge;
         long end = entry.Length;
@@ -88,7 +88,9 @@ internal sealed class LogTail
         first = default;
         _head = (_head + 1) & (_slots.Length - 1);
         Count--;
-        if (_slots.Length > MinShrunkSlots && Count < _slots.Length / 4)
+        if (Count == 0 && _slots.Length > 1)
+            Resize(1);
+        else if (_slots.Length > MinShrunkSlots && Count < _slots.Length / 4)
             Resize(_slots.Length / 2);
         buffer.Release();
         return shrunk + EntryOverhead;

@@ -12,9 +12,9 @@ internal sealed class LogWriter
     private readonly LogFiles _files;
     private readonly LogState _state;
     private readonly LogMarks _marks;
-    private readonly List<LogEntry> _batch = [];
-    private readonly WritePieces _pieces = new();
-    private readonly List<IndexRecord> _points = [];
+
+    /// <summary>Only during a write.</summary>
+    private WriteBuffers? _buffers;
     private FileLease? _lease;
     private int _indexWritten;
     private readonly CacheTrim _trim;
@@ -43,12 +43,19 @@ internal sealed class LogWriter
 
     private long SegmentBytes => Math.Min(Options.SegmentBytes, Room.MaxSegmentBytes);
 
+    private List<LogEntry> Batch => _buffers!.Batch;
+
+    private WritePieces Pieces => _buffers!.Pieces;
+
+    private List<IndexRecord> Points => _buffers!.Points;
+
     public JournalLink Journal { get; } = new();
 
     public WriteOutcome WritePending()
     {
         _usesJournal = true;
-        LogIndex? cut = _state.TakeUnwritten(_batch, Options.RoundBytes, out bool hasMore);
+        _buffers = WriteBuffers.Rent();
+        LogIndex? cut = _state.TakeUnwritten(Batch, Options.RoundBytes, out bool hasMore);
         return Write(cut, hasMore);
     }
 
@@ -60,7 +67,8 @@ internal sealed class LogWriter
         {
             if (_state.PendingCut is not null)
                 return null;
-            _state.TakeUnwritten(_batch, Options.RoundBytes, out hasMore);
+            _buffers = WriteBuffers.Rent();
+            _state.TakeUnwritten(Batch, Options.RoundBytes, out hasMore);
         }
 
         _usesJournal = false;
@@ -190,11 +198,8 @@ internal sealed class LogWriter
         }
         finally
         {
-            foreach (LogEntry entry in _batch)
-                entry.Buffer.Release();
-            _batch.Clear();
-            _pieces.Clear();
-            _points.Clear();
+            _buffers!.Return();
+            _buffers = null;
         }
 
         return Finish(cut, bytes, hasMore, error);
@@ -230,31 +235,31 @@ internal sealed class LogWriter
     {
         long bytes = 0;
         int at = 0;
-        int count = Room.Count(_batch);
+        int count = Room.Count(Batch);
         while (at < count)
         {
-            if (SegmentFor(_batch[at]) is not { } segment)
+            if (SegmentFor(Batch[at]) is not { } segment)
                 return bytes;
             IndexRecord end = segment.End;
             do
-                end = Place(segment, end, _batch[at++]);
-            while (at < count && Fits(segment, end, _batch[at]) && !DeletesFrom(segment, _batch[at]));
+                end = Place(segment, end, Batch[at++]);
+            while (at < count && Fits(segment, end, Batch[at]) && !DeletesFrom(segment, Batch[at]));
 
             bool followsDurable = _usesJournal && (!_isDirty || Journal.CoversSegment);
             MarkDirty();
-            if (AllowsDirectWrites && _trim.ShouldBypass(_pieces.Bytes))
-                Hold(segment).File.AppendDirect(_pieces.Pieces, segment.Length);
+            if (AllowsDirectWrites && _trim.ShouldBypass(Pieces.Bytes))
+                Hold(segment).File.AppendDirect(Pieces.Pieces, segment.Length);
             else
-                Hold(segment).File.Write(_pieces.Pieces, segment.Length);
-            bytes += _pieces.Bytes;
+                Hold(segment).File.Write(Pieces.Pieces, segment.Length);
+            bytes += Pieces.Bytes;
             Publish(segment, end);
             if (followsDurable && at == count)
-                Journal.Offer(segment, _pieces);
-            _pieces.Clear();
+                Journal.Offer(segment, Pieces);
+            Pieces.Clear();
             WriteIndex(segment, all: false, flush: false);
         }
 
-        return count == _batch.Count ? bytes : throw SpaceCheck.Full(_files.Directory);
+        return count == Batch.Count ? bytes : throw SpaceCheck.Full(_files.Directory);
     }
 
     private bool Fits(Segment segment, in IndexRecord end, in LogEntry entry) => segment.Header.Cleaned is null
@@ -278,15 +283,15 @@ internal sealed class LogWriter
 
     private IndexRecord Place(Segment segment, in IndexRecord end, in LogEntry entry)
     {
-        IndexRecord? last = _points.Count > 0 ? _points[^1]
+        IndexRecord? last = Points.Count > 0 ? Points[^1]
             : segment.Index!.Count > 0 ? segment.Index[segment.Index.Count - 1] : null;
         if (last is null || end.Position - last.Value.Position >= SegmentIndex.Spacing || last.Value.Term != entry.Term)
         {
-            _points.Add(new IndexRecord(
+            Points.Add(new IndexRecord(
                 entry.Index, entry.Offset, entry.Term, end.Position, end.MaxTimestampBefore, _state.Flushed));
         }
 
-        _pieces.Add(entry, isAlone: _batch.Count == 1);
+        Pieces.Add(entry, isAlone: Batch.Count == 1);
         segment.Times.Appended(entry, _files.Now);
         return new IndexRecord(
             entry.Index + 1, entry.NextOffset, entry.Term, end.Position + entry.Length,
@@ -297,13 +302,13 @@ internal sealed class LogWriter
     {
         lock (_state.Gate)
         {
-            foreach (IndexRecord point in _points)
+            foreach (IndexRecord point in Points)
                 segment.Index!.Add(point);
             segment.MoveEndTo(end);
             _state.Written = LogIndex.Max(_state.Written, LogIndex.Min(segment.LastIndex, _state.Floor - 1));
         }
 
-        _points.Clear();
+        Points.Clear();
     }
 
     private void MarkDirty()

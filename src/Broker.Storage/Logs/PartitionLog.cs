@@ -63,13 +63,14 @@ public sealed partial class PartitionLog : IDisposable
         Report(resources.Time.GetElapsedTime(started));
         _trim = new CacheTrim(_files, _state, resources, options.KeptInPageCache);
         _writer = new LogWriter(_files, _state, _marks, options, resources, _trim);
-        _reader = new LogReader(_files, _state, OnDamage);
+        Action<LogDamage> onDamage = OnDamage;
+        _reader = new LogReader(_files, _state, onDamage);
         _consumerReads = new ConsumerReads(_reader, _files, _state, _trim, resources);
         _recordTimes = new RecordTimes(resources, _files, _state);
         _retention = new LogRetention(_files, _state, _recordTimes, resources.Reserve);
-        _times = new TimeIndex(_files, _state, _recordTimes, OnDamage);
-        _scrub = new LogScrub(_files, _state, OnDamage);
-        _pieces = new SegmentPieces(_files, _state, OnDamage);
+        _times = new TimeIndex(_files, _state, _recordTimes, onDamage);
+        _scrub = new LogScrub(_files, _state, onDamage);
+        _pieces = new SegmentPieces(_files, _state, onDamage);
         resources.TailCache.Join(this);
         resources.Indexes.Configure(_state, options);
     }

@@ -18,7 +18,8 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
     public const string Name = "base";
 
     private readonly IFileSystem _fileSystem = resources.FileSystem;
-    private readonly string _path = Path.Combine(files.Directory, Name);
+
+    private string FilePath => Path.Combine(files.Directory, Name);
 
     /// <summary>
     /// Durable on return. The replica must stop counting towards a majority before this call, because entries that it
@@ -26,7 +27,7 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
     /// </summary>
     public void Write(LogBase begin)
     {
-        string fresh = _path + ".new";
+        string fresh = FilePath + ".new";
         using (IFile file = _fileSystem.Open(fresh, FileMode.OpenOrCreate))
         {
             file.SetLength(0);
@@ -34,7 +35,7 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
             file.FlushWithMetadata();
         }
 
-        _fileSystem.Rename(fresh, _path);
+        _fileSystem.Rename(fresh, FilePath);
         files.FlushDirectory();
     }
 
@@ -57,15 +58,15 @@ internal sealed class SnapshotFile(LogResources resources, LogFiles files, Stage
             resources.Logger.Rebased(group, begin.Index, begin.LogStartOffset);
         }
 
-        resources.OpenFiles.Forget(_path);
-        _fileSystem.DeleteFile(_path);
+        resources.OpenFiles.Forget(FilePath);
+        _fileSystem.DeleteFile(FilePath);
         files.FlushDirectory();
         return begin is not null;
     }
 
     private LogBase? Read()
     {
-        using IFile file = _fileSystem.Open(_path, FileMode.Open);
+        using IFile file = _fileSystem.Open(FilePath, FileMode.Open);
         byte[] bytes = new byte[file.Length];
         return file.Read(bytes, 0) == bytes.Length && LogBase.TryRead(bytes, out LogBase? found) ? found : null;
     }

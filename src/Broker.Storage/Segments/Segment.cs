@@ -18,7 +18,6 @@ internal sealed class Segment
     {
         Header = header;
         Path = System.IO.Path.Combine(directory, NameOf(header.FirstIndex, header.Generation) + LogSuffix);
-        IndexPath = System.IO.Path.ChangeExtension(Path, IndexSuffix);
         LastIndex = header.FirstIndex - 1;
         NextOffset = header.FirstOffset;
         Length = header.Size;
@@ -26,7 +25,7 @@ internal sealed class Segment
 
     public string Path { get; }
 
-    public string IndexPath { get; }
+    public string IndexPath => System.IO.Path.ChangeExtension(Path, IndexSuffix);
 
     public SegmentHeader Header { get; private set; }
 

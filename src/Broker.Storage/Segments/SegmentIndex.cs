@@ -25,7 +25,7 @@ internal sealed class SegmentIndex
     public void Add(in IndexRecord record)
     {
         if (Count == _records.Length)
-            Array.Resize(ref _records, Math.Max(4, Count * 2));
+            Array.Resize(ref _records, Math.Max(1, Count * 2));
         _records[Count++] = record;
     }
 

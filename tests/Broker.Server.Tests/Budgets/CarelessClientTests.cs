@@ -2,6 +2,7 @@ using Broker.Client;
 using Broker.Interop.Tests.Cluster;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Controller;
 using Broker.Server.Queues.State;
 using Broker.Server.Tests.Queues;
 using Broker.Testing;
@@ -157,7 +158,7 @@ public sealed class CarelessClientTests
         // The metadata is measured after a delay, and counts in the total.
         BrokerNode node = cluster[1].Node;
         int replicas = node.Cluster!.Image.Topics.Values.Sum(topic => topic.Partitions.Count);
-        await Eventually.HoldsAsync(() => node.Budgets!.Replicas.Used >= replicas * (16L << 10));
+        await Eventually.HoldsAsync(() => node.Budgets!.Replicas.Used >= replicas * MetadataBudget.ReplicaBytes);
         Assert.NotEqual(0, await flood.FillAsync(2, kind));
 
         Assert.Equal(ErrorCode.None, await flood.AddOtherAsync(kind));

@@ -33,7 +33,7 @@ public sealed class ClientStateTests
     [InlineData(StateKind.Offsets, "groups", 20_000, 25)]
     [InlineData(StateKind.ConsumerMembers, "members", 50_000, 25)]
     [InlineData(StateKind.Producers, "producers", 10_000, 32)]
-    [InlineData(StateKind.Topics, "replicas", 250_000, 8)]
+    [InlineData(StateKind.Topics, "replicas", 164_000, 8)]
     public async Task A_full_budget_refuses_only_new_entries_and_a_restart_changes_nothing(
         StateKind kind, string budget, int bytes, int most)
     {

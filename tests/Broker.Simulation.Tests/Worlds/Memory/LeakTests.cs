@@ -93,7 +93,7 @@ public sealed class LeakTests : IDisposable
     private static Task<FetchResult> ReceiveAsync(ICallerSession session, Destination queue) =>
         session.ReceiveAsync(queue, queue.Name, Briefly, CancellationToken.None);
 
-    private static HeapCensus CensusOf(BrokerSeat seat) => new(
+    internal static HeapCensus CensusOf(BrokerSeat seat) => new(
         [seat.Node!, .. seat.Life.Timers],
         found => found is World or Machine or EventQueue or Life or Meter or Thread or SimulatedBucket or MemoryBucket
             or MetadataGroup or SimulatedFileSystem or Inode or SimulatedNetwork or ClientNetwork or Direction
