@@ -59,6 +59,15 @@ class RabbitCluster:
         self._rig, self._nodes, self._control = rig, nodes, control
         self._bulk: dict[str, Figures] = {}
 
+    @property
+    def pids(self) -> list[int]:
+        return [int((node.folder / "pid").read_text()) for node in self._nodes]
+
+    @property
+    def port(self) -> int:
+        """The first node's AMQP port."""
+        return self._nodes[0].amqp
+
     def measure(self, workload: str, queue_type: str) -> Figures:
         rig = self._rig
         records = rig.records(800_000 if queue_type == "stream" else 60_000)
