@@ -19,6 +19,8 @@ internal sealed class TopicService(
     Authorizer authorizer,
     AuditLog audit)
 {
+    public OrderGuard? Order { private get; init; }
+
     private BrokerOptions Options => options.At(cluster.Image);
 
     /// <summary>Assigns the topic ids, and returns when all partitions have leaders.</summary>
@@ -52,7 +54,11 @@ internal sealed class TopicService(
             each => twice.Contains(each.Topic)
                 ? (ErrorCode.InvalidRequest, $"Topic '{each.Topic}' is named twice in the request.")
                 : authorizer.Denial(call, AclOperation.Alter, Resource.Topic(each.Topic)) ?? RefuseIfCutOff(),
-            valid => controller.CreatePartitionsAsync(valid, validateOnly, call.Timeout, AuditLog.Uncancelled));
+            async valid => await controller.CreatePartitionsAsync(
+                Order is null ? valid : await Order.MarkAsync(valid),
+                validateOnly,
+                call.Timeout,
+                AuditLog.Uncancelled));
         for (int i = 0; i < results.Length && !validateOnly; i++)
         {
             audit.Changed(

@@ -27,6 +27,8 @@ internal sealed class ConfigAlteration(
     private static readonly (ErrorCode, string?) NoLeader =
         (ErrorCode.RequestTimedOut, "The metadata quorum has no reachable leader.");
 
+    public OrderGuard? Order { private get; init; }
+
     /// <returns>One result per resource, in order.</returns>
     public async Task<IReadOnlyList<(ErrorCode Code, string? Message)>> AlterAsync(
         CallContext call, IReadOnlyList<ConfigResource> resources, bool validateOnly)
@@ -60,6 +62,8 @@ internal sealed class ConfigAlteration(
                 answers[i] = isCurrent ? await AlterGroupAsync(call, resource, validateOnly, cancellation) : NoLeader;
             else if (CheckTopic(call, resource) is { } queue)
                 answers[i] = queue;
+            else if (Order is not null && await Order.CheckAsync(resource) is { } unfinished)
+                answers[i] = unfinished;
             else if (WishOf(resource, isCurrent, out answers[i]) is { } wish)
             {
                 wishes.Add(wish);
