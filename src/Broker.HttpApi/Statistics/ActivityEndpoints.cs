@@ -3,6 +3,7 @@ using System.Globalization;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -14,7 +15,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Broker.HttpApi.Statistics;
 
-/// <summary>Lag history, the consumers of a topic, and client connections.</summary>
+/// <summary>Lag and rate history, the consumers of a topic, and client connections.</summary>
 internal static class ActivityEndpoints
 {
     public static void Map(IEndpointRouteBuilder api)
@@ -22,7 +23,8 @@ internal static class ActivityEndpoints
         api.MapGet("/groups/{group}/history", (ApiCall call, string group) => History(call, group, isShare: false))
             .WithTags("Groups").WithName("getLagHistory").WithSummary("Get the lag over the last hour");
         api.MapGet("/queues/{group}/history", (ApiCall call, string group) => History(call, group, isShare: true))
-            .WithTags("Queues").WithName("getBacklogHistory").WithSummary("Get the backlog over the last hour");
+            .WithTags("Queues").WithName("getBacklogHistory")
+            .WithSummary("Get the backlog and the rates over the last hour");
         api.MapGet("/topics/{topic}/consumers", ListConsumersAsync)
             .WithTags("Topics").WithName("listConsumers").WithSummary("List the groups that read a topic");
         api.MapGet("/brokers/{id}/connections", ListConnectionsAsync)
@@ -64,9 +66,14 @@ internal static class ActivityEndpoints
     private static LagHistoryInfo History(ApiCall call, string group, bool isShare)
     {
         call.Require(AclOperation.Describe, Resource.Group(group));
-        LagPoint[] points = call.Resolve<LagSampler>().History
-            .Read(group, isShare, topic => call.Services.Authorizer.CanSeeTopic(call.Context, topic));
-        return new(call.Services.Time.GetUtcNow().ToUnixTimeMilliseconds(), LagSampler.IntervalMs, points);
+        LagSampler sampler = call.Resolve<LagSampler>();
+        LagPoint[] points = sampler.History.Read(group, isShare, IsVisible);
+        RatePoint[]? rates = isShare && call.Services.Cluster.Image.Level >= FeatureLevel.QueuePolicies
+            ? sampler.Rates.Read(group, points.FirstOrDefault()?.Time ?? long.MaxValue, IsVisible)
+            : null;
+        return new(call.Services.Time.GetUtcNow().ToUnixTimeMilliseconds(), LagSampler.IntervalMs, points, rates);
+
+        bool IsVisible(string topic) => call.Services.Authorizer.CanSeeTopic(call.Context, topic);
     }
 }
 
@@ -75,4 +82,5 @@ internal sealed record ConsumerInfo(string Group, bool IsShare, long? Lag);
 internal sealed record LagHistoryInfo(
     [property: Description("The current time on the clock of the points.")] long Time,
     int IntervalMs,
-    IReadOnlyList<LagPoint> Points);
+    IReadOnlyList<LagPoint> Points,
+    [property: Description("Only for a queue, from feature level 11.")] IReadOnlyList<RatePoint>? Rates);

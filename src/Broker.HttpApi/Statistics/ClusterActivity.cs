@@ -28,6 +28,33 @@ internal sealed class ClusterActivity
 
     public Task<LagSurvey> LagsAsync(ExtensionHost node, CancellationToken token) => _lags.Get(node).WaitAsync(token);
 
+    /// <summary>Never cached, because rates are derived from consecutive results.</summary>
+    public static async Task<CounterSurvey> QueueCountersAsync(ExtensionHost node, CancellationToken token)
+    {
+        List<CounterReport> reports = [];
+        BrokerId[] unavailable = await CollectAsync<CounterReport>(node, ReadAsync, reports.Add)
+            .WaitAsync(Timeout, token);
+
+        // A broker that is down serves no clients, so the sum is right without it.
+        return new(reports, !node.Cluster.IsInMinority && !unavailable.Any(node.Cluster.IsAlive));
+
+        async Task<CounterReport[]?> ReadAsync(BrokerId broker, CancellationToken stop)
+        {
+            if (await node.Activity.QueuesAsync(broker, stop) is not { IsComplete: true } report)
+                return null;
+
+            var counters = report.Published.ToDictionary(
+                each => new QueueCounter(JobStep.Published, each.Key), each => each.Value);
+            foreach ((string group, string topic, long delivered, long accepted) in report.Groups)
+            {
+                counters[new(JobStep.Delivered, topic, group)] = delivered;
+                counters[new(JobStep.Accepted, topic, group)] = accepted;
+            }
+
+            return [new(broker.Value, report.StartedAt, report.UptimeMs, counters)];
+        }
+    }
+
     private static async Task<UsageSurvey> SurveyUsageAsync(ExtensionHost node)
     {
         Dictionary<Guid, TopicUsage> topics = [];
@@ -121,5 +148,8 @@ internal sealed class ClusterActivity
 
 /// <param name="Topics">By topic id.</param>
 internal sealed record UsageSurvey(IReadOnlyDictionary<Guid, TopicUsage> Topics, BrokerId[] Unavailable);
+
+/// <param name="IsComplete">Whether all live brokers reported.</param>
+internal sealed record CounterSurvey(IReadOnlyList<CounterReport> Reports, bool IsComplete);
 
 internal sealed record LagSurvey(ILookup<string, GroupLag> ByTopic, BrokerId[] Unavailable);

@@ -1,12 +1,13 @@
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.HttpApi.Statistics;
 
 /// <summary>
-/// Samples the lag of all groups for as long as the API is served. The history is kept here rather than on the
-/// coordinators, so that it outlasts their failovers, and costs nothing in a cluster without the API.
+/// Samples the lag of all groups and the rates of all queues for as long as the API is served. The history is kept
+/// here rather than on the coordinators, so that it outlasts their failovers, and costs nothing without the API.
 /// </summary>
 internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activity) : BackgroundService
 {
@@ -17,8 +18,9 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
 
     private readonly ILogger _logger = host.Loggers.CreateLogger(ApiPipeline.LogCategory);
 
-    public LagHistory History { get; } =
-        new(Math.Min(MaxHistoryBytes, host.Node().Options.Resources.HeapBytes / HeapDivisor));
+    public LagHistory History { get; } = new(HistoryBytes(host));
+
+    public QueueRateHistory Rates { get; } = new(HistoryBytes(host));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -41,6 +43,9 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
         }
     }
 
+    private static long HistoryBytes(HttpApiHost host) =>
+        Math.Min(MaxHistoryBytes, host.Node().Options.Resources.HeapBytes / HeapDivisor);
+
     private async Task SampleAsync(CancellationToken token)
     {
         if (host.Node() is not { IsReady: true, Host: { } node })
@@ -52,6 +57,16 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
             time,
             survey.ByTopic.SelectMany(lags => lags)
                 .Select(each => new LagSample(each.Group, each.IsShare, each.Topic, each.Lag)));
+        if (node.Cluster.Image.Level < FeatureLevel.QueuePolicies)
+            return;
+
+        CounterSurvey counters = await ClusterActivity.QueueCountersAsync(node, token);
+        Rates.Add(time, counters.Reports, counters.IsComplete, GroupsOf);
+
+        // The lags can be older than a new queue.
+        IEnumerable<string> GroupsOf(string topic) => survey.ByTopic[topic].Where(each => each.IsShare)
+            .Select(each => each.Group)
+            .Union(node.Cluster.Image.FindTopic(topic) is { Settings.IsQueue: true } ? [topic] : []);
     }
 
     [LoggerMessage(LogLevel.Warning, "Sampling the lag of groups failed")]

@@ -1,21 +1,28 @@
 using System.Text.Json.Serialization;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 
 namespace Broker.Server.Monitoring;
 
 /// <summary>
-/// Reads the topic usage, group lag and client connections of any broker. A result is null if the broker is
-/// unreachable or predates these calls. Callers authorize. Thread-safe.
+/// Reads the topic usage, group lag, queue counters and client connections of any broker. A result is null if the
+/// broker is unreachable or predates these calls. Callers authorize. Thread-safe.
 /// </summary>
 internal sealed partial class ActivityReports(
-    PeerMesh mesh, TopicActivity topics, Func<ConnectionQuery, ConnectionReport> connections)
+    PeerMesh mesh, TopicActivity topics, QueueActivity queues, Func<ConnectionQuery, ConnectionReport> connections)
 {
     public static readonly PeerCall<NoBody, TopicUsage[]> TopicsCall = new(
         PeerMethods.TopicActivity, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.TopicUsageArray));
 
     public static readonly PeerCall<NoBody, GroupLag[]> LagsCall = new(
         PeerMethods.ConsumerLags, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.GroupLagArray));
+
+    public static readonly PeerCall<NoBody, QueueCounters> QueuesCall = new(
+        PeerMethods.QueueCounters, PeerCodec.Empty, PeerCodec.Json(ActivityJson.Default.QueueCounters))
+    {
+        RequiredLevel = FeatureLevel.QueuePolicies,
+    };
 
     public static readonly PeerCall<ConnectionQuery, ConnectionReport> ConnectionsCall = new(
         PeerMethods.Connections,
@@ -38,6 +45,11 @@ internal sealed partial class ActivityReports(
             await Task.Yield();
             return await topics.LagsAsync();
         });
+        mesh.Serve(QueuesCall, async (_, _, _) =>
+        {
+            await Task.Yield();
+            return queues.Read();
+        });
         mesh.Serve(ConnectionsCall, async (_, query, _) =>
         {
             await Task.Yield();
@@ -55,6 +67,11 @@ internal sealed partial class ActivityReports(
             ? await topics.LagsAsync()
             : (await mesh.SendAsync(broker, LagsCall, default, CallTimeout, token)).Value;
 
+    public async Task<QueueCounters?> QueuesAsync(BrokerId broker, CancellationToken token) =>
+        broker == mesh.Self.Broker
+            ? queues.Read()
+            : (await mesh.SendAsync(broker, QueuesCall, default, CallTimeout, token)).Value;
+
     public async Task<ConnectionReport?> ConnectionsAsync(
         BrokerId broker, ConnectionQuery query, CancellationToken token) =>
         broker == mesh.Self.Broker
@@ -63,6 +80,7 @@ internal sealed partial class ActivityReports(
 
     [JsonSerializable(typeof(TopicUsage[]))]
     [JsonSerializable(typeof(GroupLag[]))]
+    [JsonSerializable(typeof(QueueCounters))]
     [JsonSerializable(typeof(ConnectionQuery))]
     [JsonSerializable(typeof(ConnectionReport))]
     private sealed partial class ActivityJson : JsonSerializerContext;

@@ -17,11 +17,14 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         Sum("broker.queue.dead.letters.pending", "Dead letters not written yet.", state => state.PendingDeadLetters);
         meter.Gauges("broker.queue.oldest.age", "s", "Age of the first unfinished record.", OldestAges);
         meter.Gauges("broker.queue.saturated", null, "Partitions whose new records wait for memory.", Saturated);
+        Count("broker.queue.delivered", "Records locked for a consumer, with redeliveries.", DeliveryEvent.Delivered);
         Count("broker.queue.accepted", "Records accepted.", DeliveryEvent.Accepted);
         Count("broker.queue.redeliveries", "Deliveries after a record's first.", DeliveryEvent.Redelivered);
         Count("broker.queue.rejected", "Records rejected.", DeliveryEvent.Rejected);
         Count("broker.queue.exhausted", "Records that reached the delivery limit.", DeliveryEvent.Exhausted);
         Count("broker.queue.expired", "Records that expired.", DeliveryEvent.Expired);
+        Count("broker.queue.purged", "Records that a purge removed.", DeliveryEvent.Purged);
+        Count("broker.queue.dropped", "Records that newer ones displaced at the length limit.", DeliveryEvent.Dropped);
         Count("broker.queue.dead.letters", "Records written to a dead-letter topic.", DeliveryEvent.DeadLettered);
         Count("broker.queue.removed", "Unfinished records deleted from the log.", DeliveryEvent.Removed);
         Count("broker.queue.discarded", "Failed records that no dead letter contains.", DeliveryEvent.Discarded);
@@ -42,7 +45,7 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
             .Select(each => Measure(each.Key, each.Value)));
 
     private void Count(string name, string description, DeliveryEvent kind) => meter.Counters(
-        name, null, description, () => traffic.All().Select(each => Measure(each.Key, each.Value[kind])));
+        name, null, description, () => traffic.Series(kind).Select(each => Measure(each.Key, each.Value)));
 
     private IEnumerable<Measurement<long>> Saturated() => BrokerMeter.Largest(
         replicas.Led().Select(share => ((share.Group, share.Topic), share.IsSaturated ? 1L : 0L)),

@@ -89,9 +89,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         TopicTraffic traffic = _traffic = new TopicTraffic(
             options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
         traffic.Register(_meter);
-        services.FetchService.Fetched += traffic.Fetched;
-        services.QueueService.Fetched += traffic.Fetched;
-        services.FetchService.Fetched += (_, bytes) => _history.Fetched(bytes);
+        services.FetchService.Fetched += Fetched;
+        services.QueueService.Fetched += Fetched;
         services.ProduceService.Appended += (topic, batch, latency) =>
         {
             int records = RecordCountOf(batch.Buffer.Span.Slice(batch.Start, batch.Length));
@@ -107,6 +106,12 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             () => options.Connections.MaxConnections);
         AccessMetrics.Register(_meter, services.QuotaLimiter.Throttling);
         ObserveMemory(parts, services.ResponseMemory.Budget, dispatcher.Buffers.Memory.Budget);
+
+        void Fetched(string topic, long bytes)
+        {
+            traffic.Fetched(topic, bytes);
+            _history.Fetched(bytes);
+        }
     }
 
     public BrokerReports ServeReports(NodeParts parts, NodeControl control, HostedPartitions partitions)
@@ -135,7 +140,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
         var topics = new TopicActivity(
             control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
             replicas.Queues.Replicas);
-        var reports = new ActivityReports(parts.Peers.Mesh, topics, parts.Listeners.Clients!.Describe);
+        var queues = new QueueActivity(_traffic!, replicas.Queues.Traffic, environment.Time);
+        var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, parts.Listeners.Clients!.Describe);
         reports.Serve();
         return reports;
     }
