@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Queues.DeadLetters;
 
 namespace Broker.Server.Queues;
 
@@ -28,6 +29,12 @@ internal interface IShareStates
     /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
     Task<ShareStateResult[]> PurgeAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
+    Task<ShareStateResult[]> LettersAsync(
+        IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
+        TimeSpan timeout,
+        CancellationToken cancellation);
 
     /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
     Task<ShareStateResult[]> FenceAsync(

@@ -5,6 +5,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Fencing;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
@@ -60,6 +61,14 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     public Task<ShareStateResult[]> PurgeAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true), timeout, cancellation);
+
+    public Task<ShareStateResult[]> LettersAsync(
+        IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            new("", false, [.. requests.Select(each => TargetOf(each.Partition) with { Letters = each.Request })]),
+            timeout,
+            cancellation);
 
     private static ShareStateResult DescribeJobs(SharePartition share, long[] offsets)
     {
@@ -144,6 +153,13 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
                 : NotLeader;
         }
 
+        if (target.Letters is { } request)
+        {
+            return await LetterService.ServeAsync(replica, request) is { } report
+                ? new ShareStateResult(ErrorCode.None) { Letters = report }
+                : NotLeader;
+        }
+
         bool creates = target.Start is not null || call.Purges;
         ErrorCode error = replica.Find(call.Group, creates, out SharePartition? share);
         if (share is null)
@@ -162,6 +178,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);
             ShareStateResult described = share.Describe();
+
+            // A redrive that has not seen level 11 yet would browse, and pass parked dead letters for good.
+            if (share.ReceivesDeadLetters)
+                described = described with { TakesDeadLetters = false };
             return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
         }
 
@@ -185,11 +205,13 @@ internal sealed record ShareStateCall(
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 /// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>
+/// <param name="Letters">Runs only this request. Sent from feature level 11.</param>
 internal sealed record ShareStateTarget(
     Guid Topic,
     int Index,
     long? Start,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Offsets = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long[]? Offsets = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] LetterRequest? Letters = null);
 
 [JsonSerializable(typeof(ShareStateCall))]
 [JsonSerializable(typeof(ShareStateResult[]))]

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Broker.Protocol;
+using Broker.Server.Queues.DeadLetters;
 
 namespace Broker.Server.Queues;
 
@@ -34,6 +35,9 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     /// <summary>For each requested offset: -1 if it is locked, or else the end of its backoff or 0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long[]? Jobs { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LetterReport? Letters { get; init; }
 
     public long PendingDeadLetters { get; init; }
 

@@ -218,6 +218,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
         {
             RecordStatus.Rejected => "rejected",
             RecordStatus.Exhausted => "delivery-limit",
+            RecordStatus.Dropped => "overflow",
             _ => "expired",
         };
         Header[] error = Errors.TryFind(offset, out OffsetRun<WorkerError> given) && given.First == offset

@@ -114,7 +114,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         ClusterImage image = resources.Cluster.Image;
         ShareGroupConfig config = resources.Options.For(share.Group, image);
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
-            return await DiscardAsync(machine, pending, config.DeadLetterTopic);
+            return await DiscardAsync(pending, config.DeadLetterTopic);
 
         // With a selector, there may be nothing to write.
         (TopicImage? topic, RecordClassifier? selection) = (image.FindTopic(name), SelectionOf(image, config));
@@ -164,7 +164,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         }
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
-        Finish(machine, pending, batch.End, batch.Looping, batch.Lost.Length);
+        Finish(pending, batch.End, batch.Looping, batch.Lost);
         return null;
     }
 
@@ -175,26 +175,43 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             ? new(config, new(Selector.Parse(text), typed))
             : null;
 
-    private async Task<string?> DiscardAsync(DeliveryMachine machine, RangeMap<RecordState> pending, string? topic)
+    private async Task<string?> DiscardAsync(RangeMap<RecordState> pending, string? topic)
     {
         // A broker that has just started may not have seen the group's config yet.
         if (!await resources.Cluster.BarrierAsync(MetadataTimeout, CancellationToken.None))
             return "The metadata quorum has no reachable leader.";
-        if (share.Config.DeadLetterTopic == topic)
-            Finish(machine, pending, long.MaxValue, topic is null ? 0 : pending.Length, pending.Length);
+        if (share.Config.DeadLetterTopic != topic)
+            return null;
+
+        var all = new RangeMap<bool>();
+        foreach (OffsetRun<RecordState> run in pending)
+            all.Set(run.First, run.End, true);
+        Finish(pending, long.MaxValue, topic is null || share.ReceivesDeadLetters ? 0 : pending.Length, all);
         return null;
     }
 
-    private void Finish(DeliveryMachine machine, RangeMap<RecordState> pending, long end, long looping, long discarded)
+    /// <param name="lost">The records whose content no dead letter has.</param>
+    private void Finish(RangeMap<RecordState> pending, long end, long looping, RangeMap<bool> lost)
     {
         if (looping > 0 && !_hasLoggedLoop)
             QueueLog.DeadLetterLoop(resources.Logger, share.Partition.Id, share.Group, looping);
         _hasLoggedLoop |= looping > 0;
 
-        // After an offset reset this changes the discarded machine, which has no effect.
-        share.Update(_ =>
+        // An offset reset carries the pending records over to a new machine.
+        share.Update(machine =>
         {
-            machine.CountLoss(DeliveryEvent.Discarded, discarded);
+            foreach (OffsetRun<bool> run in lost)
+            {
+                foreach ((long first, long after, _) in machine.DeadLetters.Within(run.First, run.End))
+                {
+                    // A dead letter that fails again stays where it is, and waits for a redrive.
+                    if (machine.KeepsLetters)
+                        machine.Park(first, after, LetterLedger.GivenUp);
+                    else
+                        machine.CountLoss(DeliveryEvent.Discarded, after - first);
+                }
+            }
+
             foreach (OffsetRun<RecordState> run in pending.Within(0, end))
                 machine.FinishDeadLetters(run.First, run.End);
         });

@@ -8,19 +8,14 @@ namespace Broker.Server.Queues.DeadLetters;
 /// </summary>
 internal static class LetterLedger
 {
-    private const RecordStatus Parked = (RecordStatus)6;
-
-    /// <summary>Waiting for a redrive: the group has rejected it, used up its deliveries or started after it.</summary>
-    public static RecordState GivenUp => new(Parked, 0);
+    /// <summary>Waiting for a redrive: the group has failed it or started after it, or a redrive claims it.</summary>
+    public static RecordState GivenUp => new(RecordStatus.Parked, 0);
 
     /// <summary>The position of the redrive group is after it. If an operator resets that, it waits again.</summary>
-    public static RecordState Redriven => new(Parked, 1);
+    public static RecordState Redriven => new(RecordStatus.Parked, 1);
 
     /// <summary>Redriven on its own, before the position of the redrive group has passed it.</summary>
-    public static RecordState RedrivenAhead => new(Parked, 2);
-
-    /// <summary>Whether a redrive that reaches a record in this state leaves it out.</summary>
-    public static bool IsSettled(RecordState state) => state == RecordState.Finished || state == RedrivenAhead;
+    public static RecordState RedrivenAhead => new(RecordStatus.Parked, 2);
 
     /// <summary>
     /// The ledger after the group's first fetch, a reset or a deletion. Redriven records stay redriven, and handled
@@ -47,7 +42,10 @@ internal static class LetterLedger
         {
             ledger.Set(end, Math.Min(run.First, first), RecordState.Finished);
             end = run.End;
-            if (run.Value == Redriven || run.Value == RedrivenAhead)
+
+            // A first fetch keeps the claims of a running redrive.
+            if (run.Value == Redriven || run.Value == RedrivenAhead
+                || (run.Value == GivenUp && old.IsProvisional && start is not null))
             {
                 ledger.Set(run.First, run.End, run.Value);
                 hasRedriven = true;

@@ -1,19 +1,18 @@
 namespace Broker.Server.Queues.DeadLetters;
 
 /// <summary>Reads or changes the state of dead letters, on the leader of their partition.</summary>
-/// <param name="Ranges">In ascending order.</param>
 internal sealed record LetterRequest(LetterAction Action, LetterRange[] Ranges);
 
 /// <summary>The numbers are sent to other brokers.</summary>
 internal enum LetterAction
 {
-    /// <summary>Reports <see cref="LetterReport.Waiting"/>.</summary>
+    /// <summary>Reports <see cref="LetterReport.Unsettled"/>.</summary>
     Count = 0,
 
     /// <summary>Reports <see cref="LetterReport.Settled"/>.</summary>
     List = 1,
 
-    /// <summary>Marks records for a redrive that is about to commit: all of them, or none on a conflict.</summary>
+    /// <summary>Withdraws records from the topic's own group for a redrive, and reports the settled ones.</summary>
     Claim = 2,
 
     /// <summary>Marks the records that a committed redrive has passed, except handled ones.</summary>
@@ -24,9 +23,15 @@ internal enum LetterAction
 }
 
 /// <param name="End">Exclusive.</param>
-internal readonly record struct LetterRange(long First, long End);
+internal readonly record struct LetterRange(long First, long End)
+{
+    public bool Contains(long offset) => First <= offset && offset < End;
+}
 
-/// <param name="Waiting">The offsets in the ranges and in the log that a redrive would examine.</param>
-/// <param name="Settled">The parts of the ranges that a redrive leaves out.</param>
-/// <param name="HasConflict">A claimed record is settled by now, or acknowledged in an open transaction.</param>
-internal sealed record LetterReport(long Waiting = 0, LetterRange[]? Settled = null, bool HasConflict = false);
+/// <summary>A record is settled if it is handled, or was redriven on its own. A redrive leaves it out.</summary>
+/// <param name="Unsettled">The number of other offsets that are in the ranges and in the log.</param>
+/// <param name="IsHeld">A claim changed nothing, because an open transaction has acknowledged a record.</param>
+internal sealed record LetterReport(long Unsettled, LetterRange[] Settled, bool IsHeld = false)
+{
+    public bool IsSettled(long offset) => Array.Exists(Settled, range => range.Contains(offset));
+}

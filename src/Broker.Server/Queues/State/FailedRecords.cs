@@ -16,6 +16,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         {
             RecordStatus.Rejected => DeliveryEvent.Rejected,
             RecordStatus.Exhausted => DeliveryEvent.Exhausted,
+            RecordStatus.Dropped => DeliveryEvent.Dropped,
             _ => DeliveryEvent.Expired,
         };
         counts.Add(kind, end - first);
@@ -30,7 +31,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         counts.Add(kind, records);
         LastLoss = records > 0 ? uptime : LastLoss;
 
-        // The ledger cannot distinguish a discarded dead letter from an accepted one, so all count again.
+        // Only below feature level 11 is a dead letter discarded. It then looks accepted, so all count again.
         if (kind == DeliveryEvent.Discarded && records > 0)
             ledger.TakesDeadLetters = false;
     }

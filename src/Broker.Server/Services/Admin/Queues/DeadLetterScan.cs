@@ -33,7 +33,7 @@ internal sealed class DeadLetterScan(
     /// <summary>Whether the queue uses the topic, and so owns the records that name no group.</summary>
     public required bool IsConfigured { get; init; }
 
-    /// <summary>The queue's dead letters that prevent the deletion. An upper bound, once there are any.</summary>
+    /// <summary>The queue's dead letters that prevent the deletion. May include other groups' records.</summary>
     public long Own { get; private set; }
 
     /// <summary>Why the topic must outlive the queue; null if nothing is known against its deletion.</summary>
@@ -79,7 +79,7 @@ internal sealed class DeadLetterScan(
                 }
             }
 
-            Own += Math.Max(0, ends[index] - _next[index]);
+            Own += await contents.CountLettersAsync(call, topic, index, new(_next[index], ends[index]));
         }
     }
 

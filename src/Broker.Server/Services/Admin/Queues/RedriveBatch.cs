@@ -2,6 +2,7 @@ using System.Text;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -46,6 +47,24 @@ internal sealed class RedriveBatch(
         // By default a share group also delivers aborted records, so fail before sending any that would be aborted.
         _copies.Add(new(record.Offset, target, await encoder.EncodeAsync(source, record, origin, target)));
     }
+
+    /// <summary>The offsets of the copied dead letters.</summary>
+    public LetterRange[] Ranges()
+    {
+        List<LetterRange> ranges = [];
+        foreach ((long offset, _, _) in _copies)
+        {
+            if (ranges is [.., var last] && last.End == offset)
+                ranges[^1] = last with { End = offset + 1 };
+            else
+                ranges.Add(new(offset, offset + 1));
+        }
+
+        return [.. ranges];
+    }
+
+    /// <summary>Returns how many records it has removed.</summary>
+    public int RemoveSettled(LetterReport claim) => _copies.RemoveAll(copy => claim.IsSettled(copy.Offset));
 
     public async Task WriteAsync(Func<Destination, IReadOnlyList<OutgoingRecord>, Task<ProduceResult[]>> produce)
     {

@@ -8,6 +8,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Groups;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Writing;
@@ -17,7 +18,8 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>
 /// Sends dead letters back to their topics. Each step is one transaction, which writes a batch together with the
-/// position in the dead-letter topic, so a step can be repeated on any broker. Thread-safe.
+/// position in the dead-letter topic, so a step can be repeated on any broker. It first claims the letters, so that the
+/// topic's own group cannot handle them too; if it then fails, they wait for the next redrive. Thread-safe.
 /// </summary>
 internal sealed class Redriver(
     IClusterView cluster,
@@ -35,6 +37,8 @@ internal sealed class Redriver(
 
     private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan HoldRetry = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Limits the batches in memory.</summary>
     private readonly Turns _batches = new(4);
@@ -109,7 +113,7 @@ internal sealed class Redriver(
             {
                 audit.Changed(call, "StartRedrive", $"{Resource.Group(group)}", position);
                 session.Charge(ClientQuota.ProducerByteRate, batch.Bytes);
-                await batch.WriteAsync(session.ProduceAsync);
+                await CopyOneAsync(call, session, group, source, partition, batch);
             }
 
             return new RedriveResponse(source.Name, Redriven: 1, Skipped: 0, IsComplete: true);
@@ -118,6 +122,58 @@ internal sealed class Redriver(
 
     private static RedriveResponse ResponseOf(Destination source, RedriveCursor cursor, bool continues) => new(
         source.Name, cursor.Redriven, cursor.Skipped, cursor.NextPartition() < 0, continues ? cursor.Encode() : null);
+
+    /// <summary>A request that names a record copies it in any state.</summary>
+    private async Task CopyOneAsync(
+        CallContext call, ICallerSession session, string group, Destination source, int partition, RedriveBatch batch)
+    {
+        LetterRange[] letter = batch.Ranges();
+        var committed = contents.Letters.AreKeptFor(source)
+            ? await groups.FetchOffsetsAsync(call with { IsAuthorized = true }, IdOf(group), requireStable: false)
+            : [];
+        bool isPassed = letter[0].First < committed.GetValueOrDefault(new(source.Name, partition)).Offset;
+
+        // Unlike a step, this write can be refused by a full queue, so a claim would often be left behind.
+        await batch.WriteAsync(session.ProduceAsync);
+        if (!await TryMarkAsync(call, source, partition, isPassed ? LetterAction.Pass : LetterAction.MarkAhead, letter))
+        {
+            throw new AdminException(
+                ErrorCode.RequestTimedOut,
+                $"The record was copied, but it still counts as waiting: {source.Name}-{partition} is unavailable.");
+        }
+    }
+
+    /// <summary>Waits briefly for the transactions that have acknowledged any of the records.</summary>
+    private async Task<LetterReport> ClaimAsync(
+        CallContext call, Destination source, int partition, LetterRange[] ranges)
+    {
+        for (long start = time.GetTimestamp(); time.GetElapsedTime(start) < HoldTimeout;)
+        {
+            LetterReport claim = await contents.Letters.SendAsync(call, source, partition, LetterAction.Claim, ranges);
+            if (!claim.IsHeld)
+                return claim;
+            await Task.Delay(HoldRetry, time, call.Cancellation);
+        }
+
+        throw new AdminException(
+            ErrorCode.InvalidRecordState,
+            $"an open transaction has acknowledged a dead letter in {source.Name}-{partition}; try again when it ends");
+    }
+
+    private async Task<bool> TryMarkAsync(
+        CallContext call, Destination source, int partition, LetterAction action, LetterRange[] ranges)
+    {
+        try
+        {
+            call = call with { Timeout = call.Timeout / 3, Cancellation = AuditLog.Uncancelled };
+            await contents.Letters.SendAsync(call, source, partition, action, ranges);
+            return true;
+        }
+        catch (AdminException)
+        {
+            return false;
+        }
+    }
 
     private async Task<RedriveResponse> BeginAsync(
         CallContext call, ICallerSession session, RedriveStepRequest request, Destination source)
@@ -146,12 +202,15 @@ internal sealed class Redriver(
         (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
-            long copiedFrom = RedriveCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition)));
+            int handled = batch.RemoveSettled(await ClaimAsync(call, source, partition, batch.Ranges()));
+            (cursor, isAtLimit) = (cursor with { Redriven = cursor.Redriven - handled }, isAtLimit && handled == 0);
+            long copiedFrom = Math.Max(
+                RedriveCursor.CopiedFrom(committed.GetValueOrDefault(new(source.Name, partition))), batch.SkippedUpTo);
             try
             {
                 await groups.CommitOffsetAsync(
                     call, id, transaction.Enlist(), new(source.Name, partition), cursor.Positions[partition],
-                    cursor.ToMetadata(Math.Max(copiedFrom, batch.SkippedUpTo)));
+                    cursor.ToMetadata(copiedFrom));
                 session.Charge(ClientQuota.ProducerByteRate, batch.Bytes);
                 await batch.WriteAsync(transaction.ProduceAsync);
             }
@@ -165,6 +224,10 @@ internal sealed class Redriver(
             ErrorCode code = error is { MayHaveSucceeded: true } ? ErrorCode.RequestTimedOut : error?.Code ?? default;
             audit.Changed(call, "Redrive", Resource.Group(group), code, $"records={batch.Count}");
             AdminException.ThrowIfFailed(code, error?.Message);
+
+            // The last range repeats the marks that earlier steps have missed, also those of older versions.
+            LetterRange[] passed = [.. batch.Ranges(), new(copiedFrom, cursor.Positions[partition])];
+            await TryMarkAsync(call, source, partition, LetterAction.Pass, passed);
         }
 
         return ResponseOf(source, cursor, continues: !isAtLimit && cursor.NextPartition() >= 0);

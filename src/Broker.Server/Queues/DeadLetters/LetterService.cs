@@ -1,0 +1,86 @@
+using Broker.Protocol;
+using Broker.Server.Queues.State;
+
+namespace Broker.Server.Queues.DeadLetters;
+
+/// <summary>Serves a <see cref="LetterRequest"/>. Each can be repeated. Thread-safe.</summary>
+internal static class LetterService
+{
+    /// <summary>Null if this broker is not the leader, or its metadata is older than the caller's.</summary>
+    public static async Task<LetterReport?> ServeAsync(ShareReplica replica, LetterRequest request)
+    {
+        bool changes = request.Action is not (LetterAction.Count or LetterAction.List);
+        if (replica.Find(replica.Topic, create: changes, out SharePartition? share) == ErrorCode.NotLeaderOrFollower)
+            return null;
+
+        (long start, long end) = (replica.Partition.Replica.LogStart.Value, replica.Partition.HighWatermark.Value);
+        LetterRange[] ranges =
+        [
+            .. request.Ranges.Select(range => new LetterRange(Math.Max(range.First, start), Math.Min(range.End, end)))
+                .Where(range => range.First < range.End),
+        ];
+        var report = new LetterReport(ranges.Sum(range => range.End - range.First), []);
+
+        // A full budget refuses the state, and must not prevent a redrive.
+        if (share is null)
+            return await replica.Partition.Replica.ReadBarrierAsync(CancellationToken.None) ? report : null;
+        if (!share.ReceivesDeadLetters)
+            return null;
+
+        if (changes)
+            share.ProvideLetterState();
+        share.Update(machine => report = Apply(machine, request.Action, ranges));
+        return await share.Flush() && await share.ConfirmLeadershipAsync() ? report : null;
+    }
+
+    internal static LetterReport Apply(DeliveryMachine machine, LetterAction action, LetterRange[] ranges)
+    {
+        ShareLedger ledger = machine.Ledger;
+        if (action == LetterAction.Claim && RunsOf(ledger, ranges).Any(run => run.Value.Status == RecordStatus.Held))
+            return new(0, [], IsHeld: true);
+
+        List<LetterRange> settled = [];
+        long unsettled = 0;
+        foreach ((long first, long end, RecordState state) in RunsOf(ledger, ranges))
+        {
+            if (state != LetterLedger.RedrivenAhead && (state != RecordState.Finished || !ledger.TakesDeadLetters))
+                unsettled += end - first;
+            else if (action is LetterAction.List or LetterAction.Claim)
+                settled.Add(new(first, end));
+
+            // Without memory for another run, the group can still receive a redriven record.
+            if (MarkOf(action, state) is { } mark && mark != state && !(state == default && machine.IsSaturated))
+                machine.Park(first, end, mark);
+        }
+
+        return new(unsettled, [.. settled]);
+    }
+
+    private static RecordState? MarkOf(LetterAction action, RecordState state) =>
+        state.Status is RecordStatus.Finished or RecordStatus.Held ? null : action switch
+        {
+            LetterAction.Claim when state.Status != RecordStatus.Parked => LetterLedger.GivenUp,
+            LetterAction.Pass => LetterLedger.Redriven,
+            LetterAction.MarkAhead => LetterLedger.RedrivenAhead,
+            _ => null,
+        };
+
+    /// <summary>The ledger may change during the iteration.</summary>
+    private static IEnumerable<OffsetRun<RecordState>> RunsOf(ShareLedger ledger, LetterRange[] ranges)
+    {
+        foreach ((long first, long end) in ranges)
+        {
+            long at = first;
+            foreach (OffsetRun<RecordState> run in ledger.Unfinished(first, end))
+            {
+                if (at < run.First)
+                    yield return new(at, run.First, RecordState.Finished);
+                yield return run;
+                at = run.End;
+            }
+
+            if (at < end)
+                yield return new(at, end, RecordState.Finished);
+        }
+    }
+}
