@@ -64,6 +64,10 @@ internal sealed class PartitionWriter(
             _wake.Set();
     }
 
+    /// <summary>The number of jobs beyond which a partition refuses records.</summary>
+    private static long? LengthLimitOf(TopicImage? topic) =>
+        topic?.Settings is { MaxBacklogRecords: >= 0 and long limit, DropsOldest: false } ? limit : null;
+
     private async Task RunAsync()
     {
         using var builder = new RecordBatchBuilder();
@@ -113,6 +117,10 @@ internal sealed class PartitionWriter(
         {
             stream.BatchLimit = (topic, owner.BatchBytesOf(topic));
         }
+
+        // An empty queue accepts a batch of any length.
+        if (LengthLimitOf(stream.BatchLimit.Topic) is { } limit)
+            _maxRecords = (int)Math.Clamp(limit, 1, _maxRecords);
 
         FailQueued(_lastError, onlyExpired: true);
         bool overlaps = leaders.HasLanes
@@ -231,8 +239,9 @@ internal sealed class PartitionWriter(
         bool isOfProducer = error.Code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch;
 
         // Smaller batches single out the record that the leader refuses.
-        bool splits = first.Records.Count > 1
-            && error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge;
+        bool isFull = error.Code == ErrorCode.PolicyViolation && LengthLimitOf(stream.BatchLimit.Topic) is not null;
+        bool splits = first.Records.Count > 1 && (isFull
+            || error.Code is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.MessageTooLarge);
         _maxRecords = splits ? first.Records.Count / 2 : _maxRecords;
 
         // A batch cannot be in the log if an earlier one is not.
@@ -260,9 +269,9 @@ internal sealed class PartitionWriter(
             }
         }
 
-        if (isTransactional)
+        if (isTransactional || (isFull && !splits))
             FailQueued(error, onlyExpired: false);
-        else if (!stream.TryRestart())
+        if (!isTransactional && !stream.TryRestart())
             _stream = null;
     }
 
