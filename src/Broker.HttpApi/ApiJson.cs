@@ -8,6 +8,7 @@ using Broker.HttpApi.RaftState;
 using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Restoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
@@ -66,6 +67,12 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]
+[JsonSerializable(typeof(QueueChange))]
+[JsonSerializable(typeof(JobPage))]
+[JsonSerializable(typeof(QueuePurge))]
+[JsonSerializable(typeof(PurgeJobsResponse))]
+[JsonSerializable(typeof(QueueRelease))]
+[JsonSerializable(typeof(ReleaseJobsResponse))]
 [JsonSerializable(typeof(ReceiveRequest))]
 [JsonSerializable(typeof(ReceiveResult))]
 [JsonSerializable(typeof(AcknowledgeRequest))]

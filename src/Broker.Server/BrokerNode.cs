@@ -444,7 +444,7 @@ public sealed class BrokerNode
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
-        AdminTable.Start(services, control, router, consumers, parts.Extensions, Reports, work);
+        AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, consumers, tunnels, Reports);
         parts.Extensions.Start(Host);

@@ -28,6 +28,9 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["receive"] = "{'topic':'walk'}",
         ["acknowledge"] = "{'receipts':['x']}",
         ["redrive"] = "{}",
+        ["configureQueue"] = "{'maxLength':1}",
+        ["purgeJobs"] = "{}",
+        ["releaseJobs"] = "{}",
         ["changeBalancer"] = "{'paused':true}",
         ["purge"] = "{}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
@@ -80,7 +83,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
             // "walk" is a consumer group, so there is no such queue.
             using HttpResponseMessage response = await viewer.OpenAsync(
                 line.Replace("schemas/2", $"schemas/{schemaId}").Replace("can-stop", "can-stop?brokers=1"));
-            Assert.Equal((line, line == "GET /api/v1/queues/walk" ? 404 : 200), (line, (int)response.StatusCode));
+            bool isOfQueue = line is "GET /api/v1/queues/walk" or "GET /api/v1/queues/walk/jobs";
+            Assert.Equal((line, isOfQueue ? 404 : 200), (line, (int)response.StatusCode));
         }
 
         Assert.Equal(3, (await viewer.ReadAllAsync("walk")).Count);

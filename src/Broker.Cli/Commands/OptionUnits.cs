@@ -6,11 +6,11 @@ namespace Broker.Cli.Commands;
 /// <summary>Reads options that are a number with a unit.</summary>
 internal static class OptionUnits
 {
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(24);
-
     /// <param name="defaultUnit">The unit of a bare number.</param>
+    /// <param name="maxDays">The default is what a timer can wait.</param>
     public static TimeSpan? GetDuration(
-        this ParseResult parsed, Option<string?> option, bool allowsZero = false, string defaultUnit = "s")
+        this ParseResult parsed, Option<string?> option, bool allowsZero = false, string defaultUnit = "s",
+        int maxDays = 24)
     {
         if (parsed.GetValue(option) is not { } text)
             return null;
@@ -25,10 +25,10 @@ internal static class OptionUnits
             _ => double.NaN,
         };
         int minimum = allowsZero ? 0 : 1;
-        return milliseconds >= minimum && milliseconds <= MaxDuration.TotalMilliseconds
+        return milliseconds >= minimum && milliseconds <= TimeSpan.FromDays(maxDays).TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new UsageException(
-                $"{option.Name} {text}: use a duration from {minimum}ms to 24d, such as 500ms, 30s, 5m or 1h");
+                $"{option.Name} {text}: use a duration from {minimum}ms to {maxDays}d, such as 500ms, 30s, 5m or 1h");
     }
 
     public static int? GetBytes(this ParseResult parsed, Option<string?> option, int minimum) =>

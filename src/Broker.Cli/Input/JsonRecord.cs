@@ -19,12 +19,14 @@ internal static class JsonRecord
         new() { AllowDuplicateProperties = false, MaxDepth = SchemaLimits.MaxJsonDepth + 3 };
 
     private static readonly string[] HeaderFields = ["key", "value", "valueBase64", "encoding"];
-    private static readonly string[] PageFields = ["records", "cursor", "caughtUp", "unavailable", "lockDurationMs"];
+    private static readonly string[] PageFields =
+        ["records", "cursor", "caughtUp", "unavailable", "lockDurationMs", "topic", "next"];
+
     private static readonly PayloadFields Key = new("key"), Value = new("value");
     private static readonly string[] Fields =
     [
         .. Key.All, .. Value.All, "headers", "timestamp", "partition", "groupId", "priority", "delayMs", "ttlMs",
-        "topic", "offset", "deliveryCount", "receipt",
+        "topic", "offset", "deliveryCount", "receipt", "delayedUntil", "isLocked",
     ];
 
     /// <exception cref="FormatException">The line is not such a record.</exception>

@@ -30,6 +30,14 @@ public interface IQueueClient
     Task<ReleaseJobsResponse> ReleaseAsync(string group, TimeSpan heldFor, CancellationToken token = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ReleaseAsync)}.");
 
+    /// <inheritdoc cref="QueueClient.PurgeAsync"/>
+    Task<long> PurgeAsync(string group, string? topic = null, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PurgeAsync)}.");
+
+    /// <inheritdoc cref="QueueClient.PeekAsync"/>
+    Task<PeekJobsResponse> PeekAsync(string group, PeekOptions? options = null, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PeekAsync)}.");
+
     /// <inheritdoc cref="QueueClient.ListOffsetsAsync"/>
     Task<IReadOnlyList<QueueProgress>> ListOffsetsAsync(string group, CancellationToken token = default);
 

@@ -37,7 +37,8 @@ public sealed class QueueClient : IQueueClient
     public Task<bool> CreateAsync(string name, QueueSettings? settings = null, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return RunAsync(settings ?? new());
+        settings ??= new();
+        return RunAsync(settings with { Configs = settings.ToPolicies().ToConfigs(settings.Configs) });
 
         async Task<bool> RunAsync(QueueSettings given)
         {
@@ -106,7 +107,44 @@ public sealed class QueueClient : IQueueClient
         string failed = $"the jobs of '{group}' can't be released";
         ReleaseJobsRequest request = new(group, (long)heldFor.TotalMilliseconds);
         return await Operations.TryRunAsync(QueueOperations.Release, request, failed, token).ConfigureAwait(false)
-            ?? throw new RequestException(ErrorCode.UnsupportedVersion, failed, "it needs brokers of 1.2.0 or later");
+            ?? throw TooOld(failed);
+    }
+
+    /// <summary>
+    /// Discards the jobs that wait, including delayed and retrying ones. Jobs that workers hold and dead letters stay;
+    /// purge <c>NAME.dlq</c> for those. Workers may keep running. Needs Read on the group and its topics.
+    /// </summary>
+    /// <param name="topic">Null for a queue's own topic, or for all topics of another share group.</param>
+    /// <returns>The number of discarded jobs.</returns>
+    /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
+    /// <remarks>
+    /// It is never retried, because that would discard later jobs. After a timeout or a lost connection, some or all
+    /// partitions may have been purged.
+    /// </remarks>
+    public async Task<long> PurgeAsync(string group, string? topic = null, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        string failed = $"purging '{group}' failed";
+        PurgeJobsResponse? response =
+            await Operations.TryRunAsync(QueueOperations.Purge, new(group, topic), failed, token).ConfigureAwait(false);
+        return response?.Purged ?? throw TooOld(failed);
+    }
+
+    /// <summary>
+    /// Returns a page of unfinished jobs without locking them or counting a delivery. A page can be short or empty
+    /// although more follow: continue until its <c>Next</c> is null. Needs Describe on the group and Read
+    /// on the topic.
+    /// </summary>
+    /// <exception cref="RequestException">It is not authorized, or the brokers are older than 1.2.0.</exception>
+    public async Task<PeekJobsResponse> PeekAsync(
+        string group, PeekOptions? options = null, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        options ??= new();
+        string failed = $"the jobs of '{group}' can't be shown";
+        PeekJobsRequest request = new(group, options.MaxRecords, options.After, options.Topic);
+        return await Operations.TryRunAsync(QueueOperations.Peek, request, failed, token).ConfigureAwait(false)
+            ?? throw TooOld(failed);
     }
 
     /// <summary>The group's progress, sorted by topic and partition.</summary>
@@ -132,10 +170,15 @@ public sealed class QueueClient : IQueueClient
         return [.. all.Where(config => QueueLifecycle.IsGroupConfig(config.Name))];
     }
 
-    /// <summary>Sets these group configs and keeps all others. Null resets one. The group need not exist.</summary>
+    /// <summary>
+    /// Sets these group configs and keeps all others. Null resets one. The group need not exist. For a queue it also
+    /// takes the limits and policies of its topic; <see cref="QueuePolicies.ToConfigs"/> builds those.
+    /// </summary>
     public Task ConfigureAsync(
         string group, IReadOnlyDictionary<string, string?> configs, CancellationToken token = default) =>
-        _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
+        configs.Keys.Any(QueuePolicies.IsTopicConfig)
+            ? ConfigureQueueAsync(new(group, configs), token)
+            : _client.Configs.AlterAsync(ConfigResourceType.Group, group, configs, token);
 
     /// <summary>Computes the offsets for <see cref="ResetAsync"/>, limited to each partition's range.</summary>
     public async Task<IReadOnlyList<OffsetReset>> PlanResetAsync(
@@ -248,6 +291,11 @@ public sealed class QueueClient : IQueueClient
         return rest with { Redriven = redriven + rest.Redriven, Skipped = skipped + rest.Skipped };
     }
 
+    private static RequestException TooOld(string failed) => new(
+        ErrorCode.UnsupportedVersion,
+        failed,
+        "it needs brokers of 1.2.0 or later and, after an upgrade, `broker cluster finalize`");
+
     private static QueueProgress ProgressOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition partition)
     {
         bool isKnown = partition.ErrorCode == ErrorCode.None;
@@ -267,6 +315,13 @@ public sealed class QueueClient : IQueueClient
         };
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;
+    }
+
+    private async Task ConfigureQueueAsync(ConfigureQueueRequest request, CancellationToken token)
+    {
+        string failed = $"queue '{request.Name}' can't be configured";
+        _ = await Operations.TryRunAsync(QueueOperations.Configure, request, failed, token).ConfigureAwait(false)
+            ?? throw TooOld(failed);
     }
 
     private async Task<GroupDescription> DescribeAsGroupAsync(string group, CancellationToken token)

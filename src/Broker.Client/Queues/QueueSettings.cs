@@ -1,9 +1,11 @@
+using Broker.Protocol.Admin;
+
 namespace Broker.Client.Queues;
 
 /// <summary>The settings of a new queue. Immutable.</summary>
 public sealed record QueueSettings
 {
-    /// <summary>The number of partitions. Null uses the cluster's default.</summary>
+    /// <summary>The number of partitions. Null uses the cluster's default, or 1 with a length limit.</summary>
     public int? Partitions { get; init; }
 
     /// <summary>Also applies to the dead-letter topic. Null uses the cluster's default.</summary>
@@ -14,6 +16,30 @@ public sealed record QueueSettings
     /// </summary>
     public long MaxBytes { get; init; } = 1L << 30;
 
+    /// <summary>The maximum number of waiting jobs in each partition. Null for no limit.</summary>
+    public long? MaxLength { get; init; }
+
+    /// <summary>What happens at <see cref="MaxLength"/>. By default, producers are refused.</summary>
+    public QueueOverflow Overflow { get; init; }
+
+    /// <summary>A job that has been due for this long becomes a dead letter. Null for never.</summary>
+    public TimeSpan? TimeToLive { get; init; }
+
+    /// <summary>
+    /// The queue is deleted, with its jobs and dead letters, once it has had no consumer for this long. At least a
+    /// second; null for never. It needs the permissions to delete the queue.
+    /// </summary>
+    public TimeSpan? UnusedExpiry { get; init; }
+
+    /// <summary>Only one consumer receives jobs. Another takes over when it leaves.</summary>
+    public bool SingleActiveConsumer { get; init; }
+
+    /// <summary>An AMQP receiver is detached if its oldest job stays unsettled this long. Null for never.</summary>
+    public TimeSpan? ConsumerTimeout { get; init; }
+
+    /// <summary>Later jobs pass an ungrouped one that backs off, even with a single AMQP receiver.</summary>
+    public bool RetryOvertaking { get; init; }
+
     /// <summary>Group configs (<c>share.*</c> and <c>errors.*</c>) and topic configs that replace defaults.</summary>
     public IReadOnlyDictionary<string, string?> Configs { get; init; } = new Dictionary<string, string?>();
 
@@ -22,4 +48,20 @@ public sealed record QueueSettings
     /// deleted when they are finished.
     /// </summary>
     public bool ConvertTopic { get; init; }
+
+    internal QueuePolicies ToPolicies() => new()
+    {
+        TtlMs = Milliseconds(TimeToLive),
+        MaxLength = MaxLength,
+        Overflow = Overflow == QueueOverflow.DropOldest ? QueuePolicies.DropOldest : null,
+        UnusedExpiryMs = Milliseconds(UnusedExpiry),
+        SingleActiveConsumer = SingleActiveConsumer ? true : null,
+        ConsumerTimeoutMs = Milliseconds(ConsumerTimeout),
+        RetryOvertaking = RetryOvertaking ? true : null,
+    };
+
+    // Rounded up, because 0 means never.
+    private static long? Milliseconds(TimeSpan? time) => time is { } given && given != Timeout.InfiniteTimeSpan
+        ? (long)Math.Ceiling(given.TotalMilliseconds)
+        : null;
 }

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text.Json;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
@@ -27,6 +26,8 @@ internal static class QueueEndpoints
         queues.MapPost("/queues", CreateAsync).Accepts<NewQueue>(JsonBody.MediaType)
             .WithName("createQueue").WithSummary("Create a queue with its dead-letter topic, unless it exists");
         queues.MapGet("/queues/{group}", DescribeAsync).WithName("getQueue").WithSummary("Describe the backlog");
+        queues.MapPatch("/queues/{group}", ConfigureAsync).Accepts<QueueChange>(JsonBody.MediaType)
+            .WithName("configureQueue").WithSummary("Change a queue's policies and configs");
         queues.MapDelete("/queues/{group}", DeleteAsync)
             .WithName("deleteQueue").WithSummary("Delete a queue with its topics, or another share group's state");
         queues.MapPost("/queues/{group}/offsets/reset", ResetAsync).Accepts<ResetRequest>(JsonBody.MediaType)
@@ -37,6 +38,12 @@ internal static class QueueEndpoints
         queues.MapPost("/queues/{group}/acknowledge", WorkerEndpoints.AcknowledgeAsync)
             .Accepts<AcknowledgeRequest>(JsonBody.MediaType)
             .WithName("acknowledge").WithSummary("Accept, release or reject records, or renew their locks");
+        queues.MapGet("/queues/{group}/jobs", JobEndpoints.PeekAsync)
+            .WithName("peekJobs").WithSummary("Show unfinished jobs without taking them");
+        queues.MapPost("/queues/{group}/purge", JobEndpoints.PurgeAsync).Accepts<QueuePurge>(JsonBody.MediaType)
+            .WithName("purgeJobs").WithSummary("Discard the jobs that no worker holds");
+        queues.MapPost("/queues/{group}/release", JobEndpoints.ReleaseAsync).Accepts<QueueRelease>(JsonBody.MediaType)
+            .WithName("releaseJobs").WithSummary("Detach stalled AMQP receivers, so that other workers get their jobs");
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
             .WithName("redrive").WithSummary("Send dead letters back to their topics");
     }
@@ -54,7 +61,7 @@ internal static class QueueEndpoints
                 ? (short)Inputs.InRange("replicationFactor", factor, 1, short.MaxValue)
                 : null,
             queue.MaxBytes,
-            ConfigEndpoints.ValuesOf(queue.Configs ?? []),
+            queue.ToConfigs(),
             queue.ConvertTopic);
         CreatedQueue result = new(queue.Name, (await call.RunAsync(QueueOperations.Create, request)).Created);
         return result.Created
@@ -78,7 +85,14 @@ internal static class QueueEndpoints
             OwnsTopic = IsQueue(call, group),
             Consumers = usage.Consumers,
             DeadLetters = usage.DeadLetters,
+            Policies = usage.Policies,
         };
+    }
+
+    internal static async Task<NoContent> ConfigureAsync(ApiCall call, string group)
+    {
+        QueueChange change = await JsonBody.ReadAsync(call, ApiJson.Default.QueueChange);
+        return await call.ChangeAsync(call.RunAsync(QueueOperations.Configure, new(group, change.ToConfigs())));
     }
 
     internal static async Task<NoContent> DeleteAsync(ApiCall call, string group, bool? force)
@@ -168,8 +182,7 @@ internal static class QueueEndpoints
 internal sealed record NewQueue(
     string Name, int? Partitions = null, int? ReplicationFactor = null,
     [property: Description("The backlog limit per partition; -1 for none. Default 1 GiB.")] long? MaxBytes = null,
-    [property: Description("Group and topic configs.")] Dictionary<string, JsonElement>? Configs = null,
-    [property: Description("Turns an existing topic into the queue.")] bool ConvertTopic = false);
+    [property: Description("Turns an existing topic into the queue.")] bool ConvertTopic = false) : QueueChange;
 
 internal sealed record CreatedQueue(string Name, bool Created);
 
@@ -192,6 +205,9 @@ internal sealed record QueueInfo(
 
     [Description("Those that were neither redriven nor received. Null if unknown.")]
     public required long? DeadLetters { get; init; }
+
+    [Description("A number is null if its policy is off. Null without DescribeConfigs.")]
+    public required QueuePolicies? Policies { get; init; }
 }
 
 internal sealed record QueuePartition(

@@ -36,6 +36,22 @@ public static class QueueOperations
             IsIdempotent = true,
         };
 
+    public static AdminOperation<ConfigureQueueRequest, ConfigureQueueResponse> Configure { get; } =
+        new("ConfigureQueue", QueueJson.Default.ConfigureQueueRequest, QueueJson.Default.ConfigureQueueResponse)
+        {
+            IsIdempotent = true,
+        };
+
+    /// <summary>It is not idempotent: a repeat would discard the jobs that have arrived since.</summary>
+    public static AdminOperation<PurgeJobsRequest, PurgeJobsResponse> Purge { get; } =
+        new("PurgeJobs", QueueJson.Default.PurgeJobsRequest, QueueJson.Default.PurgeJobsResponse);
+
+    public static AdminOperation<PeekJobsRequest, PeekJobsResponse> Peek { get; } =
+        new("PeekJobs", QueueJson.Default.PeekJobsRequest, QueueJson.Default.PeekJobsResponse)
+        {
+            IsIdempotent = true,
+        };
+
     public static AdminOperation<RedriveStepRequest, RedriveResponse> Redrive { get; } =
         new("Redrive", QueueJson.Default.RedriveStepRequest, QueueJson.Default.RedriveResponse)
         {
@@ -60,6 +76,12 @@ public static class QueueOperations
 [JsonSerializable(typeof(QueueUsage))]
 [JsonSerializable(typeof(ReleaseJobsRequest))]
 [JsonSerializable(typeof(ReleaseJobsResponse))]
+[JsonSerializable(typeof(ConfigureQueueRequest))]
+[JsonSerializable(typeof(ConfigureQueueResponse))]
+[JsonSerializable(typeof(PurgeJobsRequest))]
+[JsonSerializable(typeof(PurgeJobsResponse))]
+[JsonSerializable(typeof(PeekJobsRequest))]
+[JsonSerializable(typeof(PeekJobsResponse))]
 [JsonSerializable(typeof(RedriveStepRequest))]
 [JsonSerializable(typeof(RedriveRecordRequest))]
 [JsonSerializable(typeof(RedriveResponse))]

@@ -22,10 +22,11 @@ internal static class AdminTable
 {
     public static void Start(
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
-        NodeExtensions extensions, BrokerReports reports, NodeWork work)
+        NodeParts parts, BrokerReports reports, NodeWork work)
     {
-        QueueDeleter deleter = AddQueues(services, control, router, consumers, work);
-        AddRestores(services, control, router, extensions, deleter, reports, work);
+        QueueDeleter deleter = AddQueues(services, control, router, consumers, parts, work);
+        AddJobs(services, router);
+        AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
         StallAdmin stalls = new(services.Cluster, consumers, services.Authorizer, services.Audit);
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddChecks(services, control, router, stalls);
@@ -42,7 +43,8 @@ internal static class AdminTable
     }
 
     private static QueueDeleter AddQueues(
-        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, NodeWork work)
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, NodeParts parts,
+        NodeWork work)
     {
         (IClusterView cluster, Authorizer authorizer) = (services.Cluster, services.Authorizer);
         (TopicService topics, AuditLog audit) = (services.TopicService, services.Audit);
@@ -61,7 +63,12 @@ internal static class AdminTable
         Redriver redriver = new(
             cluster, router, groups, contents, space, services.LiveOptions, services.Ids, authorizer, audit,
             services.Time);
-        services.Admin.Add(QueueOperations.Create, creator.CreateAsync);
+        QueueExpiry expiry = StartExpiry(services, control, consumers, deleter, parts, work);
+        services.Admin.Add(
+            QueueOperations.Create,
+            (call, request) => expiry.RenewAsync(call, request.Name, () => creator.CreateAsync(call, request)));
+        QueueConfigurer configurer = new(cluster, services.ConfigAlteration, authorizer);
+        services.Admin.Add(QueueOperations.Configure, configurer.ConfigureAsync);
         services.Admin.Add(QueueOperations.ApplySafeDefaults, creator.ApplySafeDefaultsAsync);
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
@@ -73,6 +80,32 @@ internal static class AdminTable
         abandoned.Register(services.Health);
         work.Add(abandoned.RunAsync);
         return deleter;
+    }
+
+    private static QueueExpiry StartExpiry(
+        NodeServices services, NodeControl control, ConsumerRegistry consumers, QueueDeleter deleter, NodeParts parts,
+        NodeWork work)
+    {
+        parts.Log.Subscribe(services.QueueUses);
+        QueueUsePeers peers = new(services.Cluster, parts.Peers.Mesh, services.QueueUses, consumers);
+        peers.Serve();
+        QueueExpiry expiry = new(
+            services.Cluster, control.Watch, services.QueueUses, peers, services.ShareStates!, deleter, services.Audit,
+            services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+        work.Add(expiry.RunAsync);
+        return expiry;
+    }
+
+    private static void AddJobs(NodeServices services, Router router)
+    {
+        JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
+        JobPurger purger =
+            new(services.Cluster, topics, services.ShareGroupService, services.ShareStates!, services.Audit);
+        JobBrowser browser = new(
+            services.Cluster, topics, router, services.ShareStates!, services.QueueUses, services.Options.Groups.Share,
+            services.Time);
+        services.Admin.Add(QueueOperations.Purge, purger.PurgeAsync);
+        services.Admin.Add(QueueOperations.Peek, browser.PeekAsync);
     }
 
     private static void AddRestores(

@@ -122,10 +122,13 @@ internal sealed class NodeServices
     public GroupService GroupService =>
         field ??= new(Cluster, Groups, ShareOffsetService, LiveOptions, Authorizer, Audit);
 
+    public QueueUses QueueUses => field ??= new(Time);
+
     public ShareRegistrar ShareRegistrar => field ??= new(Cluster, Groups);
 
     public ShareGroupService ShareGroupService => field ??= new(
-        Cluster, ShareGroupFinder, CoordinatorTopics.Offsets, ShareRegistrar, Options.Groups.Share, Authorizer, Time);
+        Cluster, ShareGroupFinder, CoordinatorTopics.Offsets, ShareRegistrar, Options.Groups.Share, QueueUses,
+        Authorizer, Time);
 
     public ShareOffsetService ShareOffsetService =>
         field ??= new(Cluster, ShareGroupFinder, ShareStates!, Authorizer, Audit);

@@ -33,6 +33,21 @@ public sealed class AdminAuthorizationTests
         ]),
         new("RedriveRecord", "{'Group':'orders','Partition':0,'Offset':0}", Result: ErrorCode.ResourceNotFound, Acls:
             [OnGroup(Read), OnGroup(DescribeConfigs), OnTopic(Read, DeadLetters)]),
+        new("PeekJobs", "{'Group':'orders'}", [OnGroup(Describe), OnTopic(Read)]),
+        new("PurgeJobs", "{'Group':'orders'}", [OnGroup(Read), OnTopic(Read)], Audits: "PurgeJobs"),
+        new("ConfigureQueue", "{'Name':'orders','Configs':{'broker.backlog.max.records':'9'}}", Acls:
+            [OnGroup(AlterConfigs), OnTopic(AlterConfigs)], Audits: "AlterConfigs"),
+        new("ConfigureQueue", "{'Name':'orders','Configs':{'broker.queue.unused.expiry.ms':'9000000'}}", Acls:
+        [
+            OnGroup(AlterConfigs), OnTopic(AlterConfigs), OnGroup(Delete), OnTopic(Delete),
+            OnTopic(Delete, DeadLetters),
+        ]),
+        new("CreateQueue", "{'Name':'brief','Configs':{'broker.queue.unused.expiry.ms':'9000000'}}", Acls:
+        [
+            OnTopic(Create, "brief"), OnTopic(Delete, "brief"),
+            .. new[] { Create, Write, Delete }.Select(each => OnTopic(each, "brief.dlq")),
+            .. new[] { AlterConfigs, Read, Delete }.Select(each => OnGroup(each) with { ResourceName = "brief" }),
+        ]),
         new("DeleteQueue", "{'Name':'orders'}", Audits: "DeleteQueue", Acls:
             [OnGroup(Delete), OnGroup(AlterConfigs), OnTopic(Delete), OnTopic(Delete, DeadLetters)]),
         new("ApplySafeDefaults", "{'Group':'orders'}", Audits: "CreateTopic", Acls:

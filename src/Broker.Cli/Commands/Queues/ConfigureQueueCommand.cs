@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -10,6 +12,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly PolicyOptions _policies = new();
     private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
     private readonly Option<string[]> _deleted = new("--delete-config")
     {
@@ -17,11 +20,12 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     };
 
     public ConfigureQueueCommand()
-        : base("configure", "Set or reset a share group's configs, and show them all; the group need not exist yet")
+        : base("configure", "Change and show a queue's policies and group configs; the group need not exist yet")
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
         Options.AddAll(_configs, _deleted, _format);
+        Options.AddAll(_policies.All);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -34,18 +38,39 @@ internal sealed class ConfigureQueueCommand : ClientCommand
                 throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
         }
 
-        if (changes.Count > 0)
-            await client.Queues.ConfigureAsync(group, changes, token);
+        if (_policies.AddTo(changes, parsed) is { Count: > 0 } all)
+            await client.Queues.ConfigureAsync(group, all, token);
         var configs = await client.Queues.DescribeConfigsAsync(group, token);
+        QueuePolicies? policies = await DescribePoliciesAsync(client, group, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             JsonNode? values = configs.ToDictionary(config => config.Name, config => config.Value).ToJson();
-            Json.Print(new JsonObject { ["id"] = group, ["configs"] = values });
+            Json.Print(new JsonObject
+            {
+                ["id"] = group,
+                ["configs"] = values,
+                ["policies"] = PolicyOptions.ToJson(policies),
+            });
             return;
         }
 
         TextTable.Print(
             ["CONFIG", "VALUE", "SOURCE"],
             configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
+        PolicyOptions.Print(policies);
+    }
+
+    private static async Task<QueuePolicies?> DescribePoliciesAsync(
+        BrokerClient client, string group, CancellationToken token)
+    {
+        try
+        {
+            return (await client.Queues.DescribeUsageAsync(group, token))?.Policies;
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
+        {
+            // They also need Describe, which configuring does not.
+            return null;
+        }
     }
 }

@@ -11,9 +11,10 @@ internal sealed class CreateQueueCommand : ClientCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The name of the topic and its share group" };
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly PolicyOptions _policies = new();
     private readonly Option<int?> _partitions = new("--partitions", "-p")
     {
-        Description = "Default: the cluster's num.partitions",
+        Description = "Default: the cluster's num.partitions, or 1 with --max-length",
     };
 
     private readonly Option<short?> _replication = new("--replication-factor", "-r")
@@ -41,6 +42,7 @@ internal sealed class CreateQueueCommand : ClientCommand
     {
         Arguments.Add(_name);
         Options.AddAll(_partitions, _replication, _maxBytes, _configs, _convert, _format);
+        Options.AddAll(_policies.All);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -50,7 +52,7 @@ internal sealed class CreateQueueCommand : ClientCommand
         {
             Partitions = parsed.GetAtLeast(_partitions, 1),
             ReplicationFactor = parsed.GetAtLeast(_replication, (short)1),
-            Configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config"),
+            Configs = _policies.AddTo(CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config"), parsed),
             ConvertTopic = parsed.GetValue(_convert),
         };
         if ((parsed.GetValue(_maxBytes) == "-1" ? -1 : parsed.GetBytes(_maxBytes, 1, maxGiB: 1 << 20)) is { } limit)

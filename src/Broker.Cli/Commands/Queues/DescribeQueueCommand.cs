@@ -46,6 +46,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["protocolType"] = "share",
             ["coordinator"] = queue.Coordinator.Value,
             ["configs"] = configs?.ToDictionary(config => config.Name, config => config.Value).ToJson(),
+            ["policies"] = PolicyOptions.ToJson(usage?.Policies),
             ["members"] = queue.Members.Select(DescribeGroupCommand.ForMachines).ToJson(),
             ["consumers"] = (usage?.Consumers ?? []).Select(ToJson).ToJson(),
             ["deadLetters"] = usage?.DeadLetters,
@@ -65,6 +66,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         Console.WriteLine($"share group {queue.Id}  state {queue.State}  coordinator {queue.Coordinator}");
         foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
             Console.WriteLine($"  {config.Name}={config.Value}");
+        PolicyOptions.Print(usage?.Policies);
         if (usage?.DeadLetters is { } count)
         {
             string? topic = configs.FirstOrDefault(each => each.Name == "errors.deadletterqueue.topic.name")?.Value;

@@ -14,6 +14,8 @@ internal sealed class QueueCommand : Command
         Add(new DescribeQueueCommand());
         Add(new ConfigureQueueCommand());
         Add(new ConsumeQueueCommand());
+        Add(new PeekQueueCommand());
+        Add(new PurgeQueueCommand());
         Add(new ReleaseJobsCommand());
         Add(new RedriveCommand());
         Add(new ResetGroupCommand(isQueue: true));

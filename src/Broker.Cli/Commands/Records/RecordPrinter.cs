@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Broker.Cli.Input;
 using Broker.Client;
+using Broker.Protocol.Admin;
 using Broker.Schemas.Records;
 
 namespace Broker.Cli.Commands.Records;
@@ -20,11 +21,13 @@ internal sealed class RecordPrinter(
     private readonly byte[] _separator = KeySeparator.Parse(separator);
     private readonly ArrayBufferWriter<byte> _json = new();
 
-    public async ValueTask PrintAsync(ConsumedRecord<byte[], byte[]> record, int? deliveryCount = null)
+    /// <param name="job">Adds the state of a job that was not taken.</param>
+    public async ValueTask PrintAsync(
+        ConsumedRecord<byte[], byte[]> record, int? deliveryCount = null, PeekedJob? job = null)
     {
         DecodedPayload? key = format == ConsumeFormat.Value ? null : await DecodeAsync(decoder?.Keys, record.Key);
         DecodedPayload? value = await DecodeAsync(decoder?.Values, record.Value);
-        Print(record, deliveryCount, key, value);
+        Print(record, deliveryCount, job, key, value);
 
         async ValueTask<DecodedPayload?> DecodeAsync(PayloadConverter? converter, byte[]? bytes) =>
             converter is null || bytes is null
@@ -67,11 +70,12 @@ internal sealed class RecordPrinter(
     }
 
     private void Print(
-        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, DecodedPayload? key, DecodedPayload? value)
+        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, PeekedJob? job, DecodedPayload? key,
+        DecodedPayload? value)
     {
         if (format == ConsumeFormat.Json)
         {
-            WriteJson(record, deliveryCount, key, value);
+            WriteJson(record, deliveryCount, job, key, value);
         }
         else
         {
@@ -91,7 +95,8 @@ internal sealed class RecordPrinter(
     }
 
     private void WriteJson(
-        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, DecodedPayload? key, DecodedPayload? value)
+        ConsumedRecord<byte[], byte[]> record, int? deliveryCount, PeekedJob? job, DecodedPayload? key,
+        DecodedPayload? value)
     {
         _json.ResetWrittenCount();
         using var json = new Utf8JsonWriter(_json, Relaxed);
@@ -101,6 +106,10 @@ internal sealed class RecordPrinter(
         json.WriteNumber("offset", record.Offset.Value);
         if (deliveryCount is { } count)
             json.WriteNumber("deliveryCount", count);
+        if (job?.DelayedUntil is { } due)
+            json.WriteNumber("delayedUntil", due);
+        if (job is not null)
+            json.WriteBoolean("isLocked", job.IsLocked);
         json.WriteNumber("timestamp", record.Timestamp.ToUnixTimeMilliseconds());
         WritePayload(json, Key, record.Key, key);
         WritePayload(json, Value, record.Value, value);

@@ -10,12 +10,16 @@ namespace Broker.Server.Services.Configs;
 /// <summary>The checks of share group configs that depend on the caller or on this broker's settings.</summary>
 internal static class ShareConfigCheck
 {
-    /// <summary>Making a topic a queue changes the defaults of the group that has its name.</summary>
+    /// <summary>
+    /// Making a topic a queue changes the defaults of the group that has its name, and an expiry deletes the queue.
+    /// </summary>
     public static (ErrorCode, string?)? OfTopic(
         in CallContext call, string topic, IEnumerable<KeyValuePair<string, string?>> configs, Authorizer authorizer) =>
-        configs.Any(each => each.Key == QueueConfigs.IsQueue && bool.TryParse(each.Value, out bool isSet) && isSet)
+        configs.Any(each => each.Key == QueueConfigs.UnusedExpiryMs && each.Value?.Trim() is not (null or "-1"))
+            ? DeletionDenial(call, topic, authorizer)
+        : configs.Any(each => each.Key == QueueConfigs.IsQueue && bool.TryParse(each.Value, out bool isSet) && isSet)
             ? authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(topic))
-            : null;
+        : null;
 
     /// <returns>Null if the changes may go to the controller, which validates their syntax.</returns>
     public static (ErrorCode, string?)? Of(
@@ -50,5 +54,22 @@ internal static class ShareConfigCheck
         }
 
         return null;
+    }
+
+    private static (ErrorCode, string?)? DeletionDenial(in CallContext call, string queue, Authorizer authorizer)
+    {
+        (ErrorCode Code, string? Message)? denial =
+            authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(queue))
+            ?? authorizer.Denial(call, AclOperation.Delete, Resource.Group(queue));
+        if (!authorizer.Allows(call, AclOperation.Delete, Resource.Cluster))
+        {
+            denial ??= authorizer.Denial(call, AclOperation.Delete, Resource.Topic(queue))
+                ?? authorizer.Denial(call, AclOperation.Delete, Resource.Topic(QueueConfigs.DeadLetterTopicOf(queue)));
+        }
+
+        return denial is { } found
+            ? (found.Code, $"{QueueConfigs.UnusedExpiryMs} needs the permissions to delete the queue and its "
+                + $"dead-letter topic. {found.Message}")
+            : null;
     }
 }

@@ -16,6 +16,7 @@ internal sealed class ShareGroupService(
     InternalTopic offsetsTopic,
     ShareRegistrar registrar,
     ShareGroupOptions options,
+    QueueUses uses,
     Authorizer authorizer,
     TimeProvider time)
 {
@@ -36,6 +37,7 @@ internal sealed class ShareGroupService(
             return rejection;
         if (Validate(request) is { } invalid)
             return ShareResult.Failed(group, ErrorCode.InvalidRequest, invalid);
+        uses.Touch(group);
         return await finder.CallAsync(group, coordinator => coordinator.HeartbeatAsync(group, request, call.Client));
     }
 

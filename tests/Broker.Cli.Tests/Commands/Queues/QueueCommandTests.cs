@@ -55,6 +55,37 @@ public sealed class QueueCommandTests(CliFixture cli)
         Assert.Contains("0 to 9", (await cli.PipeAsync("", "produce", "picky", "--priority", "10")).Error);
     }
 
+    [Fact]
+    public async Task Peeked_jobs_can_be_produced_again_and_are_purged()
+    {
+        await RunAsync("queue create seen -p 1");
+        (await cli.PipeAsync("a\nb\n", "produce", "seen", "--delay", "1h")).Success();
+        Assert.Equal("a\n", await RunAsync("queue peek seen -n 1"));
+
+        string json = await RunAsync("queue peek seen --format json");
+        Assert.Matches("\"deliveryCount\":0,\"delayedUntil\":[0-9]+,\"isLocked\":false", json);
+        (await cli.PipeAsync(json, "produce", "seen", "--input", "json")).Success();
+        Assert.Equal("a\nb\na\nb\n", await RunAsync("queue peek seen --all"));
+
+        Assert.Equal(4, (int)(await JsonAsync("queue purge seen"))["purged"]!);
+        Assert.Equal("", await RunAsync("queue peek seen"));
+    }
+
+    [Fact]
+    public async Task Policies_are_options_of_create_and_configure()
+    {
+        await RunAsync("queue create ruled --ttl 90s --max-length 5 --unused-expiry 30d --single-active-consumer");
+        Assert.Contains(
+            "policies: ttl 90s, max length 5 per partition (reject), unused expiry 30d, single active consumer\n",
+            await RunAsync("queue describe ruled"));
+
+        Assert.EndsWith(
+            "policies: max length 5 per partition (drop-oldest), consumer timeout 1m\n",
+            await RunAsync("queue configure ruled --ttl 0 --overflow drop-oldest --single-active-consumer false "
+                + "--consumer-timeout 1m --delete-config broker.queue.unused.expiry.ms"));
+        Assert.Equal(5, (int)(await JsonAsync("queue describe ruled"))["policies"]!["maxLength"]!);
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;

@@ -39,21 +39,28 @@ internal sealed class QueueDeleter(
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
-        ClusterImage image = cluster.Image;
-        if (image.FindTopic(name) is not { Settings.IsQueue: true } queue)
-            return await DeleteGroupAsync(call, request);
+        return await (cluster.Image.FindTopic(name) is { Settings.IsQueue: true } queue
+            ? DeleteQueueAsync(call, queue, request.Force)
+            : DeleteGroupAsync(call, request));
+    }
 
-        DeadLetterScan? letters = check.BeginScan(call, image, queue, request.Force);
+    /// <summary>The caller has authorized Delete on the group.</summary>
+    /// <param name="confirm">Runs just before step 4, and throws to keep the queue.</param>
+    public async Task<DeleteQueueResponse> DeleteQueueAsync(
+        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null)
+    {
+        (string name, ClusterImage image) = (queue.Name, cluster.Image);
+        DeadLetterScan? letters = check.BeginScan(call, image, queue, force);
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
-        await check.RequireUnusedAsync(call, queue, letters, request.Force);
+        await check.RequireUnusedAsync(call, queue, letters, force);
         if (image.Level >= FeatureLevel.AtomicQueues)
         {
-            await DeleteAtomicallyAsync(call, queue, letters, request.Force);
+            await DeleteAtomicallyAsync(call, queue, letters, force, confirm);
         }
         else
         {
@@ -67,10 +74,10 @@ internal sealed class QueueDeleter(
         }
 
         string? kept = letters?.ReasonToKeep is null ? null : letters.Topic.Name;
-        string detail = (request.Force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
+        string detail = (force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
         string? note = check.NoteOf(call, queue, letters);
-        if (kept is not null && request.Force && !await TryDiscardAsync(call, name, letters!))
+        if (kept is not null && force && !await TryDiscardAsync(call, name, letters!))
             note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
         await LeaveFailureAsync(FinishAsync(call, name));
         return new(WasQueue: true) { KeptTopic = kept, Note = note };
@@ -174,7 +181,8 @@ internal sealed class QueueDeleter(
         }
     }
 
-    private async Task DeleteAtomicallyAsync(CallContext call, TopicImage queue, DeadLetterScan? letters, bool force)
+    private async Task DeleteAtomicallyAsync(
+        CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, Func<Task>? confirm)
     {
         var own = new QueueDeletion(queue.Id, cluster.Self, cluster.Image.Brokers[cluster.Self].Process);
         await changes.CommitAsync(call, new BeginQueueDeletion(queue.Name, own));
@@ -183,6 +191,8 @@ internal sealed class QueueDeleter(
             try
             {
                 await check.RequireUnusedAsync(call, queue, letters, force, deletion);
+                if (confirm is not null)
+                    await confirm();
                 TopicImage[] deleted = TopicsOf(queue, letters);
                 int count = deleted.Sum(topic => topic.Partitions.Count);
                 await changes.CommitAsync(

@@ -1,5 +1,7 @@
+using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Messaging;
@@ -19,7 +21,30 @@ internal sealed class QueueInspector(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(request.Group)));
         Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
         long? deadLetters = await CountDeadLettersAsync(call, request.Group);
-        return new(await consumers, deadLetters);
+        return new(await consumers, deadLetters) { Policies = DescribePolicies(call, request.Group) };
+    }
+
+    private QueuePolicies? DescribePolicies(CallContext call, string group)
+    {
+        ClusterImage image = cluster.Image;
+        TopicSettings? queue = image.FindTopic(group) is { Settings.IsQueue: true } topic ? topic.Settings : null;
+        if (!authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Group(group))
+            || (queue is not null && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(group))))
+        {
+            return null;
+        }
+
+        ShareGroupConfig config = options.Own.Groups.Share.For(group, image);
+        return new()
+        {
+            TtlMs = config.RecordTtlMs > 0 ? config.RecordTtlMs : null,
+            MaxLength = queue?.MaxBacklogRecords >= 0 ? queue.MaxBacklogRecords : null,
+            Overflow = queue?.DropsOldest == true ? QueuePolicies.DropOldest : QueuePolicies.Reject,
+            UnusedExpiryMs = queue?.UnusedExpiryMs >= 0 ? queue.UnusedExpiryMs : null,
+            SingleActiveConsumer = config.HasSingleActiveConsumer,
+            ConsumerTimeoutMs = (long)config.ConsumerTimeout.TotalMilliseconds is > 0 and long ms ? ms : null,
+            RetryOvertaking = config.OvertakesRetries,
+        };
     }
 
     private async Task<long?> CountDeadLettersAsync(CallContext call, string group)

@@ -1,0 +1,34 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue purge GROUP</c></summary>
+internal sealed class PurgeQueueCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string?> _topic = new("--topic", "-t")
+    {
+        Description = "Default: a queue's own topic, or all topics of another share group",
+    };
+
+    public PurgeQueueCommand()
+        : base("purge", "Discard the waiting and delayed jobs; those that workers hold, and dead letters, stay")
+    {
+        Arguments.Add(_group);
+        Options.AddAll(_topic, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string group = parsed.GetRequiredValue(_group);
+        long purged = await client.Queues.PurgeAsync(group, parsed.GetValue(_topic), token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["purged"] = purged });
+        else
+            Console.WriteLine($"purged {purged} job(s) from '{group}'");
+    }
+}
