@@ -28,10 +28,18 @@ internal sealed record ClusterView(TopicView[] Topics, Dictionary<string, Dictio
 internal sealed record TopicView(string Name, TopicId Id, BrokerId[] Leaders, Dictionary<string, string?> Configs)
 {
     public const string ValidationConfig = "broker.value.schema.validation";
+    public const string LengthConfig = "broker.backlog.max.records";
 
     public int Partitions => Leaders.Length;
 
     public bool IsQueue => Configs.GetValueOrDefault("broker.queue") == "true";
+
+    /// <summary>Whether the share group of its name receives from it.</summary>
+    public bool HasJobs => IsQueue || Name.EndsWith(".dlq", StringComparison.Ordinal);
+
+    public bool HasLengthLimit => Configs.GetValueOrDefault(LengthConfig) is not (null or "-1");
+
+    public bool IsTiered => Configs.GetValueOrDefault("remote.storage.enable") == "true";
 
     public bool IsValidated => Configs.GetValueOrDefault(ValidationConfig) == "payload";
 }

@@ -44,7 +44,7 @@ internal static class MessageFormat
             {
                 reader.Open(batches[..(int)header.SizeInBytes]);
                 while (reader.TryRead(out RecordView record))
-                    messages.Add(new(IdOf(record, at), at, first + record.OffsetDelta, GroupOf(record)));
+                    messages.Add(new(IdOf(record.Value, at), at, first + record.OffsetDelta, GroupOf(record)));
             }
 
             end = header.NextOffset.Value;
@@ -57,8 +57,8 @@ internal static class MessageFormat
         return (messages, end);
     }
 
-    private static int IdOf(RecordView record, TopicPartition at) =>
-        record.Value.Length > PrefixBytes && int.TryParse(record.Value[PrefixBytes..], out int id)
+    public static int IdOf(ReadOnlySpan<byte> value, TopicPartition at) =>
+        value.Length > PrefixBytes && int.TryParse(value[PrefixBytes..], out int id)
             ? id
             : throw new ViolationException("Corrupt", $"{at} has a value that was never sent");
 

@@ -16,6 +16,10 @@ internal sealed class MessageLedger(Tally tally)
 
     // Each stays until its request has a response, because until then the request may take effect at any time.
     private readonly List<Permit> _permits = [];
+
+    // Likewise: the topics that a purge may empty, and the queues in which a policy may dead-letter any job.
+    private readonly List<string> _purging = [];
+    private readonly List<string> _evicting = [];
     private TopicView[] _topics = [];
 
     public IEnumerable<int> Owed => Enumerable.Range(0, _messages.Count).Where(id =>
@@ -72,11 +76,44 @@ internal sealed class MessageLedger(Tally tally)
         return RunAsync(new([at.Topic], Discards: true, view[at.Topic]!.Id), request);
     }
 
+    /// <summary>Runs a request that gives up the jobs of a topic, but none of their dead letters.</summary>
+    public async Task PurgeAsync(ClusterView view, string topic, Func<Task> request)
+    {
+        ILookup<int, string> live = view.Records.Where(each => each.IsLive).ToLookup(r => r.Id, r => r.At.Topic);
+        _purging.Add(topic);
+        try
+        {
+            await request();
+        }
+        catch (RefusalException)
+        {
+            _purging.Remove(topic);
+            throw;
+        }
+
+        // Only a redrive moves a message out of a topic that is not a queue.
+        _purging.Remove(topic);
+        GiveUp(_messages.Where((each, id) =>
+            MayBeIn(each, topic) && !live[id].Any(other => other != topic && !view[other]!.IsQueue)));
+    }
+
+    /// <summary>Runs requests that set and remove a policy which dead-letters jobs without a delivery.</summary>
+    public async Task EvictAsync(string queue, Func<Task> requests)
+    {
+        _evicting.Add(queue);
+        await requests();
+        LoseFetch(queue);
+        _evicting.Remove(queue);
+    }
+
     /// <summary>Call it with every new view.</summary>
     public void Observe(ClusterView view)
     {
+        _evicting.ForEach(LoseFetch);
         foreach (string group in view.GroupConfigs.Keys)
             _routes.Add((group, view.DeadLettersOf(group) ?? group));
+
+        GiveUp(_messages.Where(each => _purging.Exists(topic => MayBeIn(each, topic))));
 
         // A topic may also have appeared, received dead letters and been deleted between two views.
         IEnumerable<string> unseen = _permits.Where(each => each.Truncates is null).SelectMany(each => each.Topics)

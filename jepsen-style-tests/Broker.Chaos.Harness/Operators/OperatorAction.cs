@@ -12,7 +12,8 @@ internal abstract class OperatorAction(string verb, int weight)
         new CreateQueue(), new CreateTopic(), new ApplySafeDefaults(), new AlterQueue(), new TierTopic(),
         new Validate(), new Grow(), new Produce(), new Work(), new Commit(), new Redrive(), new RedriveRecord(),
         new Reset(), new DeleteRecords(), new DeleteGroup(), new DeleteQueue(), new DeleteTopic(), new BackUp(),
-        new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(),
+        new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(), new Purge(), new Peek(), new ExpireJobs(),
+        new DropOldest(), new RejectOverflow(), new ExpireQueue(),
     ];
 
     public string Verb => verb;

@@ -13,7 +13,8 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
     public const sbyte TopicResource = 2;
     public const sbyte GroupResource = 32;
 
-    private static readonly string[] TemporaryCauses = ["Free disk space", "queue is being deleted"];
+    private static readonly string[] TemporaryCauses =
+        ["Free disk space", "queue is being deleted", TopicView.LengthConfig];
 
     /// <summary>The broker that served the last view, and receives the requests that any broker takes.</summary>
     public BrokerId Entry { get; set; }
@@ -31,7 +32,7 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
             throw new RetryException($"{code} ({message})");
         }
 
-        // A full disk, or a deletion that a fault has interrupted. Both must end.
+        // A full disk, a deletion that a fault has interrupted, or the length limit of a step. All must end.
         if (Array.Exists(TemporaryCauses, cause => message?.Contains(cause, StringComparison.Ordinal) == true))
             throw new RetryException($"{code} ({message})");
         if (code != ErrorCode.None)
@@ -61,16 +62,37 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
         return await SendAsync(request, version, found.NodeId);
     }
 
-    public async Task<TOut> RunAsync<TIn, TOut>(AdminOperation<TIn, TOut> operation, TIn request)
+    public async Task<TOut> RunAsync<TIn, TOut>(
+        AdminOperation<TIn, TOut> operation, TIn request, BrokerId? broker = null)
         where TIn : class
         where TOut : class
     {
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request);
-        AdminResponse response =
-            await SendAsync(new AdminRequest { Operation = operation.Name, TimeoutMs = TimeoutMs, Body = body }, 0);
+        AdminResponse response = await SendAsync(
+            new AdminRequest { Operation = operation.Name, TimeoutMs = TimeoutMs, Body = body }, 0, broker);
         Check(response.ErrorCode, response.ErrorMessage);
         tally.Add(operation.Name);
         return JsonSerializer.Deserialize(response.Body.Span, operation.Response)!;
+    }
+
+    /// <summary>All unfinished jobs of a queue or dead-letter topic, read in small pages.</summary>
+    public async Task<List<PeekedJob>> PeekAsync(string name)
+    {
+        List<PeekedJob> jobs = [];
+        for (PeekJobsResponse? page = null; page is not { Next: null }; jobs.AddRange(page.Jobs))
+            page = await RunAsync(QueueOperations.Peek, new(name, Limit: 7, page?.Next));
+        return jobs;
+    }
+
+    /// <summary>Polls for the effect of a policy, and fails with a retry if it has none within ten seconds.</summary>
+    public async Task UntilAsync(string effect, Func<Task<bool>> holds)
+    {
+        for (int polls = 0; !await holds(); polls++)
+        {
+            if (polls == 40)
+                throw new RetryException($"still waiting for {effect}");
+            await Task.Delay(TimeSpan.FromMilliseconds(250), transport.Time);
+        }
     }
 
     public async Task ConfigureAsync(sbyte type, string name, params (string Key, string Value)[] configs)

@@ -9,7 +9,8 @@ internal sealed class Produce() : OperatorAction("produce", weight: 3)
 
     public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
     {
-        if (before[step.Name] is not { } topic)
+        // A late request can leave a limit behind.
+        if (before[step.Name] is not { HasLengthLimit: false } topic)
             return null;
 
         for (int partition = 0; partition < topic.Partitions; partition++)

@@ -13,8 +13,7 @@ internal sealed class Work() : OperatorAction("work", weight: 7)
 
     public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
     {
-        bool hasLetters = step.Name.EndsWith(".dlq", StringComparison.Ordinal);
-        if (before[step.Name] is not { } topic || !(topic.IsQueue || hasLetters))
+        if (before[step.Name] is not { HasJobs: true } topic)
             return null;
 
         sbyte? outcome = step.Has("mixed") ? null : step.Has("reject") ? Traffic.Reject : Traffic.Accept;

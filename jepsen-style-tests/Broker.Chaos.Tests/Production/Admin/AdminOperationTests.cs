@@ -17,7 +17,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         QueueScenarios.QueuesByHttpAsync, QueueScenarios.QueuesByOperationAsync, QueueScenarios.ShareGroupsAsync,
         GroupScenarios.GroupsAsync, GroupScenarios.MembersAsync, GroupScenarios.TransactionsAsync,
         SchemaScenarios.SchemasAsync, AccessScenarios.UsersAsync, AccessScenarios.AclsAsync,
-        AccessScenarios.QuotasAsync, AccessScenarios.BrokerConfigsAsync,
+        AccessScenarios.QuotasAsync, AccessScenarios.BrokerConfigsAsync, QueuePolicyScenarios.QueuePoliciesAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

@@ -30,6 +30,10 @@ internal static class QueueScenarios
         await run.FillAsync();
         await run.CliAsync($"queue reset {name} --topic {name} --to latest", ToWork(name));
         await ExpectBacklogAsync(run, 0);
+        await run.FillAsync();
+        string jobs = await run.CliAsync($"queue peek {name}", ToPeek(name));
+        Assert.Equal(Records, jobs.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+        Assert.Contains($"purged {Records} ", await run.CliAsync($"queue purge {name}", ToWork(name)));
         await run.CliAsync($"queue delete {name}", ToDelete(name));
         await ExpectDeletedAsync(run);
     }
@@ -47,6 +51,12 @@ internal static class QueueScenarios
         await run.FillAsync();
         await run.HttpAsync($"POST queues/{name}/offsets/reset", new { topic = name, to = "latest" }, ToWork(name));
         await ExpectBacklogAsync(run, 0);
+        await run.FillAsync();
+        JsonNode page = await run.HttpAsync($"GET queues/{name}/jobs", null, ToPeek(name));
+        JsonNode purge = await run.HttpAsync($"POST queues/{name}/purge", new { }, ToWork(name));
+        JsonNode release = await run.HttpAsync($"POST queues/{name}/release", new { }, Group(name, Read));
+        Assert.Equal(
+            (Records, Records, 0), (page["records"]!.AsArray().Count, (int)purge["purged"]!, (int)release["jobs"]!));
         await run.HttpAsync($"DELETE queues/{name}", null, ToDelete(name));
         await ExpectDeletedAsync(run);
     }
@@ -67,6 +77,9 @@ internal static class QueueScenarios
         for (RedriveResponse? step = null; step is not { IsComplete: true };)
             step = await run.RunAsync(QueueOperations.Redrive, new(name, Cursor: step?.Cursor), ToRedrive(name));
         await SettleAsync(run, Records, "accept");
+        await run.FillAsync();
+        Assert.Equal(Records, (await run.RunAsync(QueueOperations.Peek, new(name), ToPeek(name))).Jobs.Count);
+        Assert.Equal(Records, (await run.RunAsync(QueueOperations.Purge, new(name), ToWork(name))).Purged);
         Assert.True((await run.RunAsync(QueueOperations.Delete, new(name), ToDelete(name))).WasQueue);
         await ExpectDeletedAsync(run);
     }
@@ -104,13 +117,24 @@ internal static class QueueScenarios
         Assert.Empty(await run.Root.Queues.ListOffsetsAsync(name, Token));
     }
 
-    private static Grant[] ToCreate(string name) =>
+    public static Grant[] ToCreate(string name) =>
         [Group(name, Read, AlterConfigs), Topic(name, Create, Read), Topic($"{name}.dlq", Create, Write)];
 
-    private static Grant[] ToWork(string name) => [Group(name, Read), Topic(name, Read)];
+    public static Grant[] ToWork(string name) => [Group(name, Read), Topic(name, Read)];
 
-    private static Grant[] ToDelete(string name) =>
+    public static Grant[] ToDelete(string name) =>
         [Group(name, Delete, AlterConfigs), Topic(name, Delete), Topic($"{name}.dlq", Delete)];
+
+    public static Task ExpectDeadLettersAsync(AdminScenario run) => ExpectAsync<long?>(
+        Records, async () => (await run.Root.Queues.DescribeUsageAsync(run.Name, Token))!.DeadLetters);
+
+    public static Task ExpectBacklogAsync(AdminScenario run, long? backlog) => ExpectAsync(
+        backlog, async () => (await run.Root.Queues.ListOffsetsAsync(run.Name, Token)).Sum(each => each.Backlog));
+
+    public static Task ExpectDeletedAsync(AdminScenario run) =>
+        Task.WhenAll(run.ExpectTopicAsync(run.Name, null), run.ExpectTopicAsync($"{run.Name}.dlq", null));
+
+    private static Grant[] ToPeek(string name) => [Group(name, Describe), Topic(name, Read)];
 
     private static Grant[] ToRedrive(string name) =>
     [
@@ -138,13 +162,4 @@ internal static class QueueScenarios
             return settled += receipts.Length;
         });
     }
-
-    private static Task ExpectDeadLettersAsync(AdminScenario run) => ExpectAsync<long?>(
-        Records, async () => (await run.Root.Queues.DescribeUsageAsync(run.Name, Token))!.DeadLetters);
-
-    private static Task ExpectBacklogAsync(AdminScenario run, long? backlog) => ExpectAsync(
-        backlog, async () => (await run.Root.Queues.ListOffsetsAsync(run.Name, Token)).Sum(each => each.Backlog));
-
-    private static Task ExpectDeletedAsync(AdminScenario run) =>
-        Task.WhenAll(run.ExpectTopicAsync(run.Name, null), run.ExpectTopicAsync($"{run.Name}.dlq", null));
 }
