@@ -97,7 +97,8 @@ internal sealed class NodeServices
 
     public MetadataService MetadataService => field ??= new(Cluster, Finder, TopicService, LiveOptions, Authorizer);
 
-    public TopicService TopicService => field ??= new(Cluster, Controller, LiveOptions, Ids, Authorizer, Audit);
+    public TopicService TopicService =>
+        field ??= new(Cluster, Controller, LiveOptions, Ids, Authorizer, Audit) { Order = OrderGuard };
 
     public ElectionService ElectionService => field ??= new(Cluster, Elections, Authorizer, Audit);
 
@@ -113,7 +114,7 @@ internal sealed class NodeServices
         field ??= new(Cluster, LiveOptions, LoggerConfigs, CoordinatorTopics, Authorizer);
 
     public ConfigAlteration ConfigAlteration =>
-        field ??= new(Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit);
+        field ??= new(Cluster, Controller, LiveOptions, LoggerConfigs, Authorizer, Audit) { Order = OrderGuard };
 
     public CoordinatorService CoordinatorService => field ??= new(Cluster, Finder, CoordinatorTopics, Authorizer, Time);
 
@@ -149,6 +150,8 @@ internal sealed class NodeServices
 
     public CoordinatorTopics CoordinatorTopics =>
         field ??= new(Cluster, Controller, Voters, LiveOptions, Ids, Loggers.CreateLogger("Broker.Handlers"));
+
+    private OrderGuard? OrderGuard => field ??= ShareStates is null ? null : new(Cluster, ShareStates);
 
     private ShareGroupFinder ShareGroupFinder => field ??= new(Cluster, Groups, Authorizer);
 
