@@ -29,6 +29,8 @@ public sealed class ConsoleFixture : IAsyncLifetime
 
     public ClientOptions ClientOptions => ClientOptions.For($"127.0.0.1:{_dev.Port}");
 
+    public string AmqpAddress => _dev.AmqpAddress;
+
     public async ValueTask InitializeAsync()
     {
         if (Requires.Find("chromium") is not { } chromium)

@@ -42,6 +42,9 @@ internal sealed class DevProcess : IDisposable
 
     public Task<string> Address => _address.Task.WaitAsync(TimeSpan.FromMinutes(2));
 
+    /// <summary>The first broker's. It is printed just after the console's address.</summary>
+    public string AmqpAddress => Regex.Match(string.Join('\n', _printed), @"amqp://\S+").Value;
+
     /// <summary>Fails, with all output, if the process or one of its brokers has ended by itself.</summary>
     public void Dispose()
     {

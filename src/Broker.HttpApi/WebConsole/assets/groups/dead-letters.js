@@ -26,7 +26,7 @@ const COLUMNS = [
 export const redrive = route => openForm({
     title: "Redrive dead letters",
     fields: () => [
-        h("p", {}, "Copies this queue's dead letters that were not redriven before. ",
+        h("p", {}, "Copies this queue's waiting dead letters. ",
             "Every group that reads the target topic receives them."),
         h("div.pair", {},
             input("Target topic", "topic", { placeholder: "The original topic" }),
@@ -46,7 +46,8 @@ const redriveOne = (route, deadLetterTopic, { partition, offset }) => openForm({
     fields: () => [
         h("p", {}, `Copies the record at offset ${offset} of ${deadLetterTopic}-${partition}. `,
             "Every group that reads the target topic receives it."),
-        h("p.warn", {}, "The dead letter stays, and is not marked: redriving all dead letters can copy it again."),
+        !deadLetterTopic.endsWith(".dlq")
+            && h("p.warn", {}, "The dead letter is not marked: redriving all dead letters can copy it again."),
         input("Target topic", "topic", { placeholder: "The original topic" }),
     ],
     action: "Redrive",

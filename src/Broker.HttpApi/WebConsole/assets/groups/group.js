@@ -9,7 +9,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { brokerName, button, figures, heading, link, needs } from "../ui/widgets.js";
-import { lagChart } from "./lag-chart.js";
+import { historyCharts } from "./history-charts.js";
 import { memberList, stateBadge } from "./members.js";
 import { resetOffsets } from "./reset.js";
 
@@ -39,7 +39,7 @@ export function groupPage(lifetime, id) {
     /** @type {PagedList<Position>} */
     const offsets = new PagedList(lifetime, `${route}/offsets`, {}, 2000);
     const members = memberList();
-    const lag = lagChart(lifetime, route, "Lag over time");
+    const charts = historyCharts(lifetime, route);
 
     const reset = () => resetOffsets(route, id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {
         poll.refresh();
@@ -62,7 +62,7 @@ export function groupPage(lifetime, id) {
                 Members: count(group.members.length),
                 Coordinator: brokerName(group.coordinator),
             }),
-            lag(),
+            charts.lag("Lag over time"),
             h("h2", {}, "Members"),
             members(group.members),
             h("h2", {}, "Offsets"),

@@ -1,41 +1,61 @@
 /** @import { Content } from "../core/dom.js" */
+/** @import { Topic } from "../topics/topic.js" */
 /** @import { Member } from "./members.js" */
-import { get, path } from "../core/api.js";
+/** @import { Policies } from "./policies.js" */
+import { get, path, statusOf } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, duration } from "../core/format.js";
 import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
-import { purge } from "../messages/purge.js";
+import { produce } from "../messages/produce.js";
 import { configEditor } from "../ui/configs.js";
 import { LocalPages } from "../ui/paging.js";
 import { empty, failure, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
-import { button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
+import { badge, button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { deadLetters, redrive } from "./dead-letters.js";
-import { lagChart } from "./lag-chart.js";
+import { historyCharts } from "./history-charts.js";
+import { jobList } from "./jobs.js";
 import { memberList, stateBadge } from "./members.js";
-import { deleteQueue } from "./queue-forms.js";
+import { policyList } from "./policies.js";
+import { deleteQueue, purgeQueue, releaseJobs } from "./queue-forms.js";
 import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
- *     ownsTopic: boolean, deadLetters: ?number,
+ *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies,
+ *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
  */
 
-const TABS = { backlog: "Backlog", "dead-letters": "Dead letters", configuration: "Configuration" };
+const TABS = {
+    backlog: "Backlog",
+    jobs: "Jobs",
+    "dead-letters": "Dead letters",
+    policies: "Policies",
+    configuration: "Configuration",
+};
 
-/** @param {AbortSignal} lifetime @param {string} route */
-function backlog(lifetime, route) {
-    const history = lagChart(lifetime, route, "Backlog over time");
+/** @param {Queue} queue */
+const activeConsumer = ({ activeConsumer: active }) => active && h("div.row", {},
+    badge(active.isExclusive ? "Exclusive" : "Active", "good"),
+    h("code", {}, active.clientId),
+    muted(`at ${active.host}. Other consumers ${active.isExclusive ? "are refused" : "stand by"}.`));
+
+/** @param {AbortSignal} lifetime @param {string} id @param {() => unknown} changed */
+function backlog(lifetime, id, changed) {
+    const charts = historyCharts(lifetime, path`/queues/${id}`);
     const members = memberList();
     const consumers = new LocalPages();
     const pages = new LocalPages();
     return (/** @type {Queue} */ queue) => [
-        history(),
-        h("h2", {}, "Consumers"),
+        h("div.columns", {}, charts.lag("Backlog over time"), charts.rates()),
+        h("div.heading", {},
+            h("h2", {}, "Consumers"),
+            button("Release stalled jobs", () => releaseJobs(id, changed), needs(queue.operations, "Read"))),
+        activeConsumer(queue),
         (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
         queue.consumers.length > 0 && consumers.view(queue.consumers, page =>
             table(page, each => `${each.protocol} ${each.broker} ${each.host} ${each.clientId}`, [
@@ -60,15 +80,34 @@ function backlog(lifetime, route) {
     ];
 }
 
-/** @param {AbortSignal} lifetime @param {string} id @param {string} tab @returns {(queue: Queue) => Content} */
-function openTab(lifetime, id, tab) {
+/**
+ * @param {AbortSignal} lifetime @param {string} id @param {string} tab @param {() => unknown} changed
+ * @returns {{ view: (queue: Queue) => Content, refresh?: () => unknown }}
+ */
+function openTab(lifetime, id, tab, changed) {
     switch (tab) {
-        case "backlog": return backlog(lifetime, path`/queues/${id}`);
-        case "dead-letters": return deadLetters(lifetime, path`/queues/${id}`);
+        case "backlog": return { view: backlog(lifetime, id, changed) };
+        case "jobs": return jobList(lifetime, id);
+        case "dead-letters": return { view: deadLetters(lifetime, path`/queues/${id}`) };
+        case "policies": return { view: queue => policyList(id, queue, changed) };
         case "configuration":
-            return configEditor(lifetime, path`/groups/${id}/configs`, { names: /^(share|errors)\./ });
-        default: return () => empty("Page not found");
+            return { view: configEditor(lifetime, path`/groups/${id}/configs`, { names: /^(share|errors)\./ }) };
+        default: return { view: () => empty("Page not found") };
     }
+}
+
+/** A queue's jobs are written to its topic, whose ACLs apply. @param {AbortSignal} lifetime @param {string} id */
+function sendButton(lifetime, id) {
+    /** @type {Poll<Topic> | undefined} */
+    let poll;
+    return (/** @type {() => unknown} */ sent) => {
+        poll ??= new Poll(lifetime, 10_000, signal => get(path`/topics/${id}`, signal));
+        const { data: topic, error } = poll;
+        const state = topic || statusOf(error) === 403
+            ? needs(topic?.operations ?? [], "Write")
+            : { disabled: true, title: error instanceof Error && error.message };
+        return button("Send job", () => topic && produce(topic, sent, true), { class: "primary", ...state });
+    };
 }
 
 /** @param {AbortSignal} lifetime @param {string} id */
@@ -80,17 +119,21 @@ export function queuePage(lifetime, id, tab = "backlog") {
         remember(route, [{ time: Date.now(), value: queue.backlog }]);
         return queue;
     });
-    const content = openTab(lifetime, id, tab);
-    const reset = () =>
-        resetOffsets(route, id, poll.data?.partitions.map(each => each.topic) ?? [], () => poll.refresh());
+    const changed = () => Promise.all([poll.refresh(), content.refresh?.()]);
+    /** @type {ReturnType<typeof openTab>} */
+    const content = openTab(lifetime, id, tab, changed);
+    const sendJob = sendButton(lifetime, id);
+    const reset = () => resetOffsets(route, id, poll.data?.partitions.map(each => each.topic) ?? [], changed);
+    const purge = () => purgeQueue(id, () => poll.data, changed);
     const remove = () => deleteQueue(id, poll.data?.ownsTopic);
 
     return () => [
         heading(id, poll.data && [
+            poll.data.ownsTopic && sendJob(changed),
             poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
             button("Reset offsets", reset, needs(poll.data.operations, "Read")),
-            poll.data.ownsTopic && button("Purge jobs", () => purge(id, () => poll.refresh()), { class: "danger" }),
+            button("Purge jobs", purge, { class: "danger", ...needs(poll.data.operations, "Read") }),
             button("Delete queue", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
         ], link("/queues", "Queues")),
         loaded(poll, queue => [
@@ -105,7 +148,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
                     : muted("–"),
             }),
             tabs(route, TABS, tab),
-            h("div.stack", {}, content(queue)),
+            h("div.stack", {}, content.view(queue)),
         ]),
     ];
 }

@@ -5,7 +5,9 @@ import { fromHex, toBase64 } from "../core/bytes.js";
 import { h } from "../core/dom.js";
 import { hasSchemas } from "../shell/session.js";
 import { openForm } from "../ui/dialog.js";
-import { input, numberInput, optionalNumber, parsePairs, select, textArea } from "../ui/forms.js";
+import {
+    durationInput, input, numberInput, optionalDuration, optionalNumber, parsePairs, select, textArea,
+} from "../ui/forms.js";
 import { toast } from "../ui/widgets.js";
 
 const FORMATS = { text: "Text", json: "JSON", hex: "Hex", base64: "Base64", tombstone: "Null (tombstone)" };
@@ -43,9 +45,23 @@ function encode(format, value) {
     return { value, valueEncoding: format === "base64" ? "base64" : "text" };
 }
 
-/** @param {Topic} topic @param {() => void} produced */
-export const produce = (topic, produced) => openForm({
-    title: `Produce to ${topic.name}`,
+const jobFields = () => h("div.pair", { key: "job" },
+    input("Group id", "groupId", { placeholder: "None", title: "Jobs with one group id are processed in order" }),
+    numberInput("Priority", "priority", { max: 9, placeholder: "0 to 9", title: "9 is the highest; default 4" }),
+    durationInput("Delay", "delay", { placeholder: "Such as 30s" }),
+    durationInput("TTL", "ttl", { placeholder: "Such as 1h" }));
+
+/** @param {Values} values */
+const jobOptions = ({ groupId, priority, delay, ttl }) => ({
+    groupId: groupId || undefined,
+    priority: optionalNumber(priority),
+    delayMs: optionalDuration(delay, "Delay"),
+    ttlMs: optionalDuration(ttl, "TTL"),
+});
+
+/** @param {Topic} topic @param {() => void} produced @param {boolean} isJob Whether the topic is a queue's. */
+export const produce = (topic, produced, isJob = false) => openForm({
+    title: isJob ? `Send a job to ${topic.name}` : `Produce to ${topic.name}`,
     fields: ({ format, keyFormat }) => [
         input("Key", "key", { placeholder: "None" }),
         hasSchemas() && select("Key format", "keyFormat", { text: "Text", ...WITH_SCHEMA }),
@@ -55,9 +71,10 @@ export const produce = (topic, produced) => openForm({
             select("Format", "format", { ...FORMATS, ...hasSchemas() ? WITH_SCHEMA : {} }),
             numberInput("Partition", "partition", { max: topic.partitionCount - 1, placeholder: "Automatic" })),
         format === "schema" && schemaFields(topic.name, "value", "Value"),
+        isJob && jobFields(),
         textArea("Headers, one per line", "headers", { rows: 2, placeholder: "name=value" }),
     ],
-    action: "Produce",
+    action: isJob ? "Send" : "Produce",
     submit: async values => {
         const { key, keyFormat, value, format, partition, headers } = values;
         const record = {
@@ -65,6 +82,7 @@ export const produce = (topic, produced) => openForm({
             ...format === "schema" ? withSchema("value", values) : encode(format, value),
             partition: optionalNumber(partition),
             headers: parsePairs(headers),
+            ...isJob ? jobOptions(values) : {},
         };
         const body = `{"records":[${withTypedJson(record, values)}]}`;
         const { offsets: [written] } = await send("POST", path`/topics/${topic.name}/records`, body);

@@ -5,6 +5,9 @@ import { h } from "../core/dom.js";
 
 /** @typedef {Record<string, string>} Values */
 
+/** @type {Record<string, number>} */
+const UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+
 /** @param {Event} event An event handled by a form. */
 export const valuesOf = event =>
     /** @type {Values} */ (Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (event.currentTarget))));
@@ -23,6 +26,10 @@ export const input = (label, name, props = {}) =>
 /** @param {string} label @param {string} name @param {Props} props */
 export const numberInput = (label, name, props = {}) => input(label, name, { type: "number", min: 0, ...props });
 
+/** Its value is for optionalDuration. @param {string} label @param {string} name @param {Props} props */
+export const durationInput = (label, name, props = {}) =>
+    input(label, name, { title: "A number with ms, s, m, h or d", ...props });
+
 /** @param {string} name */
 export const timeInput = name => input("Local time", name, { type: "datetime-local", step: 1, required: true });
 
@@ -30,9 +37,12 @@ export const timeInput = name => input("Local time", name, { type: "datetime-loc
 export const textArea = (label, name, props = {}, initial = "") =>
     labelled(label, h("textarea", { name, rows: 3, spellcheck: "false", ...props }, initial));
 
-/** @param {string} label @param {string} name @param {Values} options Labels by value; the first is selected. */
-export const select = (label, name, options) => labelled(label,
-    h("select", { name }, Object.entries(options).map(([value, text]) => h("option", { value }, text))));
+/**
+ * @param {string} label @param {string} name @param {Values} options Labels by value.
+ * @param {string} [initial] Default: the first.
+ */
+export const select = (label, name, options, initial) => labelled(label, h("select", { name },
+    Object.entries(options).map(([value, text]) => h("option", { value, selected: value === initial }, text))));
 
 /** @param {string} label @param {(checked: boolean) => void} changed */
 export const checkbox = (label, changed) => h("label.check", {},
@@ -52,6 +62,23 @@ export const searchBox = (label, changed, value = "") => h("input", {
 
 /** @param {string | undefined} text */
 export const optionalNumber = text => text ? Number(text) : undefined;
+
+/** Parses a text such as "1.5h" to milliseconds. @param {string} text @param {string} label */
+export function optionalDuration(text, label) {
+    if (!text.trim()) return undefined;
+    if (text.trim() === "0") return 0;
+    const [, number, unit] = /^(\d+(?:\.\d+)?) *(ms|s|m|h|d)$/.exec(text.trim()) ?? [];
+    if (!unit) throw new Error(`${label}: write "${text}" as a number with ms, s, m, h or d, such as 30s.`);
+    const ms = Math.round(Number(number) * UNITS[unit]);
+    if (!Number.isSafeInteger(ms)) throw new Error(`${label}: ${text} is too long.`);
+    return Number(number) > 0 ? Math.max(1, ms) : 0;
+}
+
+/** The inverse of optionalDuration. It does not round. @param {number} ms */
+export function durationText(ms) {
+    const [unit, size] = Object.entries(UNITS).find(([, each]) => ms % each === 0) ?? ["ms", 1];
+    return `${ms / size}${unit}`;
+}
 
 /** Parses one name=value pair per line. @param {string} text */
 export function parsePairs(text) {

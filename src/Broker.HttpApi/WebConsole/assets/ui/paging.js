@@ -9,20 +9,23 @@ import { checkbox, searchBox } from "./forms.js";
 import { empty, failure, loaded } from "./states.js";
 import { button, muted } from "./widgets.js";
 
-const PAGE_SIZE = 50;
+export const PAGE_SIZE = 50;
 
-/** @param {number} page From 0. @param {number} total @param {(page: number) => void} go */
-function pager(page, total, go) {
-    const end = Math.min(total, (page + 1) * PAGE_SIZE);
-
+/** @param {number} page From 0. @param {boolean} hasNext @param {string} text @param {(page: number) => void} go */
+export function pageButtons(page, hasNext, text, go) {
     // A disabled button would lose the keyboard focus on the first and last page.
     /** @param {string} label @param {number} target @param {boolean} exists */
     const step = (label, target, exists) =>
         button(label, () => exists && go(target), { "aria-disabled": `${!exists}` });
-    return (page > 0 || total > PAGE_SIZE) && h("div.row.end", { key: "pager" },
-        muted(`${count(Math.min(end, page * PAGE_SIZE + 1))}–${count(end)} of ${count(total)}`),
-        step("Previous", page - 1, page > 0),
-        step("Next", page + 1, end < total));
+    return (page > 0 || hasNext) && h("div.row.end", { key: "pager" },
+        muted(text), step("Previous", page - 1, page > 0), step("Next", page + 1, hasNext));
+}
+
+/** @param {number} page From 0. @param {number} total @param {(page: number) => void} go */
+function pager(page, total, go) {
+    const end = Math.min(total, (page + 1) * PAGE_SIZE);
+    const range = `${count(Math.min(end, page * PAGE_SIZE + 1))}–${count(end)} of ${count(total)}`;
+    return pageButtons(page, end < total, range, go);
 }
 
 /** Pages through an array that is already loaded. */

@@ -1,0 +1,130 @@
+/** @import { Values } from "../ui/forms.js" */
+/** @import { Queue } from "./queue.js" */
+import { path, send } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { count } from "../core/format.js";
+import { openForm } from "../ui/dialog.js";
+import { durationInput, durationText, numberInput, optionalDuration, select } from "../ui/forms.js";
+import { empty } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { button, muted, needs, toast } from "../ui/widgets.js";
+
+/**
+ * @typedef {Record<string, any>} Policies By the field names of the HTTP API. A number is null while it is off.
+ *
+ * @typedef {object} Kind How a type of value is shown and edited.
+ * @property {(value: any) => string} text Its text in a form. Without a value, that of the default.
+ * @property {(text: string, label: string) => unknown} parse
+ * @property {(value: any) => string} show
+ * @property {(label: string, name: string, text: string) => import("../core/dom.js").View} field
+ */
+
+/** @type {Kind} */
+const DURATION = {
+    text: ms => ms == null ? "" : durationText(ms),
+    parse: (text, label) => optionalDuration(text, label) ?? 0,
+    show: ms => ms == null ? "Off" : durationText(ms),
+    field: (label, name, value) => durationInput(label, name, { value, placeholder: "Off; 30s, 5m, 7d…" }),
+};
+
+/** @type {Kind} */
+const LIMIT = {
+    text: jobs => `${jobs ?? ""}`,
+    parse: text => text ? Number(text) : -1,
+    show: jobs => jobs == null ? "Off" : count(jobs),
+    field: (label, name, value) => numberInput(label, name, { value, placeholder: "Off" }),
+};
+
+/** @param {Values} labels By value; the first is the default. @param {Kind["parse"]} parse @returns {Kind} */
+const choice = (labels, parse) => ({
+    text: value => `${value ?? Object.keys(labels)[0]}`,
+    parse,
+    show: value => labels[value],
+    field: (label, name, text) => select(label, name, labels, text),
+});
+
+const FLAG = choice({ false: "Off", true: "On" }, text => text === "true");
+const OVERFLOW = choice({ reject: "Refuse new jobs", "drop-oldest": "Drop the oldest" }, text => text);
+
+/** @type {{ name: string, label: string, kind: Kind, effect: string, isOfTopic?: boolean }[]} */
+const POLICIES = [
+    {
+        name: "maxLength", label: "Length limit per partition", kind: LIMIT, isOfTopic: true,
+        effect: "The most waiting jobs in each partition.",
+    },
+    {
+        name: "overflow", label: "At the length limit", kind: OVERFLOW, isOfTopic: true,
+        effect: "Producers get an error, or the oldest jobs become dead letters.",
+    },
+    {
+        name: "ttlMs", label: "Job TTL", kind: DURATION,
+        effect: "A job becomes a dead letter this long after it was due.",
+    },
+    {
+        name: "unusedExpiryMs", label: "Delete when unused for", kind: DURATION, isOfTopic: true,
+        effect: "The queue is deleted with its jobs once it has had no consumer for this long.",
+    },
+    {
+        name: "singleActiveConsumer", label: "Single active consumer", kind: FLAG,
+        effect: "One consumer receives, and the others stand by.",
+    },
+    {
+        name: "consumerTimeoutMs", label: "Consumer timeout", kind: DURATION,
+        effect: "An AMQP receiver loses its jobs if it leaves its oldest one unsettled for this long.",
+    },
+    {
+        name: "retryOvertaking", label: "Overtake retries", kind: FLAG,
+        effect: "Later jobs always pass a job without a group id that waits for its retry.",
+    },
+];
+
+/** @param {boolean} ownsTopic */
+const policiesOf = ownsTopic => POLICIES.filter(each => ownsTopic || !each.isOfTopic);
+
+/** @param {Values} values @param {Policies} current */
+export const policyFields = (values, current = {}, ownsTopic = true) => [
+    h("div.pair", {},
+        policiesOf(ownsTopic).map(({ name, label, kind }) => kind.field(label, name, kind.text(current[name])))),
+    !!values.unusedExpiryMs?.trim()
+        && h("p.warn", {}, "A queue that has no consumer for that long is deleted, even if it still has jobs."),
+];
+
+/**
+ * Only what the user has changed, so that a request needs no other permission or feature level, and does not undo
+ * another user's change.
+ * @param {Values} values @param {Policies} current @returns {Policies}
+ */
+export const changedPolicies = (values, current = {}) => Object.fromEntries(POLICIES
+    .filter(({ name, kind }) => name in values && values[name].trim() !== kind.text(current[name]))
+    .map(({ name, label, kind }) => [name, kind.parse(values[name].trim(), label)]));
+
+/** @param {string} id @param {Policies} current @param {boolean} ownsTopic @param {() => unknown} saved */
+const edit = (id, current, ownsTopic, saved) => openForm({
+    title: `Edit the policies of ${id}`,
+    fields: values => [
+        h("p", {}, "Changes apply immediately, also to the jobs that are already waiting."),
+        ...policyFields(values, current, ownsTopic),
+    ],
+    action: "Save",
+    submit: async values => {
+        const changes = changedPolicies(values, current);
+        if (Object.keys(changes).length === 0) return;
+        await send("PATCH", path`/queues/${id}`, changes);
+        toast("Updated the policies");
+        await saved();
+    },
+});
+
+/** @param {string} id @param {Queue} queue @param {() => unknown} saved */
+export function policyList(id, { policies, ownsTopic, operations }, saved) {
+    if (!policies) return empty("Requires the DescribeConfigs permission");
+    return [
+        h("div.toolbar", {}, button("Edit policies", () => edit(id, policies, ownsTopic, saved),
+            { class: "primary", ...needs(operations, "AlterConfigs") })),
+        table(policiesOf(ownsTopic), each => each.name, [
+            ["Policy", each => each.label, "words"],
+            ["Value", ({ name, kind }) => kind.show(policies[name]), "words"],
+            ["Effect", each => muted(each.effect)],
+        ]),
+    ];
+}
