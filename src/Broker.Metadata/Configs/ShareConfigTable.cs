@@ -53,7 +53,7 @@ public static class ShareConfigTable
             "latest, earliest, or by_duration: and an ISO 8601 duration in days or less, such as by_duration:PT1H",
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
             "Where the group starts in a partition for which it has no delivery state."),
-        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "An AMQP receiver's time to settle its oldest job; 0: no limit."),
+        Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "A consumer's time to settle its oldest job; 0: no limit."),
         Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record."),
         Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat."),
         Choice(

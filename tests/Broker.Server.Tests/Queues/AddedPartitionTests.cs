@@ -93,6 +93,21 @@ public sealed class AddedPartitionTests
                 Caller, [new(ConfigResource.Topic, "jobs", replacesAll, [.. changes])], validateOnly: false))[0].Code;
     }
 
+    [Fact(Timeout = 120_000)]
+    public async Task Beside_older_brokers_partitions_are_added_without_the_config()
+    {
+        TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "10" } };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await TestQueue.CreateAsync(cluster, "jobs", "broker.queue=true", "share.ordering=group");
+        await client.Admin.AddPartitionsAsync("jobs", 3, Token);
+        Assert.Equal(3, await CountAsync(cluster, "jobs", hasKey: false, hasGroup: true));
+
+        var refusal = await Assert.ThrowsAsync<RequestException>(() => client.Admin.AlterTopicConfigsAsync(
+            "jobs", new Dictionary<string, string?> { [OrderedPartitions.Config] = "1" }, [], Token));
+        Assert.Contains("finalize", refusal.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Requires that the SDK and the broker choose alike, and returns how many partitions they use.</summary>
     private static async Task<int> CountAsync(TestCluster cluster, string topic, bool hasKey, bool hasGroup)
     {

@@ -52,9 +52,7 @@ public sealed class LargeDeadLetterTests
     [Fact(Timeout = 120_000)]
     public async Task A_job_of_exactly_the_largest_size_is_redriven_until_the_limit_is_lowered()
     {
-        byte[] noise = new byte[30_000];
-        new Random(1).NextBytes(noise);
-        string value = Convert.ToBase64String(noise);
+        string value = Noise(30_000);
         using var batch = new RecordBatchBuilder();
         batch.Append(0, Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
 
@@ -83,6 +81,25 @@ public sealed class LargeDeadLetterTests
         }
     }
 
+    [Fact(Timeout = 120_000)]
+    public async Task A_job_that_a_larger_heap_has_accepted_keeps_its_body()
+    {
+        long heap = 1L << 30;
+        await using TestCluster cluster = await StartAsync(() => heap);
+        TestQueue dead = await TestQueue.CreateAsync(cluster, "dead");
+        TestQueue queue = await TestQueue.CreateAsync(
+            cluster, "jobs", "errors.deadletterqueue.topic.name=dead", "max.message.bytes=8000000");
+        string value = Noise(1_500_000);
+        await queue.ProduceAsync(CompressionType.None, value);
+        heap = HeapBytes;
+        await cluster[1].RestartAsync(Token);
+
+        using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
+        await worker.ReceiveAsync(1);
+        await worker.AcknowledgeAsync(0, 0, AcknowledgeType.Reject);
+        Assert.Equal(value, Assert.Single(await reader.ReceiveAsync(1)).Value);
+    }
+
     [Fact]
     public void A_record_that_gzip_cannot_fit_is_compressed_with_zstd_that_a_small_heap_accepts()
     {
@@ -100,11 +117,19 @@ public sealed class LargeDeadLetterTests
         Assert.Equal(["a2", "b"], new LargeRecord(batch, 0, 4 << 20).Headers.Select(header => header.Key));
     }
 
-    private static Task<TestCluster> StartAsync() => TestCluster.StartAsync(
+    private static string Noise(int bytes)
+    {
+        byte[] noise = new byte[bytes];
+        new Random(1).NextBytes(noise);
+        return Convert.ToBase64String(noise);
+    }
+
+    private static Task<TestCluster> StartAsync(Func<long>? heap = null) => TestCluster.StartAsync(
         new TestClusterOptions
         {
             Brokers = 1,
-            ConfigureEnvironment = (_, environment) => environment with { Limits = new(HeapBytes, 4096) },
+            ConfigureEnvironment = (_, environment) =>
+                environment with { Limits = new(heap?.Invoke() ?? HeapBytes, 4096) },
         },
         Token);
 }

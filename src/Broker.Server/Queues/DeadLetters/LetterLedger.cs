@@ -83,4 +83,14 @@ internal static class LetterLedger
 
         return ledger;
     }
+
+    /// <summary>For a topic that has become a queue, in which a parked record would hold back deletion.</summary>
+    public static void Unpark(ShareLedger ledger)
+    {
+        foreach (OffsetRun<RecordState> run in ledger.Unfinished(0, long.MaxValue))
+        {
+            if (run.Value.Status == RecordStatus.Parked)
+                ledger.Set(run.First, run.End, run.Value == GivenUp ? default : RecordState.Finished);
+        }
+    }
 }
