@@ -49,7 +49,7 @@ internal sealed class AmqpFault(string condition, string description) : Exceptio
             ErrorCode.InvalidRecord or ErrorCode.InvalidRequest or ErrorCode.InvalidTopicException
                 or ErrorCode.InvalidGroupId or ErrorCode.InvalidConfig => InvalidField,
             ErrorCode.InconsistentTopicId => PreconditionFailed,
-            ErrorCode.NonEmptyGroup => ResourceLocked,
+            ErrorCode.NonEmptyGroup or ErrorCode.GroupMaxSizeReached => ResourceLocked,
             ErrorCode.UnsupportedVersion => NotImplemented,
             _ => InternalError,
         },

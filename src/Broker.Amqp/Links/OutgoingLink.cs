@@ -161,8 +161,10 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");
         bool isQueue = destination.IsQueue || (node.IsQueue ?? TakesDeadLetters(destination, source));
         ConsumerSpec spec = isQueue ? QueueSpec(destination, source) : await SubscribeAsync(destination, source);
-        _consumer =
-            await Consumer.OpenAsync(Connection.Client, spec with { AutoAccepts = _presettles }, this, Stopping);
+        spec = spec with { AutoAccepts = _presettles, IsExclusive = Has(source.Capabilities, "exclusive") };
+        if (spec is { IsExclusive: true, TakesLocks: false })
+            throw new AmqpFault(AmqpFault.InvalidField, "A browser or an unnamed subscriber cannot be exclusive.");
+        _consumer = await Consumer.OpenAsync(Connection.Client, spec, this, Stopping);
         Hold();
         _consumer.SetCredit(_granted, _isDraining);
         _hasDeadLetters = _subscription?.IsDurable ?? (spec.TakesLocks && destination.IsQueue

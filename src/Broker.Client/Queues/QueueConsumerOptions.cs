@@ -50,6 +50,14 @@ public sealed record QueueConsumerOptions
     /// </summary>
     public string? Selector { get; init; }
 
+    /// <summary>
+    /// Makes this the group's only consumer, of all partitions, from its subscription until it is disposed. Default
+    /// false. While the group has another consumer, reads throw a <see cref="RequestException"/> with
+    /// <see cref="Protocol.ErrorCode.GroupMaxSizeReached"/>, and the next read tries again. Once it is accepted, the
+    /// reads of other consumers throw that. Reads also throw below feature level 11, and on Apache Kafka.
+    /// </summary>
+    public bool Exclusive { get; init; }
+
     internal QueueConsumerOptions Validated()
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(GroupId);

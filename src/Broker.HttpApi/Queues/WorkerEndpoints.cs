@@ -18,6 +18,7 @@ namespace Broker.HttpApi.Queues;
 internal static class WorkerEndpoints
 {
     private const int MaxRecords = 1000;
+    private const int MaxNameLength = 255;
 
     internal static async Task<ReceiveResult> ReceiveAsync(ApiCall call, string group)
     {
@@ -31,6 +32,13 @@ internal static class WorkerEndpoints
             ErrorCode.InvalidRequest, $"'topic' is required, because '{group}' is not a queue with its own topic."));
         int limit = Inputs.InRange("limit", request.Limit, 1, MaxRecords);
         PayloadEncoding encoding = Inputs.Choice<PayloadEncoding>("encoding", request.Encoding)!.Value;
+        if (request.Consumer is { Length: 0 or > MaxNameLength } || request is { Exclusive: true, Consumer: null })
+        {
+            throw ProblemException.Invalid(
+                $"'consumer' needs 1 to {MaxNameLength} characters, and 'exclusive' requires it.",
+                "Give each worker a name of its own, and send it with every receive.");
+        }
+
         Destination topic = await call.ResolveAsync(name, AclOperation.Read);
 
         call.ReleaseMemory();
@@ -41,7 +49,8 @@ internal static class WorkerEndpoints
             Memory = call.Limits.Memory,
             Selector = string.IsNullOrWhiteSpace(request.Selector) ? null : request.Selector,
         };
-        FetchResult result = await call.MeterAsync(() => Worker(call, group).ReceiveAsync(topic, options, call.Token));
+        PullConsumer worker = Worker(call, group, request);
+        FetchResult result = await call.MeterAsync(() => worker.ReceiveAsync(topic, options, call.Token));
 
         // A leader reports a group of another type only as an invalid request.
         if (result.Error is { Code: ErrorCode.InvalidRequest }
@@ -77,8 +86,12 @@ internal static class WorkerEndpoints
             [.. receipts.Zip(errors, (receipt, error) => ItemResult.Of(receipt.Partition, receipt.Offset, error))]);
     }
 
-    private static PullConsumer Worker(ApiCall call, string group) =>
-        new(call.Session, call.Context, "http", call.Services.Consumers, group);
+    private static PullConsumer Worker(ApiCall call, string group, ReceiveRequest? request = null) =>
+        new(call.Session, call.Context, "http", call.Services.Consumers, group)
+        {
+            Name = request?.Consumer,
+            IsExclusive = request is { Exclusive: true },
+        };
 
     private static bool HasOwnTopic(ApiCall call, string group) =>
         QueueEndpoints.IsQueue(call, group) || DeadLetterTopics.IsDefaultName(group);
@@ -99,7 +112,9 @@ internal sealed record ReceiveRequest(
     [property: Description("0 to 60000.")] int WaitMs = 0,
     [property: Description("text, json, base64 or schema.")] string Encoding = "text",
     [property: Description("With the schema encoding: adds the stored bytes to every record.")] bool Original = false,
-    [property: Description("A JMS selector over the headers. Other records stay queued.")] string? Selector = null);
+    [property: Description("A JMS selector over the headers. Other records stay queued.")] string? Selector = null,
+    [property: Description("A name for the worker, which keeps it active between requests.")] string? Consumer = null,
+    [property: Description("The named worker must be the queue's only consumer.")] bool Exclusive = false);
 
 internal sealed record AcknowledgeRequest(
     IReadOnlyList<string> Receipts,

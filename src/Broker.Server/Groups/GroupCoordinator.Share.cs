@@ -27,7 +27,8 @@ internal sealed partial class GroupCoordinator
             _shares.RenewSession(group, request.MemberId);
             return UpdateShareAsync(
                 group,
-                share => ShareRules.Heartbeat(share, request, _topics.Current, _resources.Groups.Share.MaxSize),
+                share => ShareRules.Heartbeat(
+                    share, request, _topics.Current, _resources.Groups.Share.MaxSize, _shares.AssignsAll(group)),
                 client);
         }
     }

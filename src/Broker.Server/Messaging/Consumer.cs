@@ -4,6 +4,8 @@ using Broker.Replication;
 using Broker.Server.Messaging.Sources;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Operations;
+using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Messaging;
 
@@ -26,13 +28,16 @@ internal enum ConsumerEnd
 /// </summary>
 internal sealed class Consumer : IDisposable
 {
-    private const int MaxUnsettled = 10_000;
+    private const int MaxSettling = 10_000;
     private const int MaxPageRecords = 1000;
     private const int MaxPageBytes = 512 << 10;
 
     private static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxDrain = TimeSpan.FromSeconds(5);
+
+    /// <summary>Well within the time for which a new leader waits for an exclusive consumer.</summary>
+    private static readonly TimeSpan AttachInterval = TimeSpan.FromSeconds(2);
 
     private readonly ClientContext _client;
     private readonly IDeliverySink _sink;
@@ -68,7 +73,8 @@ internal sealed class Consumer : IDisposable
         if (!spec.TakesLocks)
             return;
         _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
-        _watch = new(client, spec.Group!, unsettled, () => _outstanding, Evict);
+        _watch = new(
+            client, spec.Group!, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));
     }
 
     public ConsumerSpec Spec { get; }
@@ -76,13 +82,15 @@ internal sealed class Consumer : IDisposable
     /// <summary>How many more messages it may send.</summary>
     public long Credit { get; private set; }
 
-    /// <summary>Why the broker ended it for a stall, or null. Its transactions then cannot commit.</summary>
+    /// <summary>Why the broker ended it, as for a stall, or null. Its transactions then cannot commit.</summary>
     public RouteError? Eviction { get; private set; }
 
     private bool IsStopped => _stop.IsCancellationRequested;
 
     /// <param name="stop">Ends the deliveries. Cancel it during a turn of the serial.</param>
-    /// <exception cref="MessagingException">The caller may not use the group, or the topic is unavailable.</exception>
+    /// <exception cref="MessagingException">
+    /// The caller may not use the group, the topic is unavailable, or this or another consumer is exclusive.
+    /// </exception>
     public static async Task<Consumer> OpenAsync(
         ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop)
     {
@@ -92,6 +100,12 @@ internal sealed class Consumer : IDisposable
         {
             (Destination topic, string? group) = spec;
             MessagingException.ThrowIf(group is null ? null : session.AuthorizeGroup(group));
+            if (spec.TakesLocks)
+            {
+                MessagingException.ThrowIf(session.Identify(TraitsOf(spec)));
+                MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
+            }
+
             MessageSource source = group is null ? await TailSource.OpenAsync(session, topic, client.Time)
                 : spec.Browses ? new BrowseSource(session, topic, group, client.Time)
                 : new QueueSource(session, topic, group, spec.Selector);
@@ -118,16 +132,18 @@ internal sealed class Consumer : IDisposable
     public async Task RunAsync()
     {
         using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
+        if (Spec is { IsExclusive: true, TakesLocks: true })
+            _client.Guard(StayAttachedAsync());
         while (!IsStopped)
         {
             _tableMemory.Set(Delivery.Cost * (_outstanding + (long)_source.Postponed));
-            long allowed = Math.Min(Credit, (_tableMemory.IsBudgetFull ? 1 : MaxUnsettled) - _outstanding);
-            allowed = _rounds.Backlog < MaxUnsettled ? allowed : 0;
+            long affordable = Math.Max(_tableMemory.FairGrowth / Delivery.Cost, _outstanding == 0 ? 1 : 0);
+            long allowed = _rounds.Backlog < MaxSettling ? Math.Min(Credit, affordable) : 0;
             bool isDraining = _drainingSince is not null;
             if (isDraining && (allowed <= 0 || IsDrainOverdue()))
                 CompleteDrain();
-            else if (allowed <= 0 && Credit > 0 && _tableMemory.IsBudgetFull)
-                await _client.DelayAsync(Pause, _stop); // Nothing signals that another client has freed memory.
+            else if (affordable == 0 && Credit > 0) // Nothing signals that another client has freed memory.
+                await _changed.WaitAsync().WithinAsync(Pause, _client.Time, CancellationToken.None);
             else if (allowed <= 0 || (isDraining && !_rounds.IsIdle) || _rounds.HasUnsentReturns)
                 await _changed.WaitAsync();
             else if (!_sink.IsWritable)
@@ -219,6 +235,24 @@ internal sealed class Consumer : IDisposable
     {
         _isClosing = true;
         OnWorkEnded();
+    }
+
+    private static ConsumerTraits TraitsOf(ConsumerSpec spec) =>
+        (spec.IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None)
+        | (spec.IsSequential ? ConsumerTraits.None : ConsumerTraits.Concurrent);
+
+    /// <summary>Without credit it does not fetch, and a new leader would give its place to another consumer.</summary>
+    private async Task StayAttachedAsync()
+    {
+        while (!IsStopped && !_isClosing)
+        {
+            await _client.DelayAsync(AttachInterval, _stop);
+            if (IsStopped || _polling is not null)
+                continue;
+            RouteError? error = await Serial.Outside(() => _session.AttachAsync(Spec.Destination, Spec.Group!));
+            if (error?.Code == SoleConsumers.Refused && !IsStopped)
+                Evict(error);
+        }
     }
 
     private bool IsDrainOverdue() => _client.Time.GetElapsedTime(_drainingSince!.Value) >= MaxDrain
@@ -355,9 +389,9 @@ internal sealed class Consumer : IDisposable
             _sink.Confirm(delivery, isApplied);
     }
 
-    private void Evict(string reason)
+    private void Evict(RouteError reason)
     {
-        Eviction = new(ErrorCode.PolicyViolation, reason);
+        Eviction = reason;
         _sink.OnEvicted(Eviction);
         OnWorkEnded();
     }

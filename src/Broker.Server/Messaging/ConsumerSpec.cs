@@ -15,5 +15,11 @@ internal sealed record ConsumerSpec(Destination Destination, string? Group)
     /// <summary>Accepts each message once it is sent, for a client that does not acknowledge.</summary>
     public bool AutoAccepts { get; init; }
 
+    /// <summary>With locks: it is refused while the group has another consumer, and then keeps others out.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>With locks: the client handles messages in order, so it may hold several of an ordered group.</summary>
+    public bool IsSequential { get; init; } = true;
+
     public bool TakesLocks => Group is not null && !Browses;
 }

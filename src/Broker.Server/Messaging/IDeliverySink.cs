@@ -41,7 +41,7 @@ internal interface IDeliverySink
     /// <param name="isApplied">False if its lock was lost or the outcome is unknown.</param>
     void Confirm(Delivery delivery, bool isApplied);
 
-    /// <summary>The client has stalled. The sink must stop the consumer, and report the reason.</summary>
+    /// <summary>The client has stalled or was replaced. The sink must stop the consumer, and report why.</summary>
     void OnEvicted(RouteError reason);
 
     /// <summary>The consumer is disposed, and its last transaction and settlement have ended.</summary>

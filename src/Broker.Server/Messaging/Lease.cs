@@ -14,6 +14,9 @@ internal sealed class Lease(MemoryBudget budget)
 
     public bool IsBudgetFull => budget.Used >= budget.Capacity;
 
+    /// <summary>The bytes that it can add before the whole lease is larger than the budget's free part.</summary>
+    public long FairGrowth => Math.Max(0, budget.Capacity - budget.Used - (_whole ?? this).Bytes) / 2;
+
     /// <summary>A lease that counts as a part of this one.</summary>
     public Lease NewPart() => new(budget) { _whole = this };
 

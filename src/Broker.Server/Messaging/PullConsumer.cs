@@ -1,4 +1,5 @@
 using Broker.Server.Routing;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Server.Messaging;
@@ -10,10 +11,18 @@ namespace Broker.Server.Messaging;
 internal sealed class PullConsumer(
     ICallerSession session, CallContext caller, string protocol, ConsumerRegistry consumers, string group)
 {
+    /// <summary>A user's requests with the same name are one consumer. With null, each request is one.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>See <see cref="ConsumerSpec.IsExclusive"/>. It needs a name.</summary>
+    public bool IsExclusive { get; init; }
+
     /// <summary>The caller must be authorized for the group, among whose consumers it is then listed.</summary>
     /// <param name="gone">Cancelled if the worker disconnects. Its records then return uncounted.</param>
     public async Task<FetchResult> ReceiveAsync(Destination topic, FetchOptions options, CancellationToken gone)
     {
+        if (session.Identify(IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None, Name) is { } old)
+            return new([], old);
         using IDisposable listing = consumers.List(group, protocol, caller, lingers: true);
         FetchResult result = await session.ReceiveAsync(topic, group, options, gone);
         if (!gone.IsCancellationRequested)

@@ -1,5 +1,6 @@
 using Broker.Server.Health;
 using Broker.Server.Security;
+using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Messaging;
 
@@ -14,7 +15,9 @@ internal sealed record StalledConsumer(string Group, string ClientId, string Hos
 
 /// <summary>How long each of this broker's consumers has left its oldest message unsettled. Thread-safe.</summary>
 /// <param name="timeoutOf">Returns a group's consumer timeout, or zero for none.</param>
-internal sealed class StalledConsumers(TimeProvider time, Func<string, TimeSpan> timeoutOf)
+/// <param name="renewals">Adds the consumers that renew timed locks in the partitions that this broker leads.</param>
+internal sealed class StalledConsumers(
+    TimeProvider time, Func<string, TimeSpan> timeoutOf, RenewalWatch? renewals = null)
 {
     public const string Condition = "queue_consumer_stalled";
 
@@ -63,15 +66,22 @@ internal sealed class StalledConsumers(TimeProvider time, Func<string, TimeSpan>
 
     public StallReport Query(StallQuery query)
     {
-        List<StalledConsumer> found = [];
+        List<StalledConsumer> found =
+        [
+            .. from partition in renewals?.Find(query.Group, query.HeldMs, query.Releases) ?? []
+               group partition by (partition.Group, partition.Member) into member
+               let any = member.First()
+               select new StalledConsumer(
+                   any.Group, any.ClientId, any.Host, member.Sum(each => each.Jobs), member.Max(each => each.HeldMs)),
+        ];
         lock (_stalls)
         {
             foreach (Stall stall in _stalls)
             {
                 long heldMs = (long)time.GetElapsedTime(stall.Since).TotalMilliseconds;
-                if (heldMs < query.HeldMs || (query.Group ?? stall.Group) != stall.Group)
+                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.Group) != stall.Group)
                     continue;
-                stall.IsReleased |= query.Releases;
+                stall.IsReleased = query.Releases;
                 found.Add(new(stall.Group, stall.ClientId, stall.Host, stall.Jobs, heldMs));
             }
         }

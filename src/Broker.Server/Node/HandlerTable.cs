@@ -80,6 +80,7 @@ internal static class HandlerTable
     {
         var sessions = new ShareSessions(
             services.QueueService,
+            shutdown,
             () => services.Options.Groups.Share.MaxSessions,
             services.Options.Resources.FetchSessionPartitions);
         return

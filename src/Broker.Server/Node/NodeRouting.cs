@@ -59,6 +59,7 @@ internal static class NodeRouting
                 new(services.Cluster, services.Admin, services.TopicService, subscriptions, services.LiveOptions),
         };
         router.Inspector.Serve();
+        services.QueueService.SoleConsumers.Leaders.Serve(mesh);
         lanes.Serve(local);
         fallback.Serve(queues.DeadLetters);
         queues.DeadLetters.Route = router.AppendDeadLettersAsync;
@@ -71,7 +72,9 @@ internal static class NodeRouting
     {
         var peers = new ConsumerPeers(mesh, services.Cluster);
         var stalls = new StalledConsumers(
-            services.Time, group => services.Options.Groups.Share.For(group, services.Cluster.Image).ConsumerTimeout);
+            services.Time,
+            group => services.Options.Groups.Share.For(group, services.Cluster.Image).ConsumerTimeout,
+            services.QueueService.Renewals);
         stalls.Register(services.Health);
         var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids);
         peers.Serve(consumers);

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -129,6 +131,47 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             : PollAsync(new TopicPoll(Leaders, access, topic, group, positions, options, NewPage(options)), default);
     }
 
+    public RouteError? Identify(ConsumerTraits traits, string? name = null)
+    {
+        traits |= name is null ? ConsumerTraits.None : ConsumerTraits.Named;
+        string feature = traits.HasFlag(ConsumerTraits.Exclusive) ? "An exclusive consumer"
+            : name is null ? "A concurrent consumer"
+            : "A named consumer";
+        if (traits != ConsumerTraits.None
+            && FeatureLevelPlanner.Require(Image, FeatureLevel.QueuePolicies, feature) is { } old)
+        {
+            return new(ErrorCode.UnsupportedVersion, old.Message);
+        }
+
+        _member.Traits = traits;
+        if (name is not null)
+        {
+            byte[] owned = Encoding.UTF8.GetBytes($"{name.Length} {name} {access.Caller.Principal.Name}");
+            _member.Id = new Guid(SHA256.HashData(owned).AsSpan(0, 16));
+        }
+
+        return null;
+    }
+
+    public async Task<RouteError?> AttachAsync(Destination topic, string group)
+    {
+        if (Image.Level < FeatureLevel.QueuePolicies)
+            return null;
+        (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
+        if ((error ?? AuthorizeGroup(group)) is { } denial)
+            return _member.Traits.HasFlag(ConsumerTraits.Exclusive) ? denial : null;
+        if (!_calls.TryEnter())
+            return Closed;
+        try
+        {
+            return await new QueueAttachment(Leaders, access, _member).RunAsync(found!, group);
+        }
+        finally
+        {
+            _calls.Leave();
+        }
+    }
+
     public Task<FetchResult> ReceiveAsync(
         Destination topic, string group, FetchOptions options, CancellationToken stop)
     {
@@ -136,7 +179,10 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             return Task.FromResult(new FetchResult([], new(invalid.Code, invalid.Message!)));
 
         options = options with { Selector = selector?.Text };
-        var poll = new QueuePoll(Leaders, access, topic, group, _member, router.Lines, options, NewPage(options));
+        var poll = new QueuePoll(Leaders, access, topic, group, _member, router.Lines, options, NewPage(options))
+        {
+            HasStandbys = () => router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer,
+        };
         return _member.HasSessionLocks && LevelError is { } error
             ? Task.FromResult(new FetchResult([], error))
             : PollAsync(poll, stop);

@@ -1,4 +1,5 @@
 using Broker.Model.Acls;
+using Broker.Server.Routing.Operations;
 
 namespace Broker.Server.Routing;
 
@@ -65,6 +66,19 @@ internal interface ICallerSession : IDisposable
     /// <see cref="FetchResult.IsCaughtUp"/>.
     /// </summary>
     Task<FetchResult> BrowseAsync(Destination topic, string group, ReadPosition[] positions, FetchOptions options);
+
+    /// <summary>Describes the session as a consumer before it receives. Returns why it cannot be, or null.</summary>
+    /// <param name="name">With timed locks: a caller's sessions of the same name are one consumer.</param>
+    RouteError? Identify(ConsumerTraits traits, string? name = null);
+
+    /// <summary>
+    /// With session locks: makes the session count as a consumer before it receives, until it is disposed.
+    /// </summary>
+    /// <returns>
+    /// GROUP_MAX_SIZE_REACHED if it or another consumer is exclusive; a receive fails likewise. Only an exclusive one
+    /// gets other errors, and it must attach again after a change of leader.
+    /// </returns>
+    Task<RouteError?> AttachAsync(Destination topic, string group);
 
     /// <summary>
     /// Locks and returns records of any partition, as soon as there are any. The broker applies delays, expiry, the

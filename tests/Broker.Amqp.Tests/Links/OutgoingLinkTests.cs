@@ -6,6 +6,16 @@ namespace Broker.Amqp.Tests.Links;
 
 public sealed class OutgoingLinkTests
 {
+    [Theory]
+    [InlineData(64 << 20, 12_000, 12_000)]
+    [InlineData(1 << 20, 1_500, 2_048)]
+    public void Memory_limits_unsettled_messages_and_a_connection_leaves_half_of_it(int bytes, int least, int most)
+    {
+        using var rig = new Rig(stateBytes: bytes);
+
+        Assert.InRange(Worker(rig, messages: 12_000, credit: 12_000).Deliveries().Count, least, most);
+    }
+
     [Fact]
     public void Outcomes_become_settlements_and_only_failures_are_counted()
     {

@@ -3,6 +3,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Messaging;
 using Broker.Server.Routing;
+using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 
 namespace Broker.Amqp.Tests.Support;
@@ -121,6 +122,10 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             ResolveAsync(name, operation, autoCreate: false);
 
         public RouteError? AuthorizeGroup(string group) => null;
+
+        public RouteError? Identify(ConsumerTraits traits, string? name) => null;
+
+        public Task<RouteError?> AttachAsync(Destination topic, string group) => Task.FromResult<RouteError?>(null);
 
         public TimeSpan Charge(string quota, long bytes) => _router.Pause;
 

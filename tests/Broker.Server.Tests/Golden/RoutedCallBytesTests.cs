@@ -73,6 +73,8 @@ public sealed class RoutedCallBytesTests : IDisposable
         byte[] receive = [.. Bodies["Receive"].Single(), 2, (byte)'x'];
         byte[] acknowledge = [.. Bodies["Acknowledge"].Single(), 2, (byte)'y'];
         Assert.Equal("x", Assert.IsType<ReceiveCall>(Read(receive)).Selector);
+        var named = Assert.IsType<ReceiveCall>(Read([.. Bodies["Receive"].Single(), 1, 3]));
+        Assert.Equal((null, ConsumerTraits.Exclusive | ConsumerTraits.Named), (named.Selector, named.Traits));
         Assert.Equal("y", Assert.IsType<AcknowledgeCall>(Read(acknowledge)).Acknowledgements[0].Error);
         Assert.All([receive, acknowledge], bytes => Assert.Equal(bytes, Write(Read(bytes))));
     }

@@ -29,6 +29,11 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         Description = "Take only the records whose headers match this JMS selector, such as \"region = 'eu'\"",
     };
 
+    private readonly Option<bool> _exclusive = new("--exclusive")
+    {
+        Description = "Fail if the group has another consumer, and keep others out while this one runs",
+    };
+
     private readonly Option<bool> _untilEmpty = new("--until-empty", "--until-end", "-e")
     {
         Description = "Exit when the group has finished all of the topic's records, including delayed ones",
@@ -53,7 +58,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_decode, _registry);
+        Options.AddAll(_exclusive, _decode, _registry);
     }
 
     private enum Outcome
@@ -101,6 +106,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         {
             GroupId = group,
             Selector = parsed.GetValue(_selector),
+            Exclusive = parsed.GetValue(_exclusive),
             MaxPrefetch = (int)Math.Min(count / 2, MaxPrefetch),
             AutoRenewFor = TimeSpan.FromHours(1),
         });

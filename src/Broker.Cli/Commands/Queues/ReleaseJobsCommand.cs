@@ -17,7 +17,7 @@ internal sealed class ReleaseJobsCommand : ClientCommand
     };
 
     public ReleaseJobsCommand()
-        : base("release", "Detach stalled AMQP receivers, so that other workers get their jobs")
+        : base("release", "Take jobs back from stalled consumers, so that other workers get them")
     {
         Arguments.Add(_group);
         Options.AddAll(_heldFor, _format);

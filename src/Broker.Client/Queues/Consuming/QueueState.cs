@@ -42,6 +42,15 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
     /// <summary>Other brokers would ignore the transaction in a request, and acknowledge at once.</summary>
     public bool SupportsTransactions { get; set; }
 
+    /// <summary>Whether the brokers pass this consumer's locks on in a leadership transfer.</summary>
+    public bool MovesLocks { get; set; }
+
+    /// <summary>Other brokers would ignore the option, so an exclusive consumer does not fetch until then.</summary>
+    public bool SupportsExclusive { get; set; }
+
+    /// <summary>It could not become the exclusive consumer. Only a read makes it try again.</summary>
+    public bool IsRefused { get; set; }
+
     public string[] Topics { get; set; } = [];
 
     public (TopicId Topic, int Index)[] Assigned { get; set; } = [];
@@ -123,7 +132,7 @@ internal sealed class QueueState(ClientOptions options, QueueConsumerOptions set
             // While fetching is paused, a last delivery waits for acknowledgements and not for a reader.
             long maxUnread = Demand.IsPaused ? long.MaxValue : Deadlines.Ticks(options, MaxUnreadTime);
             long limit = Math.Min(maxUnread, (next.ExpiresAt - next.Since) / 3);
-            if (next.Result is null && !IsClosed && now - next.Since < limit)
+            if (next is { Result: null, IsAcknowledged: false } && !IsClosed && now - next.Since < limit)
                 return;
             Dequeue();
             next.Enqueue(AckType.Release);

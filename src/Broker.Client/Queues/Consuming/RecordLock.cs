@@ -48,6 +48,9 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     /// <summary>Whether its final acknowledgement is in flight.</summary>
     public bool IsSent { get; set; }
 
+    /// <summary>Whether an earlier request with its final acknowledgement may have been applied.</summary>
+    public bool IsInDoubt { get; set; }
+
     public bool IsRenewalRefused { get; private set; }
 
     /// <summary>The final acknowledgement.</summary>
@@ -218,7 +221,7 @@ internal sealed class RecordLock(SessionPartition partition, long first, long la
     {
         if (Result is not null)
             return;
-        Result = result;
+        Result = result = result == AckResult.LockLost && IsInDoubt ? AckResult.Unknown : result;
         if (result != AckResult.Confirmed)
             FailTransaction(ErrorCode.InvalidRecordState, LostLock);
         partition.State.Count(this);

@@ -1,16 +1,24 @@
 using Broker.Client.Transactions;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Messages;
 
 namespace Broker.Client.Queues.Consuming;
 
-/// <summary>The locks and unsent acknowledgements of one partition at one broker. Uses the state's lock.</summary>
+/// <summary>
+/// The locks and unsent acknowledgements of one partition at one broker. If the brokers move locks, it moves to the
+/// next leader's session, and is suspended until that has confirmed which locks remain. Uses the state's lock.
+/// </summary>
 internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPartition name)
 {
+    /// <summary>Suspended locks then count as lost, since another worker may already have the records.</summary>
+    private static readonly TimeSpan ClaimTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Dictionary<long, RecordLock> _held = [];
     private readonly Unsent _finals = new();
     private readonly Unsent _renewals = new();
     private readonly List<RecordLock> _transactional = [];
+    private long? _claimBy;
 
     public QueueState State => state;
 
@@ -23,15 +31,23 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
 
     public bool IsInSession { get; set; }
 
+    /// <summary>Whether another broker leads it.</summary>
+    public bool IsLeaving { get; set; }
+
+    /// <summary>Nothing is fetched or acknowledged until a claim has succeeded.</summary>
+    public bool IsSuspended => _claimBy is not null;
+
+    public bool HasSuspendedLocks => IsSuspended && _held.Count > 0;
+
     /// <summary>After an error, it is left out of fetches until this time.</summary>
     public long NotBefore { get; set; }
 
     public IReadOnlyCollection<RecordLock> Held => _held.Values;
 
     /// <summary>The transaction of the oldest transactional acknowledgement that is still to be sent.</summary>
-    public TransactionAcknowledgements? NextTransaction => _transactional.Find(IsDue)?.Transaction;
+    public TransactionAcknowledgements? NextTransaction => IsSuspended ? null : _transactional.Find(IsDue)?.Transaction;
 
-    public bool HasUnsent(bool isRenewal) => (isRenewal ? _renewals : _finals).HasAny;
+    public bool HasUnsent(bool isRenewal) => !IsSuspended && (isRenewal ? _renewals : _finals).HasAny;
 
     public void Add(RecordLock record)
     {
@@ -64,6 +80,8 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <summary>One transaction's acknowledgements, in offset order.</summary>
     public List<RecordLock> TakeUnsent(TransactionAcknowledgements transaction)
     {
+        if (IsSuspended)
+            return [];
         List<RecordLock> records = _transactional.FindAll(each => IsDue(each) && each.Transaction == transaction);
         records.Sort((a, b) => a.First.CompareTo(b.First));
         records.ForEach(record => record.IsSent = true);
@@ -86,6 +104,13 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <param name="renewedUntil">The locks' new expiry time, if the request was a renewal.</param>
     public void Apply(List<RecordLock> sent, ErrorCode code, string? message, long? renewedUntil)
     {
+        if (state.MovesLocks && (renewedUntil is not null || sent[0].Transaction?.MayRetry != false)
+            && code is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch or ErrorCode.NetworkException)
+        {
+            RetryAfterClaim(sent, isRenewal: renewedUntil is not null);
+            return;
+        }
+
         if (renewedUntil is null && code != ErrorCode.None && sent[0].Transaction is { } transaction)
         {
             RetryOrRelease(sent, transaction, code, message);
@@ -125,6 +150,8 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
     /// <summary>Ends expired locks, and renews those that have used a third of their time.</summary>
     public void Maintain(long now)
     {
+        if (now >= _claimBy)
+            LoseLocks();
         long margin = Deadlines.Ticks(state.Options, state.LockDuration * 2 / 3);
         long renewFor = Deadlines.Ticks(state.Options, state.Settings.AutoRenewFor);
         foreach (RecordLock record in _held.Values.Where(record => !record.IsAcknowledged))
@@ -151,6 +178,41 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
         _transactional.Clear();
     }
 
+    /// <summary>The leader or the connection has changed. Locks that cannot move end now.</summary>
+    public void Suspend()
+    {
+        if (!state.MovesLocks)
+        {
+            LoseLocks();
+            return;
+        }
+
+        // The application must not begin a record whose lock may be gone.
+        _claimBy ??= Deadlines.After(state.Options, ClaimTimeout);
+        foreach (RecordLock record in _held.Values.Where(record => record is { IsRead: false, IsAcknowledged: false }))
+            record.Enqueue(AckType.Release);
+    }
+
+    /// <summary>Applies the result of a claim, and ends the locks that the leader does not have.</summary>
+    public void Resume(IEnumerable<ShareFetchResponse.KeptRange> ranges)
+    {
+        _claimBy = null;
+        using IEnumerator<ShareFetchResponse.KeptRange> kept = ranges.OrderBy(each => each.FirstOffset).GetEnumerator();
+        bool hasMore = kept.MoveNext();
+        foreach (RecordLock record in _held.Values.Where(record => !record.IsSent).OrderBy(record => record.First))
+        {
+            while (hasMore && kept.Current.LastOffset < record.First)
+                hasMore = kept.MoveNext();
+            if (!hasMore || record.First < kept.Current.FirstOffset)
+                End(record, AckResult.LockLost);
+        }
+
+        if (!HasUnsent(false) && !HasUnsent(true) && NextTransaction is null)
+            return;
+        state.ScheduleAcknowledgements();
+        state.SendAcknowledgements();
+    }
+
     private static bool IsDue(RecordLock record) => record is { Transaction: not null, Result: null };
 
     private static AckResult ResultOf(ErrorCode code, string? message) => code switch
@@ -167,6 +229,25 @@ internal sealed class SessionPartition(QueueState state, TopicId topic, TopicPar
             AckResult.Refused,
         _ => AckResult.Unknown,
     };
+
+    // The claim precedes the partition's next fetch, so a repeated request cannot apply to a second delivery.
+    private void RetryAfterClaim(List<RecordLock> sent, bool isRenewal)
+    {
+        Suspend();
+        if (isRenewal)
+        {
+            _renewals.Retries.Enqueue([.. sent]);
+            return;
+        }
+
+        sent.ForEach(record => (record.IsSent, record.IsInDoubt) = (false, true));
+        if (sent[0].Transaction is null)
+            _finals.Retries.Enqueue([.. sent]);
+        else
+            _transactional.AddRange(sent);
+        foreach (RecordLock replaced in sent.Where(record => _held.GetValueOrDefault(record.First) != record))
+            replaced.Complete(AckResult.LockLost);
+    }
 
     // A request that may have been applied is not repeated: the broker could not tell it from a second delivery's.
     private void RetryOrRelease(

@@ -14,13 +14,20 @@ internal sealed class ShareFetcher(
 {
     private static readonly TimeSpan MaxTick = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How often an exclusive consumer looks for added partitions, which may be assigned to others.</summary>
+    private static readonly TimeSpan PartitionCheckInterval = TimeSpan.FromSeconds(5);
+
     private readonly ConnectionPool _pool = metadata.CreatePool();
     private readonly Dictionary<HostAndPort, ShareSession> _sessions = [];
+
+    // The partitions that change sessions once the requests in flight have ended.
+    private readonly HashSet<(TopicId Topic, int Index)> _moving = [];
     private (ClusterSnapshot? Cluster, object? Assigned, object? Topics) _routed;
     private Task _refreshing = Task.CompletedTask;
     private bool _hasUnrouted;
     private long _nextTick;
     private long _nextRefresh;
+    private long _nextPartitionCheck;
 
     public IReadOnlyList<TopicPartition> Assignment { get; private set; } = [];
 
@@ -49,7 +56,7 @@ internal sealed class ShareFetcher(
         lock (state.Lock)
         {
             foreach (ShareSession session in _sessions.Values)
-                session.Reset();
+                session.Reset(mayKeepLocks: false);
             Assignment = [];
         }
 
@@ -87,22 +94,24 @@ internal sealed class ShareFetcher(
     private void Route(long now)
     {
         ClusterSnapshot cluster = metadata.Current;
-        if (_routed == (cluster, state.Assigned, state.Topics))
+        if (_routed == (cluster, state.Assigned, state.Topics) && _moving.Count == 0)
             return;
         (_routed, _hasUnrouted) = ((cluster, state.Assigned, state.Topics), false);
-        foreach ((HostAndPort address, ShareSession session) in _sessions)
+        _moving.Clear();
+        foreach ((HostAndPort address, ShareSession session) in _sessions.ToArray())
         {
-            foreach (SessionPartition partition in session.Partitions.Values)
+            foreach (SessionPartition partition in session.Partitions.Values.ToArray())
             {
-                partition.IsWanted = false;
-                if (cluster.AddressOfLeader(partition.Name) is { } leader && leader != address)
-                    partition.LoseLocks();
+                HostAndPort leader = cluster.AddressOfLeader(partition.Name) ?? address;
+                (partition.IsWanted, partition.IsLeaving) = (false, leader != address);
+                if (partition.IsLeaving)
+                    Move(partition, session, leader, now);
             }
         }
 
         var names = state.Topics.ToLookup(cluster.IdOf);
         List<TopicPartition> assignment = [];
-        foreach ((TopicId topic, int index) in state.Assigned)
+        foreach ((TopicId topic, int index) in state.Settings.Exclusive ? AllPartitions(cluster) : state.Assigned)
         {
             TopicPartition name = new(names[topic].FirstOrDefault(""), index);
             if (names.Contains(topic))
@@ -113,8 +122,9 @@ internal sealed class ShareFetcher(
                 continue;
             }
 
-            if (!_sessions.TryGetValue(leader, out ShareSession? session))
-                _sessions.Add(leader, session = new(leader, state, _pool, metadata, decode));
+            if (_moving.Contains((topic, index)))
+                continue;
+            ShareSession session = SessionWith(leader);
             if (session.Partitions.TryAdd((topic, index), new(state, topic, name)))
                 session.InterruptPoll(now);
             session.Partitions[(topic, index)].IsWanted = true;
@@ -123,10 +133,66 @@ internal sealed class ShareFetcher(
         Assignment = assignment;
     }
 
+    /// <summary>A member that the broker refuses still has a part of the assignment.</summary>
+    private IEnumerable<(TopicId Topic, int Index)> AllPartitions(ClusterSnapshot cluster) =>
+        from topic in state.Topics
+        where cluster.IdOf(topic) is not null
+        from index in Enumerable.Range(0, cluster.Topics[topic].Leaders.Length)
+        select (cluster.IdOf(topic)!.Value, index);
+
+    private ShareSession SessionWith(HostAndPort leader)
+    {
+        if (!_sessions.TryGetValue(leader, out ShareSession? session))
+            _sessions.Add(leader, session = new(leader, state, _pool, metadata, decode));
+        return session;
+    }
+
+    /// <summary>Takes a partition's locks to its new leader, once no request in flight can change them.</summary>
+    private void Move(SessionPartition partition, ShareSession from, HostAndPort leader, long now)
+    {
+        if (partition is { Held.Count: 0, IsSuspended: false } && !from.Awaits(partition))
+            return;
+        partition.Suspend();
+        if (!partition.IsSuspended)
+            return;
+
+        (TopicId, int) key = (partition.Topic, partition.Name.Partition);
+        ShareSession to = SessionWith(leader);
+        SessionPartition? replaced = to.Partitions.GetValueOrDefault(key);
+        if (from.Awaits(partition) || (replaced is not null && to.Awaits(replaced)))
+        {
+            _moving.Add(key);
+            from.InterruptPoll(now);
+            to.InterruptPoll(now);
+            return;
+        }
+
+        // The old session must still forget the partition.
+        from.Partitions[key] = new(state, partition.Topic, partition.Name)
+        {
+            IsInSession = partition.IsInSession,
+            IsLeaving = true,
+        };
+        if (replaced is { Held.Count: > 0 })
+        {
+            partition.LoseLocks();
+            return;
+        }
+
+        (partition.IsInSession, partition.IsLeaving) = (replaced is { IsInSession: true }, false);
+        (to.Partitions[key], partition.NotBefore) = (partition, 0);
+    }
+
     private void RefreshIfDue(long now)
     {
-        if (!(state.NeedsMetadata || _hasUnrouted) || !_refreshing.IsCompleted || now < _nextRefresh || state.IsClosed)
+        if (state.Settings.Exclusive && now >= _nextPartitionCheck)
+            (state.NeedsMetadata, _nextPartitionCheck) = (true, now + Deadlines.Ticks(options, PartitionCheckInterval));
+        if (!(state.NeedsMetadata || _hasUnrouted) || !_refreshing.IsCompleted || now < _nextRefresh
+            || (state.IsClosed && !Partitions.Any(each => each.HasSuspendedLocks)))
+        {
             return;
+        }
+
         (state.NeedsMetadata, _nextRefresh) = (false, now + Deadlines.Ticks(options, MaxTick));
         string[] topics = state.Topics;
         _refreshing = Task.Run(async () =>
@@ -175,6 +241,7 @@ internal sealed class ShareFetcher(
         int records = (int)Math.Clamp(Math.Min(shortfall, total / Math.Max(1, backlogs)), 1, int.MaxValue);
         foreach (ShareSession session in _sessions.Values.OrderBy(each => each.LastFetchAt))
         {
+            session.Claim(now);
             bool needsTurn = takesTurns && session.HasBacklog;
             bool fetches = shortfall > 0 && session.CanFetch(now) && (!needsTurn || turns-- > 0);
             if (fetches || state.IsClosed || now >= state.AcknowledgeAt)

@@ -25,6 +25,15 @@ internal sealed class ShareMember(ClientOptions options, QueueState state, Metad
 
     public bool IsMember => _isMember;
 
+    private bool IsRefused
+    {
+        get
+        {
+            lock (state.Lock)
+                return state.IsRefused;
+        }
+    }
+
     /// <summary>Leaves the group when the token is cancelled.</summary>
     public async Task RunAsync(CancellationToken token)
     {
@@ -49,10 +58,13 @@ internal sealed class ShareMember(ClientOptions options, QueueState state, Metad
         // If this fails, the session timeout removes the member.
         _isMember = false;
         using CancellationTokenSource timeout = new(LeaveTimeout, options.Clock);
-        Task leaving = _coordinator.CallAsync(Request(Leave), each => each.ErrorCode, default, timeout.Token);
+        Task leaving = LeaveAsync(timeout.Token);
         await leaving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _coordinator.DisposeAsync().ConfigureAwait(false);
     }
+
+    private Task<ShareGroupHeartbeatResponse> LeaveAsync(CancellationToken token) =>
+        _coordinator.CallAsync(Request(Leave), each => each.ErrorCode, default, token);
 
     private ShareGroupHeartbeatRequest Request(int epoch) => new()
     {
@@ -67,6 +79,15 @@ internal sealed class ShareMember(ClientOptions options, QueueState state, Metad
     /// <summary>Returns the time until the next heartbeat.</summary>
     private async Task<TimeSpan> HeartbeatAsync(CancellationToken token)
     {
+        // A refused consumer would keep its part of the assignment from the others.
+        if (IsRefused)
+        {
+            if (_epoch != Join)
+                await LeaveAsync(token).ConfigureAwait(false);
+            (_epoch, _isMember) = (Join, false);
+            return state.Settings.HeartbeatInterval;
+        }
+
         var response = await _coordinator.CallAsync(Request(_epoch), each => each.ErrorCode, default, token)
             .ConfigureAwait(false);
         if (_epoch != Join && response.ErrorCode

@@ -23,10 +23,37 @@ internal static class ShareRequests
         IncludePolicy = true,
         DefaultToEarliest = state.Settings.DefaultToEarliest,
         Selector = state.Settings.Selector,
+        MovesLocks = true,
+        IsExclusive = state.Settings.Exclusive,
         ShareAcquireMode = records >= WholeBatchesFrom && state.Demand.Loops > 0 && state.Settings.MaxPrefetch > 0
             ? BatchOptimized
             : RecordLimit,
     };
+
+    /// <summary>Lists all records that are held in the partitions, and adds those to the session.</summary>
+    public static ShareFetchRequest Claim(QueueState state, int epoch, SessionPartition[] partitions)
+    {
+        ShareFetchRequest request = Fetch(state, epoch, 0, TimeSpan.Zero);
+        request.ClaimsLocks = true;
+        foreach (var byTopic in partitions.GroupBy(each => each.Topic))
+        {
+            var topic = request.Topics.Add();
+            topic.TopicId = byTopic.Key;
+            foreach (SessionPartition partition in byTopic)
+            {
+                var claimed = topic.Partitions.Add();
+                (claimed.PartitionIndex, partition.IsInSession) = (partition.Name.Partition, true);
+                foreach (RecordLock record in partition.Held.OrderBy(each => each.First))
+                {
+                    if (claimed.HeldRecords.Count == 0 || claimed.HeldRecords[^1].LastOffset + 1 != record.First)
+                        claimed.HeldRecords.Add().FirstOffset = record.First;
+                    claimed.HeldRecords[^1].LastOffset = record.Last;
+                }
+            }
+        }
+
+        return request;
+    }
 
     /// <summary>Adds the partitions that are not in the session to it, and removes the others.</summary>
     public static void Toggle(ShareFetchRequest request, IEnumerable<SessionPartition> partitions)

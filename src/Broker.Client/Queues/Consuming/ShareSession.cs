@@ -10,7 +10,8 @@ namespace Broker.Client.Queues.Consuming;
 
 /// <summary>
 /// The share session with one broker. Requests are pipelined on one connection in epoch order, and their results are
-/// applied in that order. The session and its locks end with the connection. Guarded by the state's lock.
+/// applied in that order. The session ends with the connection, and so do its locks unless a claim finds them again.
+/// Guarded by the state's lock.
 /// </summary>
 /// <remarks>
 /// Acknowledgements are not piggybacked on fetches, because a long poll would delay their confirmation.
@@ -23,6 +24,9 @@ internal sealed class ShareSession(
     private const int ClosingEpoch = -1;
     private const short FirstRenewVersion = 2;
 
+    /// <summary>How often an idle exclusive consumer contacts a leader, which may be new and not know it.</summary>
+    private static readonly TimeSpan AttachInterval = TimeSpan.FromSeconds(2);
+
     private readonly ClientOptions _options = state.Options;
     private readonly LeaderWatch _leaders = new(state.Options, pool, metadata);
     private readonly Queue<Call> _calls = [];
@@ -30,6 +34,7 @@ internal sealed class ShareSession(
     private BrokerConnection? _connection;
     private int _epoch;
     private bool _isPolling;
+    private long _nextAttach;
 
     public Dictionary<(TopicId Topic, int Index), SessionPartition> Partitions { get; } = [];
 
@@ -48,7 +53,11 @@ internal sealed class ShareSession(
     public bool HasUnsent => Partitions.Values.Any(
         each => each.HasUnsent(false) || each.HasUnsent(true) || each.NextTransaction is not null);
 
-    public bool CanFetch(long now) => !IsFetching && now >= NotBefore && Partitions.Values.Any(p => IsDue(p, now));
+    public bool CanFetch(long now) => !IsFetching && now >= NotBefore && Partitions.Values.Any(p => IsDue(p, now))
+        && (state.SupportsExclusive || !state.Settings.Exclusive);
+
+    /// <summary>Whether a request in flight can still change the partition's locks.</summary>
+    public bool Awaits(SessionPartition partition) => _calls.Any(call => call.Partitions.Contains(partition));
 
     /// <summary>Starts the requests that were planned. Called by the fetcher's loop, outside the lock.</summary>
     public void StartCalls()
@@ -78,7 +87,7 @@ internal sealed class ShareSession(
         }
         catch (Exception e) when (e is UnreachableException or RequestException)
         {
-            Reset();
+            Reset(mayKeepLocks: e is UnreachableException);
             (NotBefore, state.NeedsMetadata) = (Deadlines.After(_options, _backoff.Next()), true);
             Report(e);
         }
@@ -87,37 +96,46 @@ internal sealed class ShareSession(
     public void Fetch(int records, TimeSpan wait, long now)
     {
         (IsFetching, LastFetchAt) = (true, now);
-        if (_connection is not { } connection)
+        if (_connection is null)
         {
-            Plan([], TimeSpan.Zero, ConnectAsync);
+            Plan(TimeSpan.Zero, ConnectAsync);
             return;
         }
 
         ShareFetchRequest request = ShareRequests.Fetch(state, NextEpoch(), records, wait);
         ShareRequests.Toggle(request, Partitions.Values.Where(each => each.IsInSession != IsDue(each, now)));
-        var known = Partitions.ToDictionary();
-        Plan([], wait, async token =>
+        Send(request, [.. Partitions.Values.Where(each => each.IsInSession)], wait);
+    }
+
+    /// <summary>Claims the locks of suspended partitions, and keeps an exclusive consumer attached.</summary>
+    public void Claim(long now)
+    {
+        bool attaches = state.Settings.Exclusive && !IsFetching && now >= _nextAttach;
+        if (now < NotBefore || !Partitions.Values.Any(IsClaimed))
+            return;
+        if (IsFetching)
         {
-            // The buffer is released as soon as the records are deserialized.
-            var (response, buffer) = await connection.SendPooledAsync(request, _options.RequestTimeout + wait, token)
-                .ConfigureAwait(false);
-            long received = _options.Clock.GetTimestamp();
-            AcquiredRecords[] acquired =
-            [
-                .. from topic in response.Responses
-                   from data in topic.Partitions
-                   where known.ContainsKey((topic.TopicId, data.PartitionIndex))
-                   select AcquiredRecords.Read(known[(topic.TopicId, data.PartitionIndex)], data, decode),
-            ];
-            buffer.Release();
-            return () => Apply(response, acquired, received);
-        });
-        _isPolling = wait > TimeSpan.Zero;
+            InterruptPoll(now);
+            return;
+        }
+
+        IsFetching = true;
+        SessionPartition[] claimed = [.. Partitions.Values.Where(IsClaimed)];
+        if (_connection is null)
+            Plan(TimeSpan.Zero, ConnectAsync);
+        else
+            Send(ShareRequests.Claim(state, NextEpoch(), claimed), claimed, TimeSpan.Zero);
+
+        // Even without records: the response to a fetch may have been lost, and its locks moved.
+        bool IsClaimed(SessionPartition each) => !each.IsLeaving && now >= each.NotBefore
+            && (each.HasSuspendedLocks
+                || (each.IsWanted && !state.IsClosed && (each.IsSuspended || (attaches && !state.IsRefused))));
     }
 
     public void SendAcknowledgements(long now)
     {
-        int transactions = _calls.Count(call => call.Finals is [[{ Transaction: not null }, ..], ..]);
+        int transactions =
+            _calls.Count(call => call is { IsRenewal: false, Sent: [[{ Transaction: not null }, ..], ..] });
         foreach (bool isRenewal in (ReadOnlySpan<bool>)[true, false])
         {
             if (_calls.Count - transactions - (IsFetching ? 1 : 0) >= MaxAcknowledgementsInFlight)
@@ -151,6 +169,8 @@ internal sealed class ShareSession(
     /// <summary>Takes the next step toward closing the session, which releases its locks. True when done.</summary>
     public bool Close(long now)
     {
+        if (Partitions.Values.Any(each => each.HasSuspendedLocks))
+            return false;
         if (_epoch != 0 && !IsBusy && !HasUnsent)
         {
             foreach (SessionPartition partition in Partitions.Values)
@@ -162,17 +182,25 @@ internal sealed class ShareSession(
         return _connection is null || (_epoch == 0 && !IsBusy);
     }
 
-    public void Reset()
+    /// <param name="mayKeepLocks">The broker may have closed the connection after transferring the locks.</param>
+    public void Reset(bool mayKeepLocks)
     {
         _connection?.Close(new UnreachableException($"the share session with {address} has ended"));
         (_connection, _epoch, IsFetching, _isPolling, HasBacklog) = (null, 0, false, false, false);
-        foreach (List<RecordLock> records in _calls.SelectMany(call => call.Finals))
-            records[0].Partition.Apply(records, ErrorCode.NetworkException, null, null);
+        foreach (Call call in _calls.Where(call => state.MovesLocks || !call.IsRenewal))
+        {
+            foreach (List<RecordLock> records in call.Sent)
+                records[0].Partition.Apply(records, ErrorCode.NetworkException, null, call.IsRenewal ? 0 : null);
+        }
+
         _calls.Clear();
         foreach (SessionPartition partition in Partitions.Values)
         {
             partition.IsInSession = false;
-            partition.LoseLocks();
+            if (!mayKeepLocks)
+                partition.LoseLocks();
+            else if (partition.IsWanted || partition.Held.Count > 0)
+                partition.Suspend();
         }
     }
 
@@ -182,12 +210,18 @@ internal sealed class ShareSession(
     public void CheckConnection(long now)
     {
         if (_connection is { IsBroken: true } && !IsBusy)
-            Reset();
+        {
+            Reset(mayKeepLocks: true);
+            state.NeedsMetadata |= state.MovesLocks;
+        }
         else if (_connection is { IsIdle: true } && !IsBusy && !state.IsClosed && now >= NotBefore)
+        {
             Ping(_connection);
+        }
     }
 
-    private static bool IsDue(SessionPartition partition, long now) => partition.IsWanted && now >= partition.NotBefore;
+    private static bool IsDue(SessionPartition partition, long now) =>
+        partition is { IsWanted: true, IsSuspended: false } && now >= partition.NotBefore;
 
     private TransactionAcknowledgements? NextTransaction() =>
         Partitions.Values.Select(each => each.NextTransaction).FirstOrDefault(each => each is not null);
@@ -197,6 +231,11 @@ internal sealed class ShareSession(
         $"share group '{state.GroupId}' can't use a selector at {address}",
         "this needs feature level 10, which Apache Kafka lacks; after an upgrade, run 'broker cluster finalize'");
 
+    private RequestException NotExclusive() => new(
+        ErrorCode.UnsupportedVersion,
+        $"share group '{state.GroupId}' can't have an exclusive consumer at {address}",
+        "this needs feature level 11, which Apache Kafka lacks; after an upgrade, run 'broker cluster finalize'");
+
     private int NextEpoch()
     {
         int epoch = _epoch;
@@ -204,14 +243,39 @@ internal sealed class ShareSession(
         return epoch;
     }
 
-    private void Plan(List<RecordLock>[] finals, TimeSpan wait, Func<CancellationToken, Task<Action>> send)
+    private Call Plan(TimeSpan wait, Func<CancellationToken, Task<Action>> send)
     {
         TopicPartition[] watched = [.. Partitions.Values.Select(partition => partition.Name)];
-        _calls.Enqueue(new(finals, () => _leaders.WaitAsync(address, watched, wait, send, CancellationToken.None)));
+        Call call = new(() => _leaders.WaitAsync(address, watched, wait, send, CancellationToken.None));
+        _calls.Enqueue(call);
         _isPolling = false;
+        return call;
     }
 
-    private void Ping(BrokerConnection connection) => Plan([], TimeSpan.Zero, async token =>
+    private void Send(ShareFetchRequest request, SessionPartition[] partitions, TimeSpan wait)
+    {
+        BrokerConnection connection = _connection!;
+        var known = partitions.ToDictionary(each => (each.Topic, each.Name.Partition));
+        Call call = Plan(wait, async token =>
+        {
+            // The buffer is released as soon as the records are deserialized.
+            var (response, buffer) = await connection.SendPooledAsync(request, _options.RequestTimeout + wait, token)
+                .ConfigureAwait(false);
+            long received = _options.Clock.GetTimestamp();
+            AcquiredRecords[] acquired =
+            [
+                .. from topic in response.Responses
+                   from data in topic.Partitions
+                   where known.ContainsKey((topic.TopicId, data.PartitionIndex))
+                   select AcquiredRecords.Read(known[(topic.TopicId, data.PartitionIndex)], data, decode),
+            ];
+            buffer.Release();
+            return () => Apply(response, acquired, received);
+        });
+        (call.Partitions, _isPolling) = (partitions, wait > TimeSpan.Zero);
+    }
+
+    private void Ping(BrokerConnection connection) => Plan(TimeSpan.Zero, async token =>
     {
         // The locks are given up before the request timeout only if a new connection works and this one does not.
         if (!await connection.ProbeAsync(token).ConfigureAwait(false)
@@ -234,20 +298,34 @@ internal sealed class ShareSession(
     {
         ShareAcknowledgeRequest request = ShareRequests.Acknowledge(state, epoch, sent, isRenewal);
         BrokerConnection connection = _connection!;
-        Plan(isRenewal ? [] : sent, TimeSpan.Zero, async token =>
+        Call call = Plan(TimeSpan.Zero, async token =>
         {
             var response = await connection.SendAsync(request, _options.RequestTimeout + state.Settings.MaxWait, token)
                 .ConfigureAwait(false);
             return () => Apply(response, sent, isRenewal ? now : null);
         });
+        (call.Sent, call.IsRenewal) = (sent, isRenewal);
+        call.Partitions = Array.ConvertAll(sent, records => records[0].Partition);
     }
 
     private void Apply(ShareFetchResponse response, AcquiredRecords[] partitions, long received)
     {
+        if (state.Settings.Exclusive && !(state.SupportsExclusive |= response.SupportsExclusive)
+            && response.ErrorCode is ErrorCode.None or ErrorCode.UnsupportedVersion)
+        {
+            state.IsRefused = true;
+            state.Fail(state.FatalError = NotExclusive());
+        }
+
         Check(response.ErrorCode, response.ErrorMessage, response.ThrottleTimeMs, response.AcquisitionLockTimeoutMs);
         (IsFetching, _isPolling, HasBacklog) = (false, false, partitions.Any(each => each.Locks.Count > 0));
         (state.DeliveryLimit, state.HasDeadLetterTopic) = (response.DeliveryLimit, response.HasDeadLetterTopic);
         state.SupportsTransactions |= response.SupportsTransactions;
+        state.MovesLocks |= response.MovesLocks;
+        bool hasErrors = partitions.Any(each => each.Data.ErrorCode != ErrorCode.None);
+        if (state is { Settings.Exclusive: true, SupportsExclusive: true })
+            state.IsRefused = partitions.Any(each => each.Data.ErrorCode == ErrorCode.GroupMaxSizeReached);
+        _nextAttach = Deadlines.After(_options, hasErrors ? _options.RetryBackoff : AttachInterval);
 
         // Fatal, because each retry would use up a delivery of records that belong to other consumers.
         if (state.Settings.Selector is not null && !response.SupportsSelectors)
@@ -261,8 +339,16 @@ internal sealed class ShareSession(
                 partition.Add(record);
             }
 
-            if (metadata.Current.AddressOfLeader(partition.Name) is { } leader && leader != address)
+            if (data.IsClaimed)
+                partition.Resume(data.KeptRecords);
+            else if (partition.IsSuspended && data.ErrorCode != ErrorCode.None && !Retriable.Is(data.ErrorCode))
                 partition.LoseLocks();
+            if (partition.IsSuspended
+                || (metadata.Current.AddressOfLeader(partition.Name) is { } leader && leader != address))
+            {
+                partition.Suspend();
+            }
+
             if (corruption is not null)
                 state.Fail(corruption);
             if (data.ErrorCode == ErrorCode.None)
@@ -294,6 +380,8 @@ internal sealed class ShareSession(
             var result = results[(partition.Topic, partition.Name.Partition)].FirstOrDefault();
             ErrorCode code = result?.ErrorCode ?? ErrorCode.UnknownServerError;
             partition.Apply(records, code, result?.ErrorMessage, renewedUntil);
+            if (result is { ErrorCode: not ErrorCode.None, CurrentLeader: var leader })
+                metadata.Hint(partition.Name, leader.LeaderId, leader.LeaderEpoch, null);
             CheckLeader(partition, code);
         }
     }
@@ -314,7 +402,9 @@ internal sealed class ShareSession(
     private void CheckLeader(SessionPartition partition, ErrorCode code)
     {
         state.NeedsMetadata |= Retriable.AsksForMetadata(code);
-        if (code is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownTopicId)
+        if (code is ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)
+            partition.Suspend();
+        else if (code == ErrorCode.UnknownTopicId)
             partition.LoseLocks();
     }
 
@@ -329,8 +419,15 @@ internal sealed class ShareSession(
     }
 
     /// <summary>A request. Its result is the action that applies the response.</summary>
-    private sealed record Call(List<RecordLock>[] Finals, Func<Task<Action>> Start)
+    private sealed record Call(Func<Task<Action>> Start)
     {
+        public SessionPartition[] Partitions { get; set; } = [];
+
+        /// <summary>The records that it acknowledges or renews.</summary>
+        public List<RecordLock>[] Sent { get; set; } = [];
+
+        public bool IsRenewal { get; set; }
+
         public Task<Action>? Result { get; set; }
     }
 }

@@ -50,6 +50,9 @@ internal sealed class ShareGroups(
         _active.Clear();
     }
 
+    /// <summary>The mode of assignment in the group's current round; see <see cref="ShareRules"/>.</summary>
+    public bool AssignsAll(string id) => _active.GetValueOrDefault(id) is { AssignsAll: true };
+
     public void RenewSession(string id, string member)
     {
         if (_active.TryGetValue(id, out Active? active) && active.LastHeartbeat.ContainsKey(member))
@@ -129,9 +132,13 @@ internal sealed class ShareGroups(
     {
         KnownTopics known = topics.Current;
         ShareGroup before = table.ShareOf(active.Id) ?? new ShareGroup(active.Id);
-        ShareGroup after = expired.Length > 0 ? ShareRules.Remove(before, expired, known) : before;
+        bool assignsAll = active.AssignsAll =
+            resources.Groups.Share.For(active.Id, resources.Image()).HasSingleActiveConsumer;
+        ShareGroup after = expired.Length > 0 ? ShareRules.Remove(before, expired, known, assignsAll) : before;
         if (!ReferenceEquals(known.Shapes, active.SeenTopics?.Shapes))
-            after = ShareRules.Refresh(after, known);
+            after = ShareRules.Refresh(after, known, assignsAll);
+        if (assignsAll != active.HasAssignedAll)
+            after = ShareRules.Reassign(after, known, assignsAll);
         after = TrackTopics(before, after);
 
         List<(Operation, ShareResult)> results = [];
@@ -151,7 +158,7 @@ internal sealed class ShareGroups(
                 operation.Result.SetResult(error == ErrorCode.None ? result : ShareResult.Failed(active.Id, error));
             if (error == ErrorCode.None)
             {
-                active.SeenTopics = known;
+                (active.SeenTopics, active.HasAssignedAll) = (known, assignsAll);
                 resources.Events.Changed(before, after, expired);
                 return;
             }
@@ -194,6 +201,11 @@ internal sealed class ShareGroups(
         public Dictionary<string, long> LastHeartbeat { get; set; } = [];
 
         public KnownTopics? SeenTopics { get; set; }
+
+        public bool AssignsAll { get; set; }
+
+        /// <summary>The mode of the last round that this coordinator committed.</summary>
+        public bool HasAssignedAll { get; set; }
 
         public bool IsWriting { get; set; }
 

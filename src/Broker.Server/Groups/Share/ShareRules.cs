@@ -5,16 +5,20 @@ using Broker.Server.Groups.Consumer;
 
 namespace Broker.Server.Groups.Share;
 
-/// <summary>The membership changes of a share group, as pure functions.</summary>
+/// <summary>
+/// The membership changes of a share group, as pure functions. With <c>assignsAll</c>, each member gets all partitions
+/// of its topics, because any of them may become the single active consumer.
+/// </summary>
 internal static class ShareRules
 {
-    public static ShareResult Heartbeat(ShareGroup group, ShareHeartbeat request, KnownTopics topics, int maxSize)
+    public static ShareResult Heartbeat(
+        ShareGroup group, ShareHeartbeat request, KnownTopics topics, int maxSize, bool assignsAll = false)
     {
         string id = request.MemberId;
         if (Reject(group, request, maxSize) is { } rejection)
             return rejection;
         if (request.Epoch == ShareHeartbeat.LeaveEpoch)
-            return new(Remove(group, [id], topics));
+            return new(Remove(group, [id], topics, assignsAll));
 
         ShareMember? old = group.Members.GetValueOrDefault(id);
         bool resubscribes = old is null || (request.Topics is not null && !old.Topics.SetEquals(request.Topics));
@@ -24,7 +28,7 @@ internal static class ShareRules
         if (old is null)
             group = group with { Assignments = group.Assignments.SetItem(id, new(0, 0, PartitionSet.Empty)) };
         if (resubscribes)
-            group = Assign(group, topics) with { Epoch = group.Epoch + 1 };
+            group = Assign(group, topics, assignsAll) with { Epoch = group.Epoch + 1 };
 
         ShareAssignment assignment = group.Assignments[id];
         if (assignment.Epoch != group.Epoch)
@@ -32,24 +36,36 @@ internal static class ShareRules
         return new(group with { Assignments = group.Assignments.SetItem(id, assignment) });
     }
 
-    public static ShareGroup Remove(ShareGroup group, IReadOnlyList<string> members, KnownTopics topics)
+    public static ShareGroup Remove(
+        ShareGroup group, IReadOnlyList<string> members, KnownTopics topics, bool assignsAll)
     {
         ShareGroup rest = group with
         {
             Members = group.Members.RemoveRange(members),
             Assignments = group.Assignments.RemoveRange(members),
         };
-        return Assign(rest, topics) with { Epoch = group.Epoch + 1 };
+        return Assign(rest, topics, assignsAll) with { Epoch = group.Epoch + 1 };
     }
 
     /// <summary>Rebalances if a subscribed topic was created, deleted or given more partitions.</summary>
-    public static ShareGroup Refresh(ShareGroup group, KnownTopics topics)
+    public static ShareGroup Refresh(ShareGroup group, KnownTopics topics, bool assignsAll = false)
     {
         IEnumerable<PartitionId> subscribed = Subscribed(group, topics).Select(name => topics.Shapes[name])
             .SelectMany(topic => Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(topic.Id, i)));
         return subscribed.ToHashSet().SetEquals(group.Assignments.Values.SelectMany(each => each.Partitions))
             ? group
-            : Assign(group, topics) with { Epoch = group.Epoch + 1 };
+            : Assign(group, topics, assignsAll) with { Epoch = group.Epoch + 1 };
+    }
+
+    /// <summary>Applies the group's current mode of assignment.</summary>
+    public static ShareGroup Reassign(ShareGroup group, KnownTopics topics, bool assignsAll)
+    {
+        if (group.Members.IsEmpty)
+            return group;
+        ShareGroup assigned = Assign(group, topics, assignsAll);
+        return assigned.Assignments.Values.SequenceEqual(group.Assignments.Values)
+            ? group
+            : assigned with { Epoch = group.Epoch + 1 };
     }
 
     /// <summary>Brings <see cref="ShareGroup.InitialTopics"/> in line with a change of the group's topics.</summary>
@@ -92,7 +108,7 @@ internal static class ShareRules
     private static string[] Subscribed(ShareGroup group, KnownTopics topics) =>
         [.. group.Members.Values.SelectMany(member => member.Topics).Distinct().Where(topics.Shapes.ContainsKey)];
 
-    private static ShareGroup Assign(ShareGroup group, KnownTopics topics)
+    private static ShareGroup Assign(ShareGroup group, KnownTopics topics, bool assignsAll)
     {
         ILookup<(string, TopicId), int> previous = group.Assignments
             .SelectMany(each => each.Value.Partitions, (each, partition) => (each.Key, partition))
@@ -104,7 +120,10 @@ internal static class ShareRules
             TopicShape topic = topics.Shapes[name];
             string[] ids = [.. group.Members.Where(each => each.Value.Topics.Contains(name)).Select(each => each.Key)];
             int[][] held = [.. ids.Select(id => previous[(id, topic.Id)].ToArray())];
-            foreach ((int member, int partition) in ShareAssignor.Assign(topic.Partitions, held))
+            IEnumerable<(int, int)> pairs = assignsAll
+                ? ids.SelectMany((_, member) => Enumerable.Range(0, topic.Partitions).Select(each => (member, each)))
+                : ShareAssignor.Assign(topic.Partitions, held);
+            foreach ((int member, int partition) in pairs)
                 assigned[ids[member]].Add(new PartitionId(topic.Id, partition));
         }
 

@@ -32,11 +32,19 @@ internal sealed class ShareFetchHandler(
         if (session is not null)
             await FetchAsync(exchange, session, context);
 
-        // Delays the error, because clients retry it without a backoff.
-        if (response.ErrorCode == ErrorCode.ShareSessionLimitReached && request.MaxWaitMs > 0)
+        // Delays these errors, because stock clients retry them without a backoff.
+        bool isRefused = response.ErrorCode == ErrorCode.ShareSessionLimitReached
+            || (!request.IncludePolicy && response.Responses.Any(IsRefused));
+        if (isRefused && request.MaxWaitMs > 0)
             await Task.Delay(TimeSpan.FromMilliseconds(request.MaxWaitMs), time, context.Session.Closed);
         return true;
     }
+
+    private static bool IsRefused(ShareFetchResponse.TopicResponse topic) =>
+        topic.Partitions.Any(static each => each.ErrorCode == SoleConsumers.Refused);
+
+    private static bool IsValid(ShareFetchRequest.HeldRange range) =>
+        range.FirstOffset >= 0 && range.LastOffset >= range.FirstOffset && range.LastOffset < long.MaxValue;
 
     private static string? Validate(ShareFetchRequest request)
     {
@@ -44,6 +52,12 @@ internal sealed class ShareFetchHandler(
             return "With IsRenewAck, MaxBytes, MinBytes, MaxRecords and MaxWaitMs must be 0.";
         if (request.ShareAcquireMode is not (BatchOptimized or RecordLimit))
             return "ShareAcquireMode must be 0 (batch_optimized) or 1 (record_limit).";
+        if (request.ClaimsLocks && (request.MaxRecords != 0
+            || !request.Topics.All(topic => topic.Partitions.All(each => each.HeldRecords.All(IsValid)))))
+        {
+            return "With ClaimsLocks, MaxRecords must be 0, and each held range needs ascending offsets.";
+        }
+
         return request.ShareSessionEpoch == ShareSessions.InitialEpoch
             && request.Topics.Any(topic => topic.Partitions.Any(each => each.AcknowledgementBatches.Count > 0))
                 ? "A request that opens a share session cannot acknowledge records."
@@ -60,6 +74,11 @@ internal sealed class ShareFetchHandler(
                 SharePart part = parts.Of(new PartitionId(topic.TopicId, partition.PartitionIndex));
                 foreach (ShareFetchRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
                     parts.Acknowledge(part, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+                if (!request.ClaimsLocks)
+                    continue;
+                (part.Fetches, part.Claimed) = (true, part.Claimed ?? new());
+                foreach (ShareFetchRequest.HeldRange range in partition.HeldRecords)
+                    part.Claimed.Set(range.FirstOffset, range.LastOffset + 1, true);
             }
         }
 
@@ -97,14 +116,22 @@ internal sealed class ShareFetchHandler(
             return;
         }
 
+        bool movesLocks = session.MovesLocks = request.MovesLocks && queues.SupportsClaims;
         foreach (PartitionId id in request is { MaxRecords: > 0, MaxBytes: > 0 } ? fetched : [])
-            parts.Of(id).Fetches = true;
+        {
+            SharePart part = parts.Of(id);
+            (part.Fetches, part.Delivery.Acquisition.MovesLocks) = (true, movesLocks);
+            part.Delivery.Acquisition.Kind = movesLocks ? LockKind.Receipt : LockKind.ShareSession;
+        }
+
+        ConsumerLifetime lifetime = session.IsTransient ? ConsumerLifetime.Request : ConsumerLifetime.Session;
         (response.ErrorCode, response.ErrorMessage) = queues.Select(round, request.Selector)
+            ?? queues.Identify(round, new(lifetime, request.IsExclusive))
             ?? (await RunAsync(round, LimitsOf(request, context), context), null);
+        if (!sessions.Delivered(session, round))
+            round.Dispose();
         if (isFinal)
             sessions.Close(session);
-        else if (!sessions.Delivered(session, round))
-            round.Dispose();
         if (response.ErrorCode != ErrorCode.None)
             return;
 
@@ -116,8 +143,10 @@ internal sealed class ShareFetchHandler(
             response.HasDeadLetterTopic = config.DeadLetterTopic is not null;
             response.SupportsTransactions = queues.SupportsTransactions;
             response.SupportsSelectors = queues.SupportsSelectors;
+            response.SupportsExclusive = queues.SoleConsumers.IsSupported;
         }
 
+        response.MovesLocks = movesLocks;
         foreach (SharePart part in parts.ById.Values)
         {
             if (named.Contains(part) || part.Error != ErrorCode.None || part.Delivery.Ranges.Count > 0)
@@ -161,6 +190,16 @@ internal sealed class ShareFetchHandler(
         {
             ShareFetchResponse.AcquiredRange acquired = data.AcquiredRecords.Add();
             (acquired.FirstOffset, acquired.LastOffset, acquired.DeliveryCount) = range;
+        }
+
+        if (part.Kept is { } kept)
+        {
+            data.IsClaimed = true;
+            foreach (OffsetRun<bool> run in kept)
+            {
+                ShareFetchResponse.KeptRange range = data.KeptRecords.Add();
+                (range.FirstOffset, range.LastOffset) = (run.First, run.End - 1);
+            }
         }
 
         ErrorCode error = part.Error == ErrorCode.None ? part.AcknowledgeError : part.Error;

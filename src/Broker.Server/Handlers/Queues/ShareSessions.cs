@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Budgets;
+using Broker.Server.Handlers.Departing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;
@@ -13,7 +14,8 @@ namespace Broker.Server.Handlers.Queues;
 /// <c>FairShare</c>) that uses over half of it can have a session evicted. Thread-safe.
 /// </summary>
 /// <param name="maxPartitions">Across all sessions.</param>
-internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, long maxPartitions)
+internal sealed class ShareSessions(
+    QueueService queues, ControlledShutdown shutdown, Func<int> maxSessions, long maxPartitions)
 {
     public const int InitialEpoch = 0;
     public const int FinalEpoch = -1;
@@ -67,7 +69,7 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
 
         if (evicted is not null)
             Release(evicted);
-        session.Disconnect = call.Cancellation.UnsafeRegister(opened => Close((Session)opened!), session);
+        session.Disconnect = call.Cancellation.UnsafeRegister(opened => OnDisconnect((Session)opened!), session);
         return default;
     }
 
@@ -107,12 +109,12 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
         return partitions;
     }
 
-    /// <summary>Notes where the member holds records. Returns false, and releases them, if it has left.</summary>
+    /// <summary>Notes where the member fetched. Returns false, and releases its records, if it has left.</summary>
     public bool Delivered(Session session, ShareRound round)
     {
         if (session.IsTransient)
             return true;
-        PartitionId[] partitions = [.. round.Parts.Where(part => part.Delivery.Ranges.Count > 0)
+        PartitionId[] partitions = [.. round.Parts.Where(static part => part is { Fetches: true, Share: not null })
             .Select(part => new PartitionId(part.Wanted.Id, part.Index))];
         lock (_gate)
         {
@@ -123,11 +125,19 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
             }
         }
 
-        queues.Release(round.Group, round.Member, partitions);
+        if (!AwaitsTransfer(session))
+            queues.Release(round.Group, round.Member, partitions);
         return false;
     }
 
-    public void Close(Session session)
+    public void Close(Session session) => Close(session, releases: true);
+
+    /// <summary>A stopping broker may have caused the disconnect, and is about to transfer the locks.</summary>
+    private bool AwaitsTransfer(Session session) => session.MovesLocks && shutdown.IsInProgress;
+
+    private void OnDisconnect(Session session) => Close(session, releases: !AwaitsTransfer(session));
+
+    private void Close(Session session, bool releases)
     {
         lock (_gate)
         {
@@ -136,7 +146,8 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
             Remove(session);
         }
 
-        Release(session);
+        if (releases)
+            Release(session);
     }
 
     private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
@@ -178,9 +189,12 @@ internal sealed class ShareSessions(QueueService queues, Func<int> maxSessions, 
         /// <summary>Lasts one request and leaves its locks: below feature level 9, HTTP workers use tunnels.</summary>
         public bool IsTransient { get; init; }
 
+        /// <summary>Whether the member claims its locks from the next leader.</summary>
+        public bool MovesLocks { get; set; }
+
         public SortedSet<PartitionId> Partitions { get; } = [];
 
-        /// <summary>The partitions in which the member may hold locks, including forgotten ones.</summary>
+        /// <summary>The partitions in which the member is a consumer, including forgotten ones.</summary>
         public HashSet<PartitionId> Delivered => delivered;
 
         /// <summary>The epoch of the next request.</summary>

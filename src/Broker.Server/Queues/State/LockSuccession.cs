@@ -41,6 +41,34 @@ internal sealed class LockSuccession(ShareLedger ledger, LockTable locks, ReadyS
         }
     }
 
+    /// <summary>
+    /// Returns the listed records that a member with timed locks holds, and ends its other locks: their delivery was
+    /// lost with the previous leader or connection.
+    /// </summary>
+    public RangeMap<bool> Keep(string member, RangeMap<bool> listed)
+    {
+        RangeMap<bool> kept = new();
+        if (locks.HeldBy(member) == 0)
+            return kept;
+        foreach (OffsetRun<RecordLock> run in locks.Runs)
+        {
+            if (run.Value.Member != member)
+                continue;
+            long next = run.First;
+            foreach (OffsetRun<bool> held in listed.Within(run.First, run.End))
+            {
+                if (next < held.First)
+                    Lapse(new(next, held.First, run.Value));
+                kept.Set(held.First, next = held.End, true);
+            }
+
+            if (next < run.End)
+                Lapse(new(next, run.End, run.Value));
+        }
+
+        return kept;
+    }
+
     /// <summary>Ends a lock through no fault of its consumer, which may or may not have seen the records.</summary>
     public void Lapse(in OffsetRun<RecordLock> run)
     {

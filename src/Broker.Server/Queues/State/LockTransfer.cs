@@ -8,7 +8,8 @@ internal sealed record LockTransfer(RangeMap<RecordLock> Locks, RangeMap<bool> R
     /// <summary>The time that a session's broker has to claim its locks from the new leader.</summary>
     public const int ClaimMs = 5_000;
 
-    private const int MaxRuns = 8_192;
+    /// <summary>A run is stored in at most 70 bytes, so the entry is smaller than a queue's largest batch.</summary>
+    private const int MaxRuns = 65_536;
 
     /// <summary>The size in the units of <see cref="ShareBudget"/>.</summary>
     public int Entries => (3 * Locks.Count) + Repeats.Count;

@@ -60,8 +60,10 @@ internal static class CallCodec
         WriteTransaction(writer, fields.Transaction);
 
         // From feature level 10, the calls that have no batch may end with texts.
-        if (fields.Selector is { } selector)
-            writer.WriteString(selector, flexible: true);
+        if (fields.Selector is not null || fields.Traits != ConsumerTraits.None)
+            writer.WriteString(fields.Selector ?? "", flexible: true);
+        if (fields.Traits != ConsumerTraits.None)
+            writer.WriteInt8((sbyte)fields.Traits);
         if (fields.Acknowledgements.Any(static each => each.Error is not null))
         {
             foreach (Acknowledgement each in fields.Acknowledgements)
@@ -107,7 +109,8 @@ internal static class CallCodec
             Limits: new(reader.ReadInt32(), reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64())),
             Acknowledgements: acknowledgements = ReadAcknowledgements(ref reader),
             Transaction: ReadTransaction(ref reader),
-            Selector: kind == CallKind.Receive && reader.Remaining > 0 ? reader.ReadString(flexible: true) : null);
+            Selector: kind == CallKind.Receive && reader.Remaining > 0 ? reader.ReadString(flexible: true) : null,
+            Traits: kind == CallKind.Receive && reader.Remaining > 0 ? (ConsumerTraits)reader.ReadInt8() : default);
         for (int i = 0; i < acknowledgements.Length && reader.Remaining > 0; i++)
             acknowledgements[i] = acknowledgements[i] with { Error = reader.ReadNullableString(flexible: true) };
         if (reader.Remaining > 0)

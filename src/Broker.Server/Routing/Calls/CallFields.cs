@@ -21,7 +21,8 @@ internal readonly record struct CallFields(
     IReadOnlyList<Acknowledgement>? Acknowledgements = null,
     TransactionClaim? Transaction = null,
     ProduceBatch? Batch = null,
-    string? Selector = null)
+    string? Selector = null,
+    ConsumerTraits Traits = ConsumerTraits.None)
 {
     public IReadOnlyList<Acknowledgement> Acknowledgements { get; } = Acknowledgements ?? [];
 
@@ -32,7 +33,10 @@ internal readonly record struct CallFields(
         ListOffsetsCall call => new(ReadCommitted: call.ReadCommitted),
         ReadCall call => new(ReadCommitted: call.ReadCommitted, Limits: call.Limits),
         BrowseCall call => new(call.Group, ReadCommitted: call.ReadCommitted, Limits: call.Limits),
-        ReceiveCall call => new(call.Group, call.Holder, call.HoldsLocks, Limits: call.Limits, Selector: call.Selector),
+        ReceiveCall call => new(call.Group, call.Holder, call.HoldsLocks, Limits: call.Limits, Selector: call.Selector)
+        {
+            Traits = call.Traits,
+        },
         SubscribeCall call => Of(call.AsReceive()),
         AcknowledgeCall call =>
             new(call.Group, call.Holder, Acknowledgements: call.Acknowledgements, Transaction: call.Transaction),
@@ -56,7 +60,8 @@ internal readonly record struct CallFields(
         CallKind.Receive => new ReceiveCall(caller, topic, partitions, Group, Holder, HoldsLocks)
         {
             Limits = Limits,
-            Selector = Selector,
+            Selector = Selector is "" ? null : Selector,
+            Traits = Traits,
         },
         CallKind.Subscribe => new SubscribeCall(caller, topic, partitions, Group, Holder),
         CallKind.Acknowledge =>

@@ -23,13 +23,22 @@ internal sealed class LocalQueues(QueueService queues)
                 SharePart part = round.Add(new TopicRef(null, call.Topic), each.Partition);
                 part.Fetches = true;
                 part.Delivery.Acquisition.Kind = call.HoldsLocks ? LockKind.Session : LockKind.Receipt;
+                if (call.Traits.HasFlag(ConsumerTraits.Concurrent))
+                    part.Delivery.Acquisition.IsSequential = false;
             }
 
             if (queues.Select(round, call.Selector) is { } invalid)
                 return RoutedResult.Of(call, invalid.Code, invalid.Message);
 
+            // The calling broker has checked the feature level, and may know a newer one.
+            round.Consumer = unlocks ? null : IdentityOf(call);
             (int maxRecords, int maxBytes, TimeSpan wait) = call.Limits;
-            ErrorCode error = await queues.RunAsync(call.Caller, round, new(maxRecords, maxBytes, wait));
+            ValueTask<ErrorCode> running = queues.RunAsync(call.Caller, round, new(maxRecords, maxBytes, wait));
+
+            // Before the wait, because the session may be released during it.
+            foreach (SharePart part in round.Parts.Where(part => call.HoldsLocks && part.Presence is not null))
+                locks.Add(call.Holder, call.Group, new PartitionId(call.Topic, part.Index));
+            ErrorCode error = await running;
             if (error != ErrorCode.None)
                 return RoutedResult.Of(call, error);
 
@@ -78,6 +87,12 @@ internal sealed class LocalQueues(QueueService queues)
         locks.Add(call.Holder, call.Group, partition);
         return error;
     }
+
+    private static ConsumerIdentity IdentityOf(ReceiveCall call) => new(
+        call.HoldsLocks ? ConsumerLifetime.Session
+            : call.Traits.HasFlag(ConsumerTraits.Named) ? ConsumerLifetime.Named
+            : ConsumerLifetime.Request,
+        call.Traits.HasFlag(ConsumerTraits.Exclusive));
 
     private static ReceiveResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
     {

@@ -4,8 +4,8 @@ using Broker.Server.Services.Queues;
 namespace Broker.Server.Routing.Calls;
 
 /// <summary>
-/// Tracks the local partitions in which sessions hold locks that do not expire. There is one for each incoming lane,
-/// and one for this broker's own sessions. Thread-safe.
+/// Tracks the local partitions in which sessions are consumers, whose locks do not expire. There is one for each
+/// incoming lane, and one for this broker's own sessions. Thread-safe.
 /// </summary>
 internal sealed class SessionLocks(QueueService queues)
 {

@@ -7,13 +7,15 @@ using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Operations;
 
-/// <summary>Locks records for a share group's member, the holder, and returns them.</summary>
+/// <summary>Locks records for a group's member, the holder. With a limit of 0, it only attaches it.</summary>
 /// <param name="HoldsLocks">The locks last until a <see cref="ReleaseLocksCall"/> or the end of the lane.</param>
 internal sealed record ReceiveCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder, bool HoldsLocks)
     : PollCall(CallKind.Receive, Caller, Topic, Partitions)
 {
     public string? Selector { get; init; }
+
+    public ConsumerTraits Traits { get; init; }
 
     /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
     public Action<RoutedResult>? Unclaimed { get; init; }

@@ -20,6 +20,9 @@ internal sealed class QueuePoll(
 
     private int _lockDurationMs;
 
+    /// <summary>Whether the group has a single active consumer.</summary>
+    public required Func<bool> HasStandbys { private get; init; }
+
     protected override bool IsDecided => base.IsDecided || member.IsIsolating;
 
     protected override Routed<TopicImage> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
@@ -29,6 +32,7 @@ internal sealed class QueuePoll(
     /// <summary>
     /// A session that holds records skips the line: it may have to wait for its fair share of the locks, and would
     /// block other receives meanwhile. So does one with a selector, which waits for other records than they do.
+    /// Standbys would fill the line, and keep the active consumer waiting.
     /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
@@ -43,9 +47,9 @@ internal sealed class QueuePoll(
             return;
 
         TimeSpan wait = Remaining(end);
-        using IDisposable? place = wait == TimeSpan.Zero || member.HasRecords || Options.Selector is not null
-            ? null
-            : await lines.EnterAsync(group, destination.Id, wait, stop);
+        bool skipsLine = wait == TimeSpan.Zero || member.HasRecords || Options.Selector is not null
+            || member.Traits.HasFlag(ConsumerTraits.Exclusive) || HasStandbys();
+        using IDisposable? place = skipsLine ? null : await lines.EnterAsync(group, destination.Id, wait, stop);
         await base.PollAsync(end, stop);
     }
 
@@ -59,6 +63,7 @@ internal sealed class QueuePoll(
         return new(access.Authorized, topic.Id, all, group, member.Id, member.HasSessionLocks)
         {
             Selector = Options.Selector,
+            Traits = member.Traits,
         };
     }
 

@@ -18,7 +18,10 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
     private readonly Dictionary<(string Group, PartitionId Id), (BrokerId Broker, Term Epoch)> _claimed = [];
     private bool _isClosed;
 
-    public Guid Id => id;
+    /// <summary>Set it and <see cref="Traits"/> only before the first receive.</summary>
+    public Guid Id { get; set; } = id;
+
+    public ConsumerTraits Traits { get; set; }
 
     public bool HasSessionLocks => held is not null;
 
@@ -96,7 +99,7 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
         lock (_gate)
             brokers = [.. _leaders];
         foreach (BrokerId broker in brokers)
-            _ = leaders.CallAsync(broker, new ReleaseLocksCall(access.Authorized, id));
+            _ = leaders.CallAsync(broker, new ReleaseLocksCall(access.Authorized, Id));
     }
 
     public void Close()
@@ -115,9 +118,16 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
 
     private async Task ClaimAsync(string group, PartitionId at, BrokerId leader)
     {
-        Acknowledgement[] all =
-            Array.ConvertAll(held!.OffsetsIn(at.Index), each => Acknowledger.Of(each, each, Settlement.Renew));
-        var call = new ClaimLocksCall(access.Authorized, at.Topic, [new(at.Index, 0)], group, id, all);
+        List<Acknowledgement> all = [];
+        foreach (long offset in held!.OffsetsIn(at.Index))
+        {
+            if (all is [.., var last] && last.Last == offset - 1)
+                all[^1] = last with { Last = offset };
+            else
+                all.Add(Acknowledger.Of(offset, offset, Settlement.Renew));
+        }
+
+        var call = new ClaimLocksCall(access.Authorized, at.Topic, [new(at.Index, 0)], group, Id, all);
         using RoutedResult result = await leaders.CallAsync(leader, call);
         lock (_gate)
         {

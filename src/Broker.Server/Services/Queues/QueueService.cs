@@ -33,12 +33,22 @@ internal sealed class QueueService(
     /// <summary>How long a fetch may exceed its wait time to finish searching the backlog.</summary>
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>How often a standby's fetch checks whether it can take over.</summary>
+    private static readonly TimeSpan StandbyInterval = TimeSpan.FromMilliseconds(500);
+
     private uint _rounds;
 
     /// <summary>Raised with the topic name and the bytes returned from a partition. Handlers must not block.</summary>
     public event Action<string, long>? Fetched;
 
     public required ShareGroupService Groups { private get; init; }
+
+    public SoleConsumers SoleConsumers { get; } = new(cluster, new(cluster, replicas, deadlines.Time));
+
+    public RenewalWatch Renewals { get; } = new(replicas);
+
+    /// <summary>Whether every possible leader understands a share session's claim of its locks.</summary>
+    public bool SupportsClaims => cluster.Image.Level >= FeatureLevel.QueuePolicies;
 
     public bool SupportsTransactions => cluster.Image.Level >= FeatureLevel.TransactionalAcknowledgements;
 
@@ -70,6 +80,13 @@ internal sealed class QueueService(
         foreach (SharePart part in round.Parts)
             part.Delivery.Acquisition.Selector = selector;
         return error;
+    }
+
+    /// <summary>Makes the round's member a consumer where it fetches. Returns why it cannot be, or null.</summary>
+    public (ErrorCode Code, string? Message)? Identify(ShareRound round, ConsumerIdentity identity)
+    {
+        round.Consumer = identity;
+        return identity.IsExclusive ? SoleConsumers.CheckExclusive(cluster.Image) : null;
     }
 
     public ShareRound Begin(string group, string member) => new(group, member, memory.Budget)
@@ -106,11 +123,26 @@ internal sealed class QueueService(
         {
             part.Error = Locate(call, round.Group, part);
             if (part.Acknowledgements.Count > 0 && part.AcknowledgeError == ErrorCode.None)
-                Acknowledge(round, part);
+                Acknowledge(call, round, part);
+            if (part is { Claimed: not null, Share: not null })
+                Keep(round.Member, part);
         }
 
         List<SharePart> fetching = round.Parts.FindAll(static part => part is { Fetches: true, Share: not null });
-        bool hasWaited = limits.MaxRecords > 0 && fetching.Count > 0 && await FetchAsync(call, round, fetching, limits);
+        bool hasWaited = false;
+        SoleConsumers.Enter(call, round, fetching);
+        try
+        {
+            if (fetching.Count > 0 && limits.MaxRecords > 0)
+                hasWaited = await FetchAsync(call, round, fetching, limits);
+            else if (fetching.Count > 0)
+                await AttachAsync(call, round, fetching);
+        }
+        finally
+        {
+            SoleConsumers.Exit(fetching);
+        }
+
         round.Config = round.Parts.Find(static part => part.Share is not null)?.Share!.Config
             ?? options.Groups.Share.For(round.Group, cluster.Image);
 
@@ -131,51 +163,46 @@ internal sealed class QueueService(
     {
         foreach (PartitionId id in partitions)
         {
-            if (replicas.Find(id) is { } replica && replica.Find(group, false, out var share) == ErrorCode.None)
-                share?.Update(machine => machine.ReleaseAll(member));
+            SharePartition? share = null;
+            replicas.Find(id)?.Find(group, false, out share);
+            share?.Update(machine => machine.ReleaseAll(member));
+            if (share is not null && SoleConsumers.IsSupported)
+                SoleConsumers.Leaders.Of(share).Leave(member);
         }
     }
 
     /// <summary>Keeps the locks that a session held under the previous leader.</summary>
-    public ErrorCode Claim(string group, string member, PartitionId id, IEnumerable<Acknowledgement> held)
+    public ErrorCode Claim(string group, string member, PartitionId id, IReadOnlyList<Acknowledgement> held)
     {
         SharePartition? share = null;
         ErrorCode error = replicas.Find(id)?.Find(group, false, out share) ?? ErrorCode.NotLeaderOrFollower;
         share?.Update(machine => machine.Succession.Claim(member, held));
+        if (share is not null && SoleConsumers.IsSupported)
+            SoleConsumers.Leaders.Of(share).Reclaim(member, isWorking: held.Count > 0);
         return error;
     }
 
-    private static void Acknowledge(ShareRound round, SharePart part)
+    private static void Keep(string member, SharePart part)
     {
-        if (part.Share is not { } share)
-        {
-            part.AcknowledgeError = part.Error == ErrorCode.None ? ErrorCode.InvalidRecordState : part.Error;
-            return;
-        }
+        part.Share!.Update(machine => part.Kept = machine.Succession.Keep(member, part.Claimed!));
+        part.Kept ??= part.Share.IsClosed ? null : new();
+        part.Error = part.Kept is null ? ErrorCode.NotLeaderOrFollower : part.Error;
+    }
 
-        if (round.Transaction is { } claim)
-        {
-            part.InTransaction =
-                new TransactionalAcknowledgement(share, claim, round.Member, part.Acknowledgements).RunAsync();
-            return;
-        }
-
-        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(round.Member, part.Acknowledgements);
-        Task<bool> committed = share.Flush();
-        if (part.AcknowledgeError != ErrorCode.None)
-            return;
-
-        // Without a write, as for renewals or deleted records, the leader needs a separate confirmation.
-        long logStart = share.Partition.Replica.LogStart.Value;
-        bool writes = part.Acknowledgements.Exists(each => each.IsDurable && each.Last >= logStart);
-        part.Acknowledged = writes ? committed : share.ConfirmLeadershipAsync();
+    private static void Compete(SharePart part, FetchWait wait, bool competes)
+    {
+        if (competes && !part.IsCompeting)
+            part.Share!.BeginFetch(part.Delivery.Acquisition, wait);
+        else if (!competes && part.IsCompeting)
+            part.Share!.EndFetch(part.Delivery.Acquisition, wait);
+        part.IsCompeting = competes;
     }
 
     private static bool IsUrgent(SharePart part) => part.AcknowledgeError != ErrorCode.None
         || HasFailed(part) || part.Delivery.Ranges.Count > 0;
 
     private static bool HasFailed(SharePart part) =>
-        part.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.InvalidRequest;
+        part.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.InvalidRequest or SoleConsumers.Refused;
 
     private static async ValueTask<bool> HasMinBytesAsync(List<SharePart> parts, int minBytes)
     {
@@ -183,6 +210,41 @@ internal sealed class QueueService(
         for (int i = 0; i < parts.Count && bytes < minBytes; i++)
             bytes += await parts[i].Share!.Reader.ReadyBytesAsync(parts[i].Delivery, minBytes);
         return bytes >= minBytes;
+    }
+
+    private void Acknowledge(in CallContext call, ShareRound round, SharePart part)
+    {
+        if (part.Share is not { } share)
+        {
+            part.AcknowledgeError = part.Error == ErrorCode.None ? ErrorCode.InvalidRecordState : part.Error;
+            return;
+        }
+
+        if (SoleConsumers.IsSupported)
+            SoleConsumers.Leaders.Of(share).Touch(round.Member);
+        if (round.Transaction is { } claim)
+        {
+            part.InTransaction =
+                new TransactionalAcknowledgement(share, claim, round.Member, part.Acknowledgements).RunAsync();
+            return;
+        }
+
+        string? timedOut = part.Acknowledgements.Exists(static each => each.Type == AcknowledgeType.Renew)
+            ? Renewals.OnRenewal(share, round.Member, call)
+            : null;
+        (part.AcknowledgeError, part.AcknowledgeMessage) = share.Acknowledge(round.Member, part.Acknowledgements);
+        Task<bool> committed = share.Flush();
+        if (part.AcknowledgeError != ErrorCode.None)
+        {
+            if (timedOut is not null)
+                (part.AcknowledgeError, part.AcknowledgeMessage) = (ErrorCode.InvalidRecordState, timedOut);
+            return;
+        }
+
+        // Without a write, as for renewals or deleted records, the leader needs a separate confirmation.
+        long logStart = share.Partition.Replica.LogStart.Value;
+        bool writes = part.Acknowledgements.Exists(each => each.IsDurable && each.Last >= logStart);
+        part.Acknowledged = writes ? committed : share.ConfirmLeadershipAsync();
     }
 
     private (ErrorCode Code, string? Message)? Check(in CallContext call, TransactionClaim transaction)
@@ -221,6 +283,20 @@ internal sealed class QueueService(
         return error;
     }
 
+    /// <summary>Makes the member a consumer without acquiring. An exclusive one must retry while it waits.</summary>
+    private async Task AttachAsync(CallContext call, ShareRound round, List<SharePart> parts)
+    {
+        if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
+            await InitializeAsync(call, round, added);
+        if (!await SoleConsumers.AdmitAsync(round, parts, attaches: true) || round.Consumer?.IsExclusive != true)
+            return;
+        foreach (SharePart part in parts.Where(static part => part is { IsAdmitted: false, Error: ErrorCode.None }))
+        {
+            part.Error = ErrorCode.LeaderNotAvailable;
+            part.Message = "The exclusive consumer waits for the leader of a partition, or for the previous consumer.";
+        }
+    }
+
     /// <summary>Returns whether it had to wait.</summary>
     private async ValueTask<bool> FetchAsync(
         CallContext call, ShareRound round, List<SharePart> parts, ShareLimits limits)
@@ -232,7 +308,7 @@ internal sealed class QueueService(
             wait.End();
         using CancellationTokenRegistration registration =
             call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
-        parts.ForEach(part => part.Share!.BeginFetch(part.Delivery.Acquisition, wait));
+        ITimer? standby = null;
         long searchEnd = deadlines.After(limits.MaxWait + SearchTimeout);
         try
         {
@@ -243,7 +319,20 @@ internal sealed class QueueService(
                 if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
                     await InitializeAsync(call, round, added);
 
-                parts.ForEach(part => part.Share!.Partition.Watch(wait));
+                if (await SoleConsumers.AdmitAsync(round, parts))
+                {
+                    standby?.Dispose();
+                    standby = deadlines.Time.CreateTimer(
+                        static each => ((FetchWait)each!).Wake(), wait, StandbyInterval, Timeout.InfiniteTimeSpan);
+                }
+
+                foreach (SharePart part in parts)
+                {
+                    Compete(part, wait, part.IsAdmitted);
+                    if (part.IsAdmitted)
+                        part.Share!.Partition.Watch(wait);
+                }
+
                 bool isLast = wait.IsOver;
                 bool isBusy = (isLast || limits.MinBytes <= 1 || await HasMinBytesAsync(parts, limits.MinBytes))
                     && await AcquireAsync(parts, round.Rotation, limits);
@@ -262,11 +351,12 @@ internal sealed class QueueService(
         }
         finally
         {
+            standby?.Dispose();
             deadlines.Remove(wait.Deadline);
             foreach (SharePart part in parts)
             {
                 part.Share!.Partition.Unwatch(wait);
-                part.Share.EndFetch(part.Delivery.Acquisition, wait);
+                Compete(part, wait, competes: false);
             }
         }
     }
@@ -274,6 +364,8 @@ internal sealed class QueueService(
     /// <summary>Creates state once the coordinator knows its topic, so that it can be listed and deleted.</summary>
     private async Task InitializeAsync(CallContext call, ShareRound round, List<SharePart> parts)
     {
+        foreach (SharePart part in parts.Where(static part => part.Index > 0))
+            part.Presence?.Owner.RequireCheck();
         call = call with { Timeout = RegistrationTimeout, Cancellation = CancellationToken.None };
         var registrations = parts.Select(part => part.Topic!.Name).Distinct()
             .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, round.Group, topic));
@@ -303,11 +395,19 @@ internal sealed class QueueService(
         for (int i = 0; i < parts.Count && records > 0 && bytes > 0; i++)
         {
             SharePart part = parts[(int)((rotation + i) % parts.Count)];
-            if (HasFailed(part))
+            if (HasFailed(part) || !SoleConsumers.TryBeginAcquisition(part))
                 continue;
 
-            PartitionFault fault = await part.Share!.Reader.AcquireAsync(
-                part.Delivery, records, bytes, limits.CompletesBatches);
+            PartitionFault fault;
+            try
+            {
+                fault = await part.Share!.Reader.AcquireAsync(part.Delivery, records, bytes, limits.CompletesBatches);
+            }
+            finally
+            {
+                SoleConsumers.EndAcquisition(part);
+            }
+
             isBusy |= fault == PartitionFault.Busy;
             part.Error = fault == PartitionFault.Busy ? ErrorCode.None : FaultCode.OfRead(fault);
             part.Message = part.Error == ErrorCode.None ? null : part.Delivery.RemoteError ?? part.Message;
@@ -345,6 +445,7 @@ internal sealed class QueueService(
             if (part.Error == ErrorCode.None && !call.Cancellation.IsCancellationRequested)
             {
                 Fetched?.Invoke(part.Topic!.Name, part.Delivery.Bytes);
+                part.Share!.Partition.CountClientBytes(part.Delivery.Bytes);
                 continue;
             }
 

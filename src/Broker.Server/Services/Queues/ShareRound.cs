@@ -18,6 +18,9 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
 
     public List<SharePart> Parts { get; } = [];
 
+    /// <summary>Null if the round does not fetch for a consumer.</summary>
+    public ConsumerIdentity? Consumer { get; set; }
+
     /// <summary>Selects the partition that is read first. It varies between fetches, so that none starves.</summary>
     public uint Rotation { get; set; }
 
@@ -60,7 +63,21 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
     /// <summary>In ascending order.</summary>
     public List<Acknowledgement> Acknowledgements { get; } = [];
 
+    /// <summary>If set, all records that the member holds. Its other locks in the partition end.</summary>
+    public RangeMap<bool>? Claimed { get; set; }
+
+    /// <summary>Those of <see cref="Claimed"/> that it still holds; null if the claim was not applied.</summary>
+    public RangeMap<bool>? Kept { get; set; }
+
     public ShareDelivery Delivery => delivery;
+
+    public PartitionConsumers.Presence? Presence { get; set; }
+
+    /// <summary>False while the member stands by, or is refused.</summary>
+    public bool IsAdmitted { get; set; }
+
+    /// <summary>Whether the share-partition counts the fetch in its fair shares. A standby's is not counted.</summary>
+    public bool IsCompeting { get; set; }
 
     /// <summary>Null if the topic is unknown or denied.</summary>
     public TopicImage? Topic { get; set; }
@@ -86,7 +103,7 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
     public Task<bool>? Acquired { get; set; }
 }
 
-/// <param name="MaxRecords">Across all partitions; 0 fetches nothing.</param>
+/// <param name="MaxRecords">Across all partitions; 0 only attaches the member as a consumer.</param>
 /// <param name="MaxBytes">A partition's first batch may exceed it.</param>
 internal readonly record struct ShareLimits(int MaxRecords, int MaxBytes, TimeSpan MaxWait)
 {

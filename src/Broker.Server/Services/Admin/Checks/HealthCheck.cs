@@ -6,6 +6,7 @@ using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Routing.Inspection;
 using Broker.Server.Security;
+using Broker.Server.Services.Admin.Queues;
 
 namespace Broker.Server.Services.Admin.Checks;
 
@@ -18,7 +19,8 @@ internal sealed class HealthCheck(
     ClusterInspection inspection,
     IBrokerProbe probe,
     UnreplicatedTopics unreplicated,
-    Authorizer authorizer)
+    Authorizer authorizer,
+    StallAdmin? stalls = null)
 {
     public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
     {
@@ -53,6 +55,7 @@ internal sealed class HealthCheck(
         if (levels.Min(each => (int?)each.Newest) is { } supported && supported > image.Level)
             problems.Add(ClusterFindings.NotFinalized(image.Level, supported));
 
+        Finding[] warnings = [.. survey.Conditions(Severity.Warning, WithNames), .. CheckTwoReplicas(call, image)];
         return new HealthResponse
         {
             Severity = problems.Concat(partitions.Select(each => each.Problem))
@@ -60,7 +63,7 @@ internal sealed class HealthCheck(
             Problems = problems,
             Partitions = partitions,
             Failures = failures,
-            Warnings = [.. survey.Conditions(Severity.Warning, WithNames), .. CheckTwoReplicas(call, image)],
+            Warnings = stalls is null ? warnings : await stalls.NameAsync(call, warnings),
             Links = [.. survey.Links],
             Down = down,
             Silent = silent.ToDictionary(each => each.Key.Value, each => each.Value),

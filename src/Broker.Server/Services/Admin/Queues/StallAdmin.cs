@@ -45,6 +45,14 @@ internal sealed class StallAdmin(
     }
 
     /// <summary>Adds the consumers to the warnings about stalls, for the groups that the caller may describe.</summary>
+    public async Task<List<Finding>> NameAsync(CallContext call, Finding[] warnings)
+    {
+        List<Finding> named = [];
+        foreach (Task<Finding> each in Array.ConvertAll(warnings, each => NameAsync(call, each)))
+            named.Add(await each);
+        return named;
+    }
+
     public async Task<HealthResponse> NameAsync(CallContext call, HealthResponse health)
     {
         if (health.Warnings.All(each => each.Condition != StalledConsumers.Condition))

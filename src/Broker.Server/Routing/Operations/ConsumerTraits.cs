@@ -1,0 +1,17 @@
+namespace Broker.Server.Routing.Operations;
+
+/// <summary>The numbers are part of the peer protocol. Only feature level 11 and later send any.</summary>
+[Flags]
+internal enum ConsumerTraits : sbyte
+{
+    None = 0,
+
+    /// <summary>It must be the group's only consumer of the topic.</summary>
+    Exclusive = 1,
+
+    /// <summary>With timed locks: its next receive has the same holder.</summary>
+    Named = 2,
+
+    /// <summary>With session locks: it handles several records at once, so it gets one per ordered group.</summary>
+    Concurrent = 4,
+}

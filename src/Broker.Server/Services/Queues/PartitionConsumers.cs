@@ -1,0 +1,293 @@
+using Broker.Server.Queues;
+using Broker.Server.Queues.State;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Queues;
+
+/// <summary>
+/// The consumers of one share-partition in one term, and which of them may acquire records. If the partition is
+/// reserved for a sole consumer, no other may. That one may once it is confirmed; see <see cref="SoleConsumers"/>.
+/// Thread-safe: its lock is taken before that of the share-partition.
+/// </summary>
+internal sealed class PartitionConsumers
+{
+    /// <summary>After this long without a request, a consumer has stopped polling.</summary>
+    public const int IdleMs = 10_000;
+
+    private readonly Lock _gate = new();
+    private readonly SharePartition _share;
+    private readonly Dictionary<string, Presence> _present = [];
+    private readonly List<Presence> _acquiring = [];
+    private SoleConsumer? _sole;
+
+    // Rises whenever the sole consumer is replaced, so that an overtaken claim cannot be confirmed.
+    private long _version;
+    private bool _isConfirmed;
+
+    // The sole consumer is from an earlier term, and has not contacted this leader.
+    private bool _isInherited;
+
+    // The sole consumer has records of an earlier term, and has acknowledged nothing in this one.
+    private bool _isWorking;
+
+    // The partition may have been added while the others had an exclusive consumer.
+    private bool _isUnchecked;
+    private int _topicPartitions;
+    private long _lastAnonymous = -IdleMs;
+    private long _sweptAt;
+
+    public PartitionConsumers(SharePartition share)
+    {
+        _share = share;
+        using (share.Enter(out DeliveryMachine? machine))
+            _sole = machine?.Ledger.SoleConsumer;
+        _isInherited = _sole is { IsAwaited: true };
+    }
+
+    public bool IsReserved => Volatile.Read(ref _sole) is not null;
+
+    public bool MayHaveExclusive
+    {
+        get
+        {
+            lock (_gate)
+                return _isUnchecked || _sole is { IsExclusive: true };
+        }
+    }
+
+    /// <summary>Registers a fetch, until <see cref="Exit"/>.</summary>
+    public Presence Enter(string member, ConsumerIdentity identity, in CallContext call)
+    {
+        lock (_gate)
+        {
+            Sweep();
+            if (!_present.TryGetValue(member, out Presence? presence) || presence.Identity != identity)
+                _present[member] = presence = new(this, member, identity, call.ClientId, call.Address);
+            presence.Fetches++;
+            _isInherited &= _sole?.Member != member;
+            return presence;
+        }
+    }
+
+    public void Exit(Presence presence)
+    {
+        lock (_gate)
+        {
+            presence.SeenAt = _share.Uptime;
+            if (--presence.Fetches > 0 || presence.Identity.Lifetime != ConsumerLifetime.Request)
+                return;
+            _present.Remove(presence.Member);
+            _lastAnonymous = presence.IsRefused ? _lastAnonymous : presence.SeenAt;
+        }
+    }
+
+    /// <summary>Notes an acknowledgement, after which the member has time to fetch again.</summary>
+    public void Touch(string member)
+    {
+        lock (_gate)
+        {
+            if (_present.TryGetValue(member, out Presence? presence))
+                presence.SeenAt = _share.Uptime;
+            _isWorking &= _sole?.Member != member;
+        }
+    }
+
+    /// <summary>Notes that a session which the previous leader knew is alive.</summary>
+    /// <param name="isWorking">It has records, even if a crash has ended their locks, which had no expiry.</param>
+    public void Reclaim(string member, bool isWorking)
+    {
+        lock (_gate)
+            _isWorking = _sole?.Member == member ? isWorking : _isWorking;
+    }
+
+    public void Leave(string member)
+    {
+        lock (_gate)
+        {
+            if (_present.Remove(member, out Presence? presence))
+                presence.HasLeft = true;
+
+            // The reservation stays, because the consumer may have lost only its connection to this broker.
+            if (_sole?.Member == member)
+                Store(_sole with { IsAwaited = false });
+        }
+    }
+
+    public void RequireCheck()
+    {
+        lock (_gate)
+            _isUnchecked = true;
+    }
+
+    /// <summary>Whether the consumer may acquire records without consulting the other partitions.</summary>
+    /// <param name="begins">If so, it counts as holding locks until <see cref="EndAcquisition"/>.</param>
+    public bool Admits(Presence presence, bool begins)
+    {
+        bool needsSole = presence.Identity.IsExclusive || _share.Config.HasSingleActiveConsumer;
+        lock (_gate)
+        {
+            if (!needsSole && _sole is { IsExclusive: false })
+                Store(null);
+            bool isAdmitted = _sole is null ? !needsSole && !_isUnchecked
+                : _isConfirmed && _sole.Member == presence.Member && !presence.HasLeft
+                    && _sole.IsExclusive == presence.Identity.IsExclusive;
+            if (!isAdmitted)
+                return false;
+
+            if (_sole is { IsAwaited: false } && presence.Identity.Lifetime != ConsumerLifetime.Request)
+                Store(_sole with { IsAwaited = true });
+            if (begins)
+                _acquiring.Add(presence);
+            presence.IsRefused = false;
+            return true;
+        }
+    }
+
+    public void EndAcquisition(Presence presence)
+    {
+        lock (_gate)
+            _acquiring.Remove(presence);
+    }
+
+    /// <param name="candidate">The member that is not counted as a rival.</param>
+    public PartitionView View(string candidate)
+    {
+        lock (_gate)
+        {
+            using (_share.Enter(out DeliveryMachine? machine))
+            {
+                Presence? sole = _sole is null ? null : _present.GetValueOrDefault(_sole.Member);
+                bool hasRivals = IsHeldByOthers(machine, candidate) || _share.Uptime - _lastAnonymous < IdleMs
+                    || _present.Values.Any(each => each.Member != candidate && IsRival(each));
+                return new(_sole?.Member, StateOf(sole, machine), _topicPartitions)
+                {
+                    IsExclusive = _sole is { IsExclusive: true },
+                    IsConfirmed = _isConfirmed,
+                    HasRivals = hasRivals,
+                    ClientId = sole?.ClientId,
+                    Host = sole?.Host,
+                };
+            }
+        }
+    }
+
+    /// <summary>Stops all other members from acquiring, unless the sole consumer has changed since a view.</summary>
+    /// <param name="expected">The member in that view.</param>
+    /// <param name="topicPartitions">How many partitions the caller reserves.</param>
+    /// <returns>The version for <see cref="Confirm"/>; null if it failed, or other members still have locks.</returns>
+    public long? Reserve(SoleConsumer claim, string? expected, int topicPartitions)
+    {
+        lock (_gate)
+        {
+            _topicPartitions = Math.Max(_topicPartitions, topicPartitions);
+            if (topicPartitions < _topicPartitions || (_sole?.Member != claim.Member && _sole?.Member != expected))
+                return null;
+            Store(claim);
+            _present.GetValueOrDefault(claim.Member)?.IsRefused = false;
+            _isUnchecked = false;
+            using (_share.Enter(out DeliveryMachine? machine))
+                return IsHeldByOthers(machine, claim.Member) ? null : _version;
+        }
+    }
+
+    /// <summary>All partitions have been reserved since this one returned the version.</summary>
+    public void Confirm(long version)
+    {
+        lock (_gate)
+            _isConfirmed |= version == _version;
+    }
+
+    /// <summary>Ends the reservation of an exclusive consumer that is gone, if it is still the expected one.</summary>
+    public void Open(string? expected)
+    {
+        lock (_gate)
+        {
+            _isUnchecked = false;
+            if (_sole is { IsExclusive: true } && _sole.Member == expected)
+                Store(null);
+        }
+    }
+
+    private bool IsHeldByOthers(DeliveryMachine? machine, string member) =>
+        _acquiring.Exists(each => each.Member != member)
+        || machine?.Locks.Holders > (machine?.Locks.HeldBy(member) > 0 ? 1 : 0);
+
+    private bool IsPolling(Presence presence) => presence.Fetches > 0 || _share.Uptime - presence.SeenAt < IdleMs;
+
+    private bool IsRival(Presence presence) => presence is { IsRefused: false, Identity.IsExclusive: false }
+        && (presence.Identity.Lifetime == ConsumerLifetime.Session || IsPolling(presence));
+
+    private SoleState StateOf(Presence? sole, DeliveryMachine? machine)
+    {
+        if (_sole is null)
+            return SoleState.Gone;
+        if (machine is not null && (machine.Locks.HeldBy(_sole.Member) > 0 || machine.Ledger.Held > 0))
+            return SoleState.Holding;
+        if (_isWorking || (sole is { IsRefused: false }
+            && (IsPolling(sole) || sole.Identity is { IsExclusive: true, Lifetime: ConsumerLifetime.Session })))
+        {
+            return SoleState.Live;
+        }
+
+        // It may be working on records of the previous leader, whose locks would have lasted this long.
+        return _isInherited && _share.Uptime < _share.Config.LockDuration.TotalMilliseconds
+            ? SoleState.Awaited
+            : SoleState.Gone;
+    }
+
+    private void Store(SoleConsumer? sole)
+    {
+        if (sole?.Member != _sole?.Member)
+            (_version, _isConfirmed) = (_version + 1, false);
+        if (sole?.Member != _sole?.Member || sole is not { IsAwaited: true })
+            (_isInherited, _isWorking) = (false, false);
+        Volatile.Write(ref _sole, sole);
+        _share.SetSoleConsumer(sole);
+        _ = _share.Flush();
+    }
+
+    private void Sweep()
+    {
+        if (_share.Uptime - _sweptAt < IdleMs)
+            return;
+        _sweptAt = _share.Uptime;
+        foreach (Presence presence in _present.Values)
+        {
+            if (presence.Identity.Lifetime == ConsumerLifetime.Named && !IsPolling(presence)
+                && presence.Member != _sole?.Member)
+            {
+                _present.Remove(presence.Member);
+            }
+        }
+    }
+
+    /// <summary>One member in one partition. Only its owner changes it, apart from <see cref="IsRefused"/>.</summary>
+    public sealed class Presence(
+        PartitionConsumers owner, string member, ConsumerIdentity identity, string clientId, string host)
+    {
+        public PartitionConsumers Owner => owner;
+
+        public string Member => member;
+
+        public ConsumerIdentity Identity => identity;
+
+        public string ClientId => clientId;
+
+        public string Host => host;
+
+        /// <summary>The fetches in progress.</summary>
+        public int Fetches { get; set; }
+
+        /// <summary>The share-partition's uptime at its last request.</summary>
+        public long SeenAt { get; set; }
+
+        public bool HasLeft { get; set; }
+
+        /// <summary>An exclusive consumer keeps it out, so it does not keep the next one out.</summary>
+        public bool IsRefused
+        {
+            get => Volatile.Read(ref field);
+            set => Volatile.Write(ref field, value);
+        }
+    }
+}
