@@ -30,6 +30,12 @@ public sealed record ImageTotals
     /// <summary>The <see cref="ImageSizes"/> of all topics, partitions and group configs.</summary>
     public long Bytes { get; private init; }
 
+    /// <summary>
+    /// The groups with configs whose dead letters may go to another topic than <c>GROUP.dlq</c>, in ordinal order.
+    /// </summary>
+    public ImmutableSortedSet<string> GroupsWithOtherDeadLetterTopic { get; private init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     /// <summary>The topic names, compared as metric names are.</summary>
     internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
 
@@ -39,9 +45,9 @@ public sealed record ImageTotals
     public bool HasSameTopicsAs(ImageTotals earlier) =>
         ReferenceEquals(Names, earlier.Names) && Partitions == earlier.Partitions;
 
-    internal static ImageTotals Of(ClusterImage image) => image.Topics.Values
-        .Aggregate(Zero, (totals, topic) => totals.Add(topic, 1))
-        .AddBytes(image.GroupConfigs.Sum(group => ImageSizes.OfGroup(group.Key, group.Value)));
+    internal static ImageTotals Of(ClusterImage image) => image.GroupConfigs.Aggregate(
+        image.Topics.Values.Aggregate(Zero, (totals, topic) => totals.Add(topic, 1)),
+        (totals, group) => totals.Configure(group.Key, group.Value.Clear(), group.Value));
 
     /// <summary>The totals after a record. These must be the totals of <paramref name="before"/>.</summary>
     internal ImageTotals Apply(MetadataRecord record, ClusterImage before, ClusterImage after)
@@ -55,8 +61,7 @@ public sealed record ImageTotals
             ReassignmentsFinished moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
             TopicConfigsChanged changed when before.FindTopic(changed.Topic) is { Name: var name } topic =>
                 AddBytes(ImageSizes.OfTopic(name, changed.Configs) - ImageSizes.OfTopic(name, topic.Configs)),
-            GroupConfigsChanged { Group: var id } changed =>
-                AddBytes(ImageSizes.OfGroup(id, changed.Configs) - ImageSizes.OfGroup(id, before.ConfigsOfGroup(id))),
+            GroupConfigsChanged { Group: var id } changed => Configure(id, before.ConfigsOfGroup(id), changed.Configs),
             LeadershipReported or PartitionsPinned => this,
             _ => before.Topics == after.Topics && before.GroupConfigs == after.GroupConfigs ? this : Of(after),
         };
@@ -70,6 +75,19 @@ public sealed record ImageTotals
     }
 
     private ImageTotals AddBytes(long bytes) => this with { Bytes = Bytes + bytes };
+
+    private ImageTotals Configure(
+        string group, ImmutableSortedDictionary<string, string> before, ImmutableSortedDictionary<string, string> after)
+    {
+        bool hasOther = after.TryGetValue(ShareConfigTable.DeadLetterTopic, out string? topic)
+            ? topic != "" && topic != group + QueueConfigs.DeadLetterSuffix
+            : !after.IsEmpty && SubscriptionConfigs.IsDurable(group);
+        return AddBytes(ImageSizes.OfGroup(group, after) - ImageSizes.OfGroup(group, before)) with
+        {
+            GroupsWithOtherDeadLetterTopic =
+                hasOther ? GroupsWithOtherDeadLetterTopic.Add(group) : GroupsWithOtherDeadLetterTopic.Remove(group),
+        };
+    }
 
     private ImageTotals Add(TopicImage topic, int sign) =>
         Add(topic.Partitions, sign).AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs)) with

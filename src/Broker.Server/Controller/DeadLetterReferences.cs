@@ -13,11 +13,10 @@ internal static class DeadLetterReferences
     /// <summary>A group other than <paramref name="except"/> whose dead letters go to the topic, or null.</summary>
     public static string? FindUser(ClusterImage image, string topic, string except)
     {
-        // A queue has its default without any stored config.
         string[] namesake = DeadLetterTopics.IsDefaultName(topic)
             ? [topic[..^QueueConfigs.DeadLetterSuffix.Length]]
             : [];
-        return image.GroupConfigs.Keys.Concat(namesake)
+        return image.Totals.GroupsWithOtherDeadLetterTopic.Concat(namesake)
             .FirstOrDefault(group => group != except && group != topic && TopicOf(image, group) == topic);
     }
 

@@ -38,5 +38,6 @@ public sealed class ImageTotalsTests
 
     private static IEnumerable<string> Describe(ImageTotals totals) => totals.Placements
         .Select(each => $"{string.Join(',', each.Key)}: {each.Value}").Concat(totals.Names)
-        .Append($"{totals.Bytes} bytes, {totals.Reassignments} moves").Order(StringComparer.Ordinal);
+        .Append($"{totals.Bytes} bytes, {totals.Partitions} partitions, {totals.Reassignments} moves")
+        .Concat(totals.GroupsWithOtherDeadLetterTopic).Order(StringComparer.Ordinal);
 }

@@ -63,6 +63,28 @@ public sealed class CreationCostTests
     }
 
     [Fact]
+    public void The_users_of_a_dead_letter_topic_are_found_without_a_search_of_all_queues()
+    {
+        const string Subscription = "amqp.audit";
+        CreateQueues(3);
+        Assert.Empty(_cluster.Image.Totals.GroupsWithOtherDeadLetterTopic);
+        Assert.Equal("queue-0", FindUser("queue-0.dlq"));
+
+        var none = _cluster.Image.ConfigsOfGroup(Subscription);
+        _cluster.Apply(new GroupConfigsChanged("queue-0", none.Add(ShareConfigTable.DeadLetterTopic, "shared")));
+        _cluster.Apply(new GroupConfigsChanged(Subscription, none.Add(SubscriptionConfigs.Selector, "")));
+        Assert.Null(FindUser("queue-0.dlq"));
+        Assert.Equal("queue-0", FindUser("shared"));
+        Assert.Equal(Subscription, FindUser(DeadLetterTopics.OfSubscription(Subscription)));
+
+        _cluster.Apply(new GroupConfigsChanged("queue-0", none));
+        _cluster.Apply(new GroupConfigsChanged(Subscription, none));
+        Assert.Empty(_cluster.Image.Totals.GroupsWithOtherDeadLetterTopic);
+
+        string? FindUser(string topic) => DeadLetterReferences.FindUser(_cluster.Image, topic, except: "");
+    }
+
+    [Fact]
     public void Ten_thousand_queues_that_have_had_workers_raise_no_budget_warning_in_one_GiB()
     {
         const int Queues = 10_000;
