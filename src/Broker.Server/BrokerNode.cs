@@ -307,7 +307,7 @@ public sealed class BrokerNode
         control.Watch.Changed += () => parts.Rollbacks.ObserveLeader(parts.Log.Leadership.Leader);
         control.Watch.Begin();
         _control = control;
-        control.Watch.Changed += _loggers.Names.Update;
+        control.Watch.TopicLeaving += _loggers.Names.Remember;
         control.Watch.Changed += Security.Sessions.Review;
 
         using var work = new NodeWork();

@@ -29,6 +29,9 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     /// <summary>Raised with the name of a deleted topic, under the rules of <see cref="Changed"/>.</summary>
     public event Action<string>? TopicGone;
 
+    /// <summary>Raised before an image without the topic is published, also if that comes from a snapshot.</summary>
+    public event Action<TopicImage>? TopicLeaving;
+
     public ClusterImage Image => _image;
 
     /// <summary>
@@ -99,6 +102,8 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     void IMetadataSubscriber.Loaded(ClusterImage image)
     {
+        foreach (TopicImage deleted in _image.Topics.Values.Where(topic => image.FindTopic(topic.Id) is null))
+            TopicLeaving?.Invoke(deleted);
         Publish(image, records: null);
         foreach (TopicImage topic in image.Topics.Values)
         {
@@ -109,14 +114,13 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
 
     void IMetadataSubscriber.Applied(ClusterImage image, IReadOnlyList<MetadataRecord> records)
     {
-        ClusterImage before = _image;
+        TopicImage[] deleted =
+            [.. records.OfType<TopicDeleted>().Select(each => _image.FindTopic(each.Topic)).OfType<TopicImage>()];
+        foreach (TopicImage topic in deleted)
+            TopicLeaving?.Invoke(topic);
         Publish(image, records);
-        foreach (TopicDeleted deleted in records.OfType<TopicDeleted>())
-        {
-            if (before.FindTopic(deleted.Topic) is { } topic)
-                TopicGone?.Invoke(topic.Name);
-        }
-
+        foreach (TopicImage topic in deleted)
+            TopicGone?.Invoke(topic.Name);
         foreach (LeadershipReport report in records.OfType<LeadershipReported>().SelectMany(each => each.Reports))
             LeaderTold?.Invoke(new PartitionId(report.Topic, report.Partition), report.Leader);
     }

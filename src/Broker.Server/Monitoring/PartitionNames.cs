@@ -10,23 +10,15 @@ internal sealed class PartitionNames(Func<ClusterImage> current)
 
     private readonly Lock _gate = new();
     private readonly OrderedDictionary<TopicId, string> _deleted = [];
-    private ClusterImage _seen = ClusterImage.Empty;
 
-    /// <summary>Call after each metadata change: replicas are deleted after their topic has left the image.</summary>
-    public void Update()
+    /// <summary>Keeps the name of a topic that leaves the image, because its replicas are deleted afterwards.</summary>
+    public void Remember(TopicImage topic)
     {
-        ClusterImage image = current();
         lock (_gate)
         {
-            if (image.DeletedTopics != _seen.DeletedTopics)
-            {
-                foreach (TopicImage topic in _seen.Topics.Values.Where(topic => image.FindTopic(topic.Id) is null))
-                    _deleted[topic.Id] = topic.Name;
-                while (_deleted.Count > MaxDeleted)
-                    _deleted.RemoveAt(0);
-            }
-
-            _seen = image;
+            _deleted[topic.Id] = topic.Name;
+            if (_deleted.Count > MaxDeleted)
+                _deleted.RemoveAt(0);
         }
     }
 
@@ -35,7 +27,7 @@ internal sealed class PartitionNames(Func<ClusterImage> current)
     {
         string? name = current().FindTopic(partition.Topic)?.Name;
         lock (_gate)
-            name ??= _seen.FindTopic(partition.Topic)?.Name ?? _deleted.GetValueOrDefault(partition.Topic);
+            name ??= _deleted.GetValueOrDefault(partition.Topic);
         return name is null ? partition.ToString() : $"{name}-{partition.Index}";
     }
 }
