@@ -62,8 +62,9 @@ public sealed class DecisionQueueTests
             Task<ControllerReply>[] all =
             [
                 AddAsync("before"),
-                _queue.DecideAsync(DecisionKind.Update, _ => throw new InvalidOperationException(), default),
-                _queue.DecideAsync(DecisionKind.Update, _ => conflict, default),
+                _queue.DecideAsync(
+                    DecisionKind.Update, _ => throw new InvalidOperationException(), CancellationToken.None),
+                _queue.DecideAsync(DecisionKind.Update, _ => conflict, CancellationToken.None),
                 _queue.DecideAsync(DecisionKind.Update, image => Add(image, "cancelled"), cancelled.Token),
                 AddAsync("after"),
             ];
