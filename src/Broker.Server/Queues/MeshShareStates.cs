@@ -173,7 +173,13 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         if (target.Offsets is { } offsets)
             return DescribeJobs(share, offsets);
         if (call.Purges)
-            return await BacklogTrimmer.PurgeAsync(share) is { } n ? new(ErrorCode.None) { Purged = n } : NotLeader;
+        {
+            long givenUp = share.ReceivesDeadLetters ? LetterService.PurgeGivenUp(share) : 0;
+            return await BacklogTrimmer.PurgeAsync(share) is { } purged
+                ? new ShareStateResult(ErrorCode.None) { Purged = givenUp + purged }
+                : NotLeader;
+        }
+
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);

@@ -33,6 +33,23 @@ internal static class LetterService
         return await share.Flush() && await share.ConfirmLeadershipAsync() ? report : null;
     }
 
+    /// <summary>Finishes the letters that wait only for a redrive, and returns their number.</summary>
+    public static long PurgeGivenUp(SharePartition share)
+    {
+        long purged = 0;
+        share.Update(machine =>
+        {
+            foreach (OffsetRun<RecordState> run in machine.Ledger.Unfinished(0, long.MaxValue))
+            {
+                if (run.Value != LetterLedger.GivenUp)
+                    continue;
+                machine.Park(run.First, run.End, RecordState.Finished);
+                purged += run.Length;
+            }
+        });
+        return purged;
+    }
+
     internal static LetterReport Apply(DeliveryMachine machine, LetterAction action, LetterRange[] ranges)
     {
         ShareLedger ledger = machine.Ledger;

@@ -87,6 +87,17 @@ public sealed class DeadLetterStateTests : IDisposable
     }
 
     [Fact]
+    public void A_purge_discards_every_waiting_dead_letter_and_no_redriven_one()
+    {
+        Assert.Equal("a", Redrive(limit: 1));
+        ICallerSession session = _world.Open(LockLifetime.Timed);
+        Settle(session, Settlement.Reject, Receipts(Receive(session, count: 1)));
+        _world.Wait(5);
+        Assert.Equal(new(3), Run(QueueOperations.Purge, new PurgeJobsRequest(_letters.Name)));
+        AssertWaiting(0);
+    }
+
+    [Fact]
     public void A_reset_of_the_redrive_group_skips_or_repeats_all_but_the_handled_ones()
     {
         ICallerSession session = _world.Open(LockLifetime.Timed);
