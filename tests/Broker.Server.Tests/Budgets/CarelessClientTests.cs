@@ -88,7 +88,13 @@ public sealed class CarelessClientTests
             new TestClusterOptions
             {
                 Brokers = 1,
-                Settings = { ["budget.share.state.bytes"] = $"{Entries * ShareBudget.EntryBytes}" },
+                Settings =
+                {
+                    ["budget.share.state.bytes"] = $"{Entries * ShareBudget.EntryBytes}",
+
+                    // From level 11, alternating records take too little to fill the budget.
+                    ["metadata.founding.level"] = "10",
+                },
             },
             TestContext.Current.CancellationToken);
         TestQueue full = await TestQueue.CreateAsync(cluster, "full");

@@ -36,6 +36,9 @@ internal sealed class MachineBench
     /// <summary>The batches that fetches have read.</summary>
     public int Reads { get; private set; }
 
+    /// <summary>Whether it stores bitmaps and packs nearly all of its index, as a large backlog does.</summary>
+    public bool IsCompact { get; init; }
+
     public int BatchRecords { get; init; } = 4;
 
     public int BatchBytes { get; init; } = 1;
@@ -60,6 +63,9 @@ internal sealed class MachineBench
         List<string>? fetching = null,
         Func<long, bool>? matches = null)
     {
+        Machine.Ledger.SelectForm(allowsDense: IsCompact);
+        if (IsCompact)
+            Machine.Index?.LimitUnpacked(0);
         while (Machine.Index?.End is { } from && from < End)
             Machine.AddToIndex(Scan(from, Math.Min(End, from + 100), null), Math.Min(End, from + 100));
         Machine.Begin(into, maxRecords, completesBatch, fetching ?? [into.Member], End);

@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Queues.State;
 using Broker.Testing;
@@ -15,7 +16,7 @@ public sealed class QueueLimitTests
     public async Task A_full_broker_budget_pauses_only_queues_with_much_state_until_it_is_freed()
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        await using TestCluster cluster = await StartAsync(token);
+        await using TestCluster cluster = await StartAsync(token, FeatureLevel.DenseShareState - 1);
         await using BrokerClient client = await cluster.ConnectAsync(token);
 
         // Each leaves 24,000 runs, which count twice. A partition may have 65,536 entries, and the broker 87,381.
@@ -79,6 +80,30 @@ public sealed class QueueLimitTests
         Assert.Equal(40_001, (await worker.ReceiveAsync(1))[0].Offset);
     }
 
+    [Fact(Timeout = 60_000)]
+    public async Task Queues_whose_indexes_are_full_leave_another_its_priorities()
+    {
+        await using TestCluster cluster = await StartAsync(TestContext.Current.CancellationToken);
+        foreach (string name in (string[])["first", "second"])
+        {
+            using ShareWorker worker = await FillAsync(name, 40_000);
+            Assert.Equal("0", (await worker.ReceiveAsync(1))[0].Value);
+        }
+
+        using ShareWorker other = await FillAsync("other", 4_000);
+        Assert.Equal("urgent", (await other.ReceiveAsync(1))[0].Value);
+
+        async Task<ShareWorker> FillAsync(string name, int groups)
+        {
+            TestQueue queue =
+                await TestQueue.CreateAsync(cluster, name, "share.ordering=key", "share.priority.enable=true");
+            foreach (string[] keys in Enumerable.Range(0, groups).Select(i => $"{i}").Chunk(2_000))
+                await queue.ProduceAsync(default, keys);
+            await queue.ProduceAsync(default, "urgent broker-priority=9");
+            return await queue.JoinAsync();
+        }
+    }
+
     [Theory]
     [InlineData(1 << 20, 1L << 30)]
     [InlineData(1 << 30, 7L << 30)]
@@ -127,11 +152,13 @@ public sealed class QueueLimitTests
         Assert.Equal(ErrorCode.InvalidRequest, (await invalid.FetchAsync()).ErrorCode);
     }
 
-    private static Task<TestCluster> StartAsync(CancellationToken token) => TestCluster.StartAsync(
-        new TestClusterOptions
-        {
-            Brokers = 1,
-            ConfigureEnvironment = (_, environment) => environment with { Limits = new(HeapBytes, 4096) },
-        },
-        token);
+    private static Task<TestCluster> StartAsync(CancellationToken token, int level = FeatureLevel.Newest) =>
+        TestCluster.StartAsync(
+            new TestClusterOptions
+            {
+                Brokers = 1,
+                Settings = { ["metadata.founding.level"] = $"{level}" },
+                ConfigureEnvironment = (_, environment) => environment with { Limits = new(HeapBytes, 4096) },
+            },
+            token);
 }

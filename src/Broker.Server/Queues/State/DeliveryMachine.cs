@@ -467,7 +467,7 @@ internal sealed class DeliveryMachine
         long end = Math.Min(limit, Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
         if (excess <= 0)
             return false;
-        for (long at = Ledger.Start, stop; excess > 0 && at < end; at = stop)
+        for (long at = Ledger.Start, stop; excess > 0 && at < end; at = Math.Max(stop, Ledger.Start))
         {
             (_, stop, RecordState state) = Ledger.At(at);
             if (_locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked))

@@ -116,6 +116,7 @@ public sealed class RecordPickerTests
             (_seed, _random) = (seed, new Random(seed));
             _bench = new MachineBench(Ordered, isQueue: true)
             {
+                IsCompact = seed % 5 < 2,
                 BatchRecords = _random.Next(1, 40),
                 WindowOf = at => _log[(int)at] is null ? null : DeliveryWindow.Always,
                 TraitsOf = at => _log[(int)at]!.Value,
@@ -125,6 +126,8 @@ public sealed class RecordPickerTests
         public void Run()
         {
             Action[] steps = [Fetch, Fetch, Fetch, Acknowledge, Acknowledge, Acknowledge, Produce, Disturb];
+            while (_bench.IsCompact && _bench.End < 12 * IndexBlock.Size)
+                Produce();
             for (int step = 0; step < 300; step++)
                 steps[_random.Next(steps.Length)]();
             Array.ForEach(Members, _bench.Machine.ReleaseAll);
@@ -206,7 +209,7 @@ public sealed class RecordPickerTests
 
         private void Disturb()
         {
-            int kind = _random.Next(12);
+            int kind = _random.Next(14);
             if (kind < 2)
             {
                 if (kind == 0)
@@ -223,6 +226,20 @@ public sealed class RecordPickerTests
                 long start = Math.Min(_bench.End, _bench.Machine.Ledger.Start + _random.Next(300));
                 _bench.Machine.MoveLogStart(start);
                 _jobs.RemoveAll(job => job.Offset < start);
+            }
+            else if (kind == 3 && _random.Next(4) == 0)
+            {
+                // Markers count as jobs until they are indexed.
+                _bench.Fetch("indexer", 0);
+                Assert.Equal(_jobs.RemoveAll(job => job.Holder is null), _bench.Machine.Purge(_bench.End));
+            }
+            else if (kind == 4)
+            {
+                _bench.Fetch("indexer", 0);
+                List<Job> waiting = _jobs.FindAll(job => job.Holder is null);
+                int dropped = Math.Min(waiting.Count, _random.Next(30));
+                Assert.Equal(dropped > 0, _bench.Machine.DropOldest(waiting.Count - dropped, _bench.End));
+                _jobs.RemoveAll(waiting[..dropped].Contains);
             }
             else
             {

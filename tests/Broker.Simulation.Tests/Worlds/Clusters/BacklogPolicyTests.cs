@@ -1,0 +1,186 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Protocol.Records;
+using Broker.Server.Node;
+using Broker.Server.Queues;
+using Broker.Server.Routing;
+using Broker.Server.Services.Configs;
+using Xunit;
+using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>What a queue's leader does about TTLs, length limits, purges, resets, retries and locks.</summary>
+public sealed class BacklogPolicyTests
+{
+    [Fact]
+    public void A_ttl_starts_when_a_job_is_due_and_needs_no_consumer()
+    {
+        using var world = new QueueWorld(1, "share.record.ttl.ms=10000");
+        world.Send("old", "delayed broker-delay-ms=15000", "sooner broker-ttl-ms=1000", "later broker-ttl-ms=99000");
+        world.Wait(5);
+        Assert.Equal(["sooner expired"], Letters(world));
+        world.EndLeader(isPlanned: true);
+        world.Wait(12);
+
+        Assert.Equal(["sooner expired", "old expired", "later expired"], Letters(world));
+        Assert.Equal("delayed", world.Drain());
+    }
+
+    [Fact]
+    public void A_new_ttl_applies_to_the_backlog()
+    {
+        using var world = new QueueWorld();
+        world.Send("old");
+        world.Wait(20);
+        world.Send("new");
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.RecordTtlMs, "15000");
+
+        Assert.Equal("new", world.Drain());
+        world.Wait(1);
+        Assert.Equal(["old expired"], Letters(world));
+    }
+
+    [Fact]
+    public void A_length_limit_refuses_jobs_until_workers_take_some()
+    {
+        using var world = new QueueWorld(1, "broker.backlog.max.records=3");
+        world.Send("a", "b", "c");
+        Assert.Contains(QueueConfigs.MaxBacklogRecords, world.TrySend("d")!.Message, StringComparison.Ordinal);
+        Assert.True(world.Warns("queue_full"));
+        world.EndLeader(isPlanned: false);
+        Assert.Equal(ErrorCode.PolicyViolation, world.TrySend("d")?.Code);
+
+        Assert.Equal(["a"], Values(world.Receive(world.Open(), count: 1, seconds: 5)));
+        world.Send("e");
+        Assert.Equal(ErrorCode.PolicyViolation, world.TrySend("f")?.Code);
+        Assert.Equal("b c e", world.Drain());
+        Assert.False(world.Warns("queue_full"));
+    }
+
+    [Fact]
+    public void The_oldest_waiting_jobs_make_way_for_new_ones()
+    {
+        using var world = new QueueWorld(1, "broker.backlog.max.records=2", "broker.backlog.overflow=drop-oldest");
+        ICallerSession worker = world.Open(LockLifetime.Timed);
+        world.Send("locked", "failed");
+        Receipt[] held = Receipts(world.Receive(worker));
+        world.Settle(worker, Settlement.Release, held[1]);
+        world.Send("delayed broker-delay-ms=3000", "a broker-group-id=x", "b broker-group-id=x", "c");
+        world.Wait(5);
+
+        Assert.Equal(["failed overflow", "delayed overflow", "a overflow"], Letters(world));
+        world.Settle(worker, Settlement.Accept, held[0]);
+        Assert.Equal("b c", world.Drain());
+    }
+
+    [Fact]
+    public void A_purge_spares_locked_jobs_counts_no_markers_and_survives_a_crash()
+    {
+        using var world = new QueueWorld();
+        ICallerSession worker = world.Open(LockLifetime.Timed);
+        world.Send("locked broker-group-id=x", "failed");
+        world.Settle(worker, Settlement.Release, Receipts(world.Receive(worker))[1]);
+        world.Send("blocked broker-group-id=x", "delayed broker-delay-ms=2000");
+        foreach (bool commits in (bool[])[true, false, true])
+        {
+            Assert.Null(world.Brokers.Run(world.Entry, async () =>
+            {
+                ICallerTransaction transaction = (await worker.BeginTransactionAsync(Caller.Timeout)).Value!;
+                await transaction.ProduceAsync(world.Queue, Records("transactional"));
+                return await transaction.EndAsync(commits);
+            }));
+        }
+
+        world.Wait(0.3);
+        ShareStateResult purge =
+            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], Caller.Timeout, default));
+        Assert.Equal(5, purge.Purged);
+        world.Send("next broker-group-id=x");
+        world.Wait(3);
+        Assert.Equal("", world.Drain());
+        world.EndLeader(isPlanned: false);
+
+        Assert.Equal("locked|next", world.Drain(seconds: 3));
+        Assert.Empty(Letters(world));
+    }
+
+    [Theory]
+    [InlineData(0L, "a c")]
+    [InlineData(3L, "")]
+    [InlineData(null, "a c")]
+    public void A_reset_keeps_pending_dead_letters(long? start, string expected)
+    {
+        using var world = new QueueWorld();
+        Configure(world, ConfigResource.Topic, "jobs.dlq", QueueConfigs.MaxBacklogBytes, "0");
+        ICallerSession worker = world.Open(LockLifetime.Timed);
+        world.Send("a", "b", "c");
+        world.Settle(worker, Settlement.Reject, Receipts(world.Receive(worker))[1] with { Error = "bad" });
+        world.Wait(3);
+        Assert.True(world.Warns("dead_letters_blocked"));
+
+        Call(world, states => start is { } offset
+            ? states.ResetAsync("jobs", [(new(world.Queue.Id, 0), offset)], Caller.Timeout, default)
+            : states.DeleteAsync("jobs", [new(world.Queue.Id, 0)], Caller.Timeout, default));
+        world.EndLeader(isPlanned: true);
+        Configure(world, ConfigResource.Topic, "jobs.dlq", QueueConfigs.MaxBacklogBytes, "-1");
+        world.Wait(5);
+
+        Assert.Equal(["b rejected"], Letters(world));
+        Assert.Equal("bad", QueueWorld.HeaderOf(world.DeadLetters()[0], QueueHeaders.DeadLetterError));
+        Assert.Equal(expected, world.Drain());
+    }
+
+    [Fact]
+    public void Health_suggests_overtaking_and_groups_keep_their_order_with_it()
+    {
+        using var world = new QueueWorld(1, "share.retry.backoff.ms=60000");
+        ICallerSession session = world.Open();
+        world.Send("bad", "x1 broker-group-id=x");
+        for (int delivery = 0; delivery < 2; delivery++)
+            world.Settle(session, Settlement.Release, Receipts(world.Receive(session)));
+        world.Send("x2 broker-group-id=x", "good");
+
+        Assert.Empty(Values(world.Receive(session, seconds: 5)));
+        Assert.False(world.Warns("queue_waits_for_retries"));
+        Assert.Empty(Values(world.Receive(session, seconds: 18)));
+        Assert.True(world.Warns("queue_waits_for_retries"));
+
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.RetryOvertaking, "true");
+        Assert.Equal(["good"], Values(world.Receive(session)));
+        Assert.False(world.Warns("queue_waits_for_retries"));
+    }
+
+    [Theory]
+    [InlineData(6000)]
+    [InlineData(1000, "share.partition.max.record.locks=2000")]
+    public void Only_memory_limits_the_locks_of_a_new_queue(int expected, params string[] configs)
+    {
+        using var world = new QueueWorld(1, configs);
+        world.Send(Enumerable.Repeat("job", 6000));
+        ICallerSession session = world.Open();
+
+        Assert.Equal(expected, Enumerable.Range(0, 8).Sum(_ => Values(world.Receive(session)).Length));
+    }
+
+    private static NodeServices ServicesOf(QueueWorld world) => world.Brokers.World.Seat(world.Entry).Node!.Services!;
+
+    private static ShareStateResult Call(QueueWorld world, Func<IShareStates, Task<ShareStateResult[]>> call)
+    {
+        ShareStateResult result = world.Brokers.Run(world.Entry, () => call(ServicesOf(world).ShareStates!))[0];
+        Assert.Equal(ErrorCode.None, result.Error);
+        return result;
+    }
+
+    private static void Configure(QueueWorld world, sbyte type, string name, string config, string value)
+    {
+        ConfigResource change = new(type, name, false, [new(config, ConfigOperation.Set, value)]);
+        var results = world.Brokers.Run(
+            world.Entry, () => ServicesOf(world).ConfigAlteration.AlterAsync(Caller, [change], validateOnly: false));
+        Assert.Equal(ErrorCode.None, results[0].Item1);
+        world.Wait(1);
+    }
+
+    private static List<string> Letters(QueueWorld world) => world.DeadLetters()
+        .ConvertAll(letter => $"{ValueOf(letter)} {QueueWorld.HeaderOf(letter, QueueHeaders.DeadLetterReason)}");
+}
