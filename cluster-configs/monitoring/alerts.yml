@@ -417,6 +417,14 @@ groups:
           summary: "Consumers keep returning a job of a queue on broker {{ $labels.broker }}"
           description: Make them fail or reject it. See queue_looping in docs/runbooks.md.
 
+      - alert: QueueWaitsForRetries
+        expr: broker_health_condition{condition="queue_waits_for_retries"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Jobs of a queue on broker {{ $labels.broker }} wait for the retries of failing ones"
+          description: Let them overtake, or add a worker. See queue_waits_for_retries in docs/runbooks.md.
+
       - alert: QueueIndexFull
         expr: broker_health_condition{condition="queue_index_full"} == 1
         for: 5m
