@@ -38,9 +38,9 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
     }
 
     /// <summary>Adds a copy of the acquired records of an uncompressed batch.</summary>
-    public void AddAcquired(ReadOnlyMemory<byte> batch)
+    public void AddAcquired(ReadOnlyMemory<byte> batch, int[]? positions)
     {
-        SharedBuffer copy = StoredBatches.Filter(batch, CollectionsMarshal.AsSpan(Ranges));
+        SharedBuffer copy = StoredBatches.Filter(batch, CollectionsMarshal.AsSpan(Ranges), positions);
         budget.Reserve(copy.Capacity);
         (_copies ??= []).Add(copy);
         Add(copy.Memory);

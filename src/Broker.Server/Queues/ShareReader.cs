@@ -47,8 +47,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private volatile Oldest _oldest = new(-1, -1);
     private volatile Task _oldestDownload = Task.CompletedTask;
 
-    // The read that the last fetch did not finish. Without it, each member would read a large batch again.
-    private SharedRead? _leftover;
+    private readonly RecentReads _recent = new();
 
     // Only the fetch that holds _turns uses these.
     private readonly BatchScanner _scanner = new(share, resources);
@@ -98,6 +97,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             {
                 if (machine is not { Ledger.IsProvisional: false })
                     return share.IsClosed ? PartitionFault.NotLeader : PartitionFault.Busy;
+                if (machine.TryFindReady(0, long.MaxValue, out OffsetRun<bool> oldest))
+                    _recent.DropBefore(oldest.First);
                 machine.Begin(fetch, maxRecords, completesBatch, share.FetchingLike(fetch), share.Limit);
             }
 
@@ -206,7 +207,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return true;
     }
 
-    public void DropLeftover() => Interlocked.Exchange(ref _leftover, null)?.Release();
+    public void DropLeftover() => _recent.DropBefore(long.MaxValue);
 
     public bool NeedsState()
     {
@@ -305,8 +306,12 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             if (acquisition.Picker is not null)
                 bytes = Math.Max(bytes, Math.Min(offsets * _bytesPerOffset, ScatteredReadBytes));
             bool committedOnly = share.Config.ReadCommitted;
-            SharedRead read = TakeLeftover(ready.First, committedOnly)
-                ?? new SharedRead(turn.Delivery.NewRead(), ready.First, committedOnly);
+            SharedRead? read = _recent.Take(ready.First, committedOnly);
+
+            // Groups that are ahead wait for the others, so that the next jobs of all stay within the recent reads.
+            if (read is null && acquisition.HasGroups && !turn.Delivery.HasSpareMemory)
+                break;
+            read ??= new SharedRead(turn.Delivery.NewRead(), ready.First, committedOnly);
             try
             {
                 FetchOutcome outcome = read.Outcome ??= await ReadAsync(ready.First, bytes, read.Slices, committedOnly);
@@ -338,8 +343,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 turn.Position = ready.First;
                 total += read.Slices.Bytes;
                 await OfferAsync(turn, read, outcome.Aborted);
-                if (turn.IsOver && turn.Delivery is { HasSpareMemory: true, Ranges: [.., var last] }
-                    && read.Covers(last.Last + 1, committedOnly))
+                if (turn.Delivery is { HasSpareMemory: true, Ranges: [.., var last] }
+                    && (acquisition.HasGroups || (turn.IsOver && read.Covers(last.Last + 1, committedOnly))))
                 {
                     KeepLeftover(read);
                 }
@@ -364,18 +369,9 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         return left == 0;
     }
 
-    private SharedRead? TakeLeftover(long offset, bool committedOnly)
-    {
-        SharedRead? read = Interlocked.Exchange(ref _leftover, null);
-        if (read is null || read.Covers(offset, committedOnly))
-            return read;
-        read.Release();
-        return null;
-    }
-
     private void KeepLeftover(SharedRead read)
     {
-        Interlocked.Exchange(ref _leftover, read.Retain())?.Release();
+        _recent.Keep(read);
         share.RefreshSoon(LeftoverMs);
         if (share.IsClosed)
             DropLeftover();
@@ -415,7 +411,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             int acquired = delivery.Acquisition.Count - before;
             bool canFilter = isReadable && header.Attributes.Compression == CompressionType.None;
             if (acquired > 0 && acquired < header.RecordCount && canFilter)
-                delivery.AddAcquired(batch);
+                delivery.AddAcquired(batch, read.PositionsIn(batch, header.BaseOffset.Value));
             else if (acquired > 0)
                 delivery.Add(batch, read);
         }

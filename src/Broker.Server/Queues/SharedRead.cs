@@ -8,13 +8,27 @@ internal sealed class SharedRead(LogSlices slices, long from, bool committedOnly
 {
     private int _references = 1;
 
+    // By base offset, for the batches of which a fetch has taken a part.
+    private Dictionary<long, int[]?>? _positions;
+
     public LogSlices Slices => slices;
 
     /// <summary>Null until the log has been read.</summary>
     public FetchOutcome? Outcome { get; set; }
 
+    /// <summary>A read starts with the whole batch that has its offset.</summary>
+    private long First => slices.Bytes == 0 ? from : Math.Min(from, slices.FirstOffset.Value);
+
     public bool Covers(long offset, bool readCommitted) =>
-        from <= offset && offset < slices.NextOffset.Value && readCommitted == committedOnly;
+        offset < slices.NextOffset.Value && First <= offset && readCommitted == committedOnly;
+
+    /// <summary>
+    /// The <see cref="StoredBatches.PositionsIn"/> a batch, from its second use on. One fetch at a time may call it.
+    /// </summary>
+    public int[]? PositionsIn(ReadOnlyMemory<byte> batch, long baseOffset) =>
+        (_positions ??= []).TryAdd(baseOffset, null)
+            ? null
+            : _positions[baseOffset] ??= StoredBatches.PositionsIn(batch);
 
     public SharedRead Retain()
     {

@@ -11,6 +11,8 @@ namespace Broker.Server.Queues;
 /// <summary>Parses the record batches that a read returned.</summary>
 internal static class StoredBatches
 {
+    private const int PositionInterval = 8;
+
     public static IEnumerable<ReadOnlyMemory<byte>> In(LogSlices slices) => slices.Pieces.SelectMany(In);
 
     /// <param name="piece">Whole batches.</param>
@@ -39,8 +41,26 @@ internal static class StoredBatches
         return !header.Attributes.IsControl;
     }
 
+    /// <summary>Where every eighth record of an uncompressed batch starts, from the end of its header.</summary>
+    public static int[] PositionsIn(ReadOnlyMemory<byte> batch)
+    {
+        ReadOnlySpan<byte> records = batch.Span[RecordBatchLayout.HeaderSize..];
+        int count = RecordBatchHeader.Read(batch.Span).RecordCount;
+        int[] positions = new int[((count - 1) / PositionInterval) + 1];
+        for (int i = 0, at = 0; i < count; i++)
+        {
+            if (i % PositionInterval == 0)
+                positions[i / PositionInterval] = at;
+            int length = ReadVarint(records, ref at);
+            at += length;
+        }
+
+        return positions;
+    }
+
     /// <summary>Copies an uncompressed batch with only the given records, as compaction would leave it.</summary>
-    public static SharedBuffer Filter(ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges)
+    /// <param name="positions">From <see cref="PositionsIn"/>, to skip the other records.</param>
+    public static SharedBuffer Filter(ReadOnlyMemory<byte> batch, ReadOnlySpan<AcquiredRange> ranges, int[]? positions)
     {
         List<Range> kept = [];
         RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
@@ -52,6 +72,12 @@ internal static class StoredBatches
         long offset = header.BaseOffset.Value;
         for (int start = 0, end; !ranges.IsEmpty && start < records.Length; start = end, offset++)
         {
+            while (ranges.Length > 1 && ranges[0].Last < offset)
+                ranges = ranges[1..];
+            long nearest = (ranges[0].First - header.BaseOffset.Value) / PositionInterval;
+            if (!hasGaps && nearest < positions?.Length && nearest >= 0 && positions[nearest] > start)
+                (start, offset) = (positions[nearest], header.BaseOffset.Value + (nearest * PositionInterval));
+
             int at = start;
             end = ReadVarint(records, ref at) + at;
             if (hasGaps)
