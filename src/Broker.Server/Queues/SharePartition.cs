@@ -334,11 +334,16 @@ internal sealed class SharePartition : Deadline
         using (Enter(out DeliveryMachine? machine))
         {
             machine?.Searches.ForgetIdle(Uptime);
-            if (ReceivesDeadLetters && machine is { Ledger: { TakesDeadLetters: false, Holds.Count: 0 }, InFlight: 0 })
-                Install(LetterLedger.Adopt(machine.Ledger, Partition.Replica.LogStart.Value));
+            if (IsQueue && machine is { Ledger: { Parked: > 0, Holds.Count: 0 }, InFlight: 0 })
+            {
+                LetterLedger.Unpark(machine.Ledger);
+                Install(machine.Ledger);
+            }
             else if (!IsQueue && !ReceivesDeadLetters
                 && machine is { Ledger.IsProvisional: true, DeadLetters.Count: 0 })
+            {
                 Install(null);
+            }
         }
 
         Indexer.Schedule();

@@ -28,8 +28,8 @@ public sealed class LetterLedgerTests
         Assert.Equal(after, Show(LetterLedger.Restart(Parse(before), 0, start)));
 
     [Fact]
-    public void Letters_before_a_late_first_fetch_wait_for_a_redrive() =>
-        Assert.Equal("ggg.....", Show(LetterLedger.Restart(null, 0, 3)));
+    public void A_group_that_starts_after_the_oldest_letter_only_watches() =>
+        Assert.True(LetterLedger.Restart(null, 0, 3) is { Start: 3, TakesDeadLetters: false });
 
     [Fact]
     public void A_first_fetch_keeps_the_claims_of_a_running_redrive()
@@ -40,14 +40,13 @@ public sealed class LetterLedgerTests
     }
 
     [Fact]
-    public void Letters_that_an_older_version_may_have_discarded_keep_waiting()
+    public void A_watcher_handles_no_letter_and_still_receives_redriven_ones()
     {
-        ShareLedger old = Parse("hh.h....");
-        old.TakesDeadLetters = false;
-        Assert.Equal(8, Apply(old, LetterAction.Count).Unsettled);
+        ShareLedger watcher = Parse("hh.h....");
+        watcher.TakesDeadLetters = false;
 
-        ShareLedger adopted = LetterLedger.Adopt(old, 0);
-        Assert.Equal(("gg.g....", true), (Show(adopted), adopted.TakesDeadLetters));
+        Assert.Equal(8, Apply(watcher, LetterAction.Pass).Unsettled);
+        Assert.Equal("hh.h....", Show(watcher));
     }
 
     [Fact]

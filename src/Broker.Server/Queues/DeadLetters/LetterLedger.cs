@@ -25,16 +25,18 @@ internal static class LetterLedger
     public static ShareLedger? Restart(ShareLedger? old, long logStart, long? start)
     {
         long first = start ?? logStart;
+
+        // A group that begins after the oldest letter only watches, as in release 1.1.0. So does one from 1.0.0.
+        if (first > logStart && old is not { TakesDeadLetters: true, IsProvisional: false })
+            return new ShareLedger(first);
+
         var ledger = new ShareLedger(Math.Min(first, logStart))
         {
             TakesDeadLetters = true,
             IsProvisional = start is null,
         };
         if (old is not { TakesDeadLetters: true })
-        {
-            ledger.Set(logStart, first, GivenUp);
             return start is null ? null : ledger;
-        }
 
         bool hasRedriven = false;
         long end = logStart;
@@ -57,31 +59,6 @@ internal static class LetterLedger
         }
 
         return start is null && !hasRedriven ? null : ledger;
-    }
-
-    /// <summary>
-    /// Converts a ledger from below feature level 11 that has no holds, and whose finished records may have been
-    /// discarded or skipped. They wait for a redrive, as they did before.
-    /// </summary>
-    public static ShareLedger Adopt(ShareLedger old, long logStart)
-    {
-        var ledger = new ShareLedger(logStart)
-        {
-            TakesDeadLetters = true,
-            IsProvisional = old.IsProvisional,
-            ConfigIndex = old.ConfigIndex,
-            Sent = old.Sent,
-        };
-        long end = logStart;
-        foreach (OffsetRun<RecordState> run in old.Unfinished(logStart, long.MaxValue))
-        {
-            ledger.Set(end, run.First, GivenUp);
-            end = run.End;
-            if (run.Value != default)
-                ledger.Set(run.First, run.End, run.Value);
-        }
-
-        return ledger;
     }
 
     /// <summary>For a topic that has become a queue, in which a parked record would hold back deletion.</summary>

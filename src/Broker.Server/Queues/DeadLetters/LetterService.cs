@@ -53,8 +53,11 @@ internal static class LetterService
     internal static LetterReport Apply(DeliveryMachine machine, LetterAction action, LetterRange[] ranges)
     {
         ShareLedger ledger = machine.Ledger;
-        if (action == LetterAction.Claim && RunsOf(ledger, ranges).Any(run => run.Value.Status == RecordStatus.Held))
+        if (action == LetterAction.Claim && ledger.TakesDeadLetters
+            && RunsOf(ledger, ranges).Any(run => run.Value.Status == RecordStatus.Held))
+        {
             return new(0, [], IsHeld: true);
+        }
 
         List<LetterRange> settled = [];
         long unsettled = 0;
@@ -66,8 +69,11 @@ internal static class LetterService
                 settled.Add(new(first, end));
 
             // Without memory for another run, the group can still receive a redriven record.
-            if (MarkOf(action, state) is { } mark && mark != state && !(state == default && machine.IsSaturated))
+            if (ledger.TakesDeadLetters && MarkOf(action, state) is { } mark && mark != state
+                && !(state == default && machine.IsSaturated))
+            {
                 machine.Park(first, end, mark);
+            }
         }
 
         return new(unsettled, [.. settled]);

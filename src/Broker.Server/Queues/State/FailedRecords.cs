@@ -31,7 +31,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         counts.Add(kind, records);
         LastLoss = records > 0 ? uptime : LastLoss;
 
-        // Only below feature level 11 is a dead letter discarded. It then looks accepted, so all count again.
+        // Below feature level 11, a discarded dead letter looks accepted, so all count again.
         if (kind == DeliveryEvent.Discarded && records > 0)
             ledger.TakesDeadLetters = false;
     }

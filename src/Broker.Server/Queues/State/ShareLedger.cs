@@ -54,7 +54,7 @@ internal sealed class ShareLedger(long start)
 
     /// <summary>
     /// The dead letters that it finishes count as handled. It is set when the group named after a dead-letter topic
-    /// starts at the oldest record, from feature level 10, until it discards one. Any other group may only be watching.
+    /// starts at the oldest record, from feature level 10. Any other group only watches.
     /// </summary>
     public bool TakesDeadLetters { get; set; }
 
