@@ -13,7 +13,8 @@ internal abstract class OperatorAction(string verb, int weight)
         new Validate(), new Grow(), new Produce(), new Work(), new Commit(), new Redrive(), new RedriveRecord(),
         new Reset(), new DeleteRecords(), new DeleteGroup(), new DeleteQueue(), new DeleteTopic(), new BackUp(),
         new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(), new Purge(), new Peek(), new ExpireJobs(),
-        new DropOldest(), new RejectOverflow(), new ExpireQueue(),
+        new DropOldest(), new RejectOverflow(), new ExpireQueue(), new Compete(isExclusive: true),
+        new Compete(isExclusive: false),
     ];
 
     public string Verb => verb;

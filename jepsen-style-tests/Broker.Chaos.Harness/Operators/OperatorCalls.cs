@@ -32,6 +32,10 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
             throw new RetryException($"{code} ({message})");
         }
 
+        // An exclusive consumer keeps its place for a while after a fault has cut it off.
+        if (code == ErrorCode.GroupMaxSizeReached)
+            throw new RetryException($"{code} ({message})");
+
         // A full disk, a deletion that a fault has interrupted, or the length limit of a step. All must end.
         if (Array.Exists(TemporaryCauses, cause => message?.Contains(cause, StringComparison.Ordinal) == true))
             throw new RetryException($"{code} ({message})");

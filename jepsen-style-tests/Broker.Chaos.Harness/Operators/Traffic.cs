@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Protocol.Messages;
 
 namespace Broker.Chaos.Harness.Operators;
@@ -32,7 +33,11 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
 
     /// <summary>Fetches once, as the group with the topic's name, and settles what it gets.</summary>
     /// <param name="outcome">Null draws one for each job.</param>
-    public async Task WorkAsync(TopicView topic, int partition, sbyte? outcome, int maxRecords = 500, int waitMs = 100)
+    /// <param name="whileHolding">Runs before the acknowledgement, if there are jobs.</param>
+    /// <returns>The number of jobs, and whether their locks lasted until the acknowledgement.</returns>
+    public async Task<(int Jobs, bool IsConfirmed)> WorkAsync(
+        TopicView topic, int partition, sbyte? outcome, int maxRecords = 500, int waitMs = 100,
+        bool isExclusive = false, Func<Task>? whileHolding = null)
     {
         (string member, BrokerId leader) = ($"worker-{random.NextInt64()}", topic.Leaders[partition]);
         ShareFetchRequest fetch = new()
@@ -41,6 +46,7 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
             MemberId = member,
             MaxWaitMs = waitMs,
             MinBytes = 1,
+            IsExclusive = isExclusive,
             MaxRecords = maxRecords,
             BatchSize = maxRecords,
             Topics = { new() { TopicId = topic.Id, Partitions = { new() { PartitionIndex = partition } } } },
@@ -76,9 +82,16 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
         // If this fails, the jobs return, which the law allows.
         ShareAcknowledgeRequest close = new() { GroupId = topic.Name, MemberId = member, ShareSessionEpoch = -1 };
         if (settled.AcknowledgementBatches.Count > 0)
+        {
             close.Topics.Add(new() { TopicId = topic.Id, Partitions = { settled } });
-        await calls.SendAsync(close, 2, leader);
+            await (whileHolding?.Invoke() ?? Task.CompletedTask);
+        }
+
+        ShareAcknowledgeResponse closed = await calls.SendAsync(close, 2, leader);
         OperatorCalls.CheckPartition(data.ErrorCode, data.ErrorMessage);
+        return (
+            settled.AcknowledgementBatches.Count,
+            closed is { ErrorCode: ErrorCode.None, Responses: [{ Partitions: [{ ErrorCode: ErrorCode.None }] }] });
     }
 
     /// <summary>Races with a step: it mostly uses the step's topic, and sometimes any other.</summary>

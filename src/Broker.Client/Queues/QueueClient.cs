@@ -96,8 +96,8 @@ public sealed class QueueClient : IQueueClient
     }
 
     /// <summary>
-    /// Detaches the AMQP receivers that have left their oldest job unsettled for <paramref name="heldFor"/>, which is
-    /// at least a second. Their jobs are delivered again, and the delivery counts. Needs Read on the group.
+    /// Takes the jobs back from consumers that have left one unsettled for <paramref name="heldFor"/>, which is
+    /// at least a second. The jobs are delivered again, and the delivery counts. Needs Read on the group.
     /// </summary>
     /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
     public async Task<ReleaseJobsResponse> ReleaseAsync(

@@ -43,7 +43,7 @@ internal static class QueueEndpoints
         queues.MapPost("/queues/{group}/purge", JobEndpoints.PurgeAsync).Accepts<QueuePurge>(JsonBody.MediaType)
             .WithName("purgeJobs").WithSummary("Discard the jobs that no worker holds");
         queues.MapPost("/queues/{group}/release", JobEndpoints.ReleaseAsync).Accepts<QueueRelease>(JsonBody.MediaType)
-            .WithName("releaseJobs").WithSummary("Detach stalled AMQP receivers, so that other workers get their jobs");
+            .WithName("releaseJobs").WithSummary("Detach stalled consumers, so that other workers get their jobs");
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
             .WithName("redrive").WithSummary("Send dead letters back to their topics");
     }
@@ -86,6 +86,7 @@ internal static class QueueEndpoints
             Consumers = usage.Consumers,
             DeadLetters = usage.DeadLetters,
             Policies = usage.Policies,
+            ActiveConsumer = usage.ActiveConsumer,
         };
     }
 
@@ -208,6 +209,9 @@ internal sealed record QueueInfo(
 
     [Description("A number is null if its policy is off. Null without DescribeConfigs.")]
     public required QueuePolicies? Policies { get; init; }
+
+    [Description("The exclusive or single active consumer, if there is one.")]
+    public required ActiveConsumer? ActiveConsumer { get; init; }
 }
 
 internal sealed record QueuePartition(

@@ -9,4 +9,7 @@ public sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? De
 {
     /// <summary>Null if the caller may not describe the configs, and from brokers before 1.2.0.</summary>
     public QueuePolicies? Policies { get; init; }
+
+    /// <summary>The exclusive or single active consumer; null if there is none, or that is unknown.</summary>
+    public ActiveConsumer? ActiveConsumer { get; init; }
 }

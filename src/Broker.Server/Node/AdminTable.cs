@@ -73,7 +73,8 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
-        QueueInspector inspector = new(cluster, consumers, contents, services.LiveOptions, authorizer);
+        QueueInspector inspector =
+            new(cluster, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers, authorizer);
         services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
@@ -151,11 +152,9 @@ internal static class AdminTable
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
         HealthCheck health =
-            new(services.Cluster, inspection, control.Probe, control.Unreplicated, services.Authorizer);
+            new(services.Cluster, inspection, control.Probe, control.Unreplicated, services.Authorizer, stalls);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
-        services.Admin.Add(
-            HealthOperations.Check,
-            async (call, request) => await stalls.NameAsync(call, await health.RunAsync(call, request)));
+        services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
         services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);
         services.Admin.Add(HealthOperations.DescribeReplicas, inspection.DescribeReplicasAsync);

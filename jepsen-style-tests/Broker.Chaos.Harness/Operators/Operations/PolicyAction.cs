@@ -9,6 +9,14 @@ namespace Broker.Chaos.Harness.Operators.Operations;
 /// <param name="evicts">Whether the policy dead-letters jobs.</param>
 internal abstract class PolicyAction(string verb, QueuePolicies policy, bool evicts) : OperatorAction(verb, weight: 1)
 {
+    private static readonly IReadOnlyDictionary<string, string?> NoPolicies = new QueuePolicies
+    {
+        TtlMs = 0,
+        MaxLength = -1,
+        Overflow = QueuePolicies.Reject,
+        SingleActiveConsumer = false,
+    }.ToConfigs();
+
     public override bool IsAudited => true;
 
     public override string Draw(StepGenerator draw)
@@ -27,10 +35,13 @@ internal abstract class PolicyAction(string verb, QueuePolicies policy, bool evi
 
         async Task ApplyAsync()
         {
-            IReadOnlyDictionary<string, string?> configs = policy.ToConfigs();
+            // A late request can have left another policy behind.
+            Dictionary<string, string?> configs = new(NoPolicies);
+            foreach ((string key, string? value) in policy.ToConfigs())
+                configs[key] = value;
             await ConfigureAsync(configs);
             await ObserveAsync(context, queue);
-            await ConfigureAsync(configs.ToDictionary(each => each.Key, string? (_) => null));
+            await ConfigureAsync(NoPolicies);
         }
 
         async Task ConfigureAsync(IReadOnlyDictionary<string, string?> configs)

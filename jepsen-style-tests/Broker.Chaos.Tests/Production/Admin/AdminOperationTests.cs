@@ -18,6 +18,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         GroupScenarios.GroupsAsync, GroupScenarios.MembersAsync, GroupScenarios.TransactionsAsync,
         SchemaScenarios.SchemasAsync, AccessScenarios.UsersAsync, AccessScenarios.AclsAsync,
         AccessScenarios.QuotasAsync, AccessScenarios.BrokerConfigsAsync, QueuePolicyScenarios.QueuePoliciesAsync,
+        QueuePolicyScenarios.ExclusiveConsumerAsync, QueuePolicyScenarios.SingleActiveConsumerAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

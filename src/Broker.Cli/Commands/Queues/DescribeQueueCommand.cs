@@ -49,6 +49,7 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["policies"] = PolicyOptions.ToJson(usage?.Policies),
             ["members"] = queue.Members.Select(DescribeGroupCommand.ForMachines).ToJson(),
             ["consumers"] = (usage?.Consumers ?? []).Select(ToJson).ToJson(),
+            ["activeConsumer"] = usage?.ActiveConsumer is { } active ? ToJson(active) : null,
             ["deadLetters"] = usage?.DeadLetters,
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
         }));
@@ -67,6 +68,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
             Console.WriteLine($"  {config.Name}={config.Value}");
         PolicyOptions.Print(usage?.Policies);
+        if (usage?.ActiveConsumer is (var clientId, var host, var isExclusive))
+            Console.WriteLine($"{(isExclusive ? "exclusive" : "active")} consumer '{clientId}' at {host}");
         if (usage?.DeadLetters is { } count)
         {
             string? topic = configs.FirstOrDefault(each => each.Name == "errors.deadletterqueue.topic.name")?.Value;
@@ -115,6 +118,13 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         ["host"] = consumer.Host,
         ["broker"] = consumer.Broker,
         ["receivers"] = consumer.Receivers,
+    };
+
+    private static JsonObject ToJson(ActiveConsumer consumer) => new()
+    {
+        ["clientId"] = consumer.ClientId,
+        ["host"] = consumer.Host,
+        ["isExclusive"] = consumer.IsExclusive,
     };
 
     private static string[] Row(QueueReceiver consumer) =>

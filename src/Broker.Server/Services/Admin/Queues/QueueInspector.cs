@@ -6,13 +6,14 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Messaging;
 using Broker.Server.Security;
+using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Reports what a share group's coordinator does not know about it. Thread-safe.</summary>
 internal sealed class QueueInspector(
     IClusterView cluster, ConsumerRegistry registry, QueueContents contents, LiveOptions options,
-    Authorizer authorizer)
+    SoleConsumers soleConsumers, Authorizer authorizer)
 {
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
@@ -20,9 +21,19 @@ internal sealed class QueueInspector(
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(request.Group)));
         Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
+        Task<ActiveConsumer?> active = FindActiveAsync(request.Group);
         long? deadLetters = await CountDeadLettersAsync(call, request.Group);
-        return new(await consumers, deadLetters) { Policies = DescribePolicies(call, request.Group) };
+        return new(await consumers, deadLetters)
+        {
+            Policies = DescribePolicies(call, request.Group),
+            ActiveConsumer = await active,
+        };
     }
+
+    private async Task<ActiveConsumer?> FindActiveAsync(string queue) =>
+        await soleConsumers.DescribeAsync(queue) is { ClientId: { } client } sole
+            ? new(client, sole.Host ?? "", sole.IsExclusive)
+            : null;
 
     private QueuePolicies? DescribePolicies(CallContext call, string group)
     {
