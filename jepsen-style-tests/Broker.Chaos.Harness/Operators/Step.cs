@@ -22,7 +22,10 @@ internal sealed record Step(string Text)
 
     /// <summary>The resources that the step may change.</summary>
     public string[] Names =>
-        [.. new[] { Name, NameOf("dlq"), NameOf("as") }.OfType<string>().SelectMany(n => new[] { n, n + ".dlq" })];
+    [
+        .. new[] { Name, NameOf("dlq"), NameOf("as"), NameOf("and") }.OfType<string>()
+            .SelectMany(name => new[] { name, name + ".dlq" }),
+    ];
 
     /// <exception cref="FormatException">A step has an unknown verb, or no name.</exception>
     public static Step[] Parse(string sequence) =>

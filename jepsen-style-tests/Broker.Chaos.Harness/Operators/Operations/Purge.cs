@@ -25,5 +25,6 @@ internal sealed class Purge() : OperatorAction("purge", weight: 2)
             && (before[step.Name]!.IsQueue ? !context.Ledger.WasDelivered(each.Id) : !step.Has(Step.Load))));
     }
 
-    public override bool IsCause(ErrorCode code, Step step, ClusterView view) => Peek.IsMissing(code, step, view);
+    public override bool IsCause(ErrorCode code, Step step, ClusterView view) =>
+        code == ErrorCode.PolicyViolation ? view[step.Name] is { IsQueue: false } : Peek.IsMissing(code, step, view);
 }

@@ -135,6 +135,36 @@ public sealed class QueueExpiryTests : IDisposable
         Assert.True(Exists);
     }
 
+    // Concurrent deletions share the entries of the metadata log.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Many_queues_expire_or_are_deleted_at_once(bool expire)
+    {
+        string[] names = [.. Enumerable.Range(0, 20).Select(index => $"many-{index}")];
+        RunForAll(QueueOperations.Create, name => new(name, 1, 3));
+        if (expire)
+            RunForAll(QueueOperations.Configure, name => new(name, Creation.Configs!));
+        else
+            RunForAll(QueueOperations.Delete, name => new(name));
+
+        _world.Until(() => _world.World.Metadata.Image is { QueueDeletions.IsEmpty: true } image
+            && !image.Topics.Keys.Any(name => name.StartsWith("many-", StringComparison.Ordinal)));
+        Wait(1);
+        Assert.True(_world.World.AllReady());
+        Assert.Null(_world.World.Findings.First);
+
+        void RunForAll<TIn, TOut>(AdminOperation<TIn, TOut> operation, Func<string, TIn> request)
+            where TIn : class
+            where TOut : class
+        {
+            var admin = _world.World.Seat(_entry).Node!.Services!.Admin;
+            Task<TOut>[] calls = _world.Run(_entry, () => Task.FromResult(
+                Array.ConvertAll(names, name => admin.RunAsync(Caller, operation, request(name)))));
+            Array.ForEach(calls, call => _world.Finish(call));
+        }
+    }
+
     private void Wait(double seconds) => _world.World.RunFor(TimeSpan.FromSeconds(seconds));
 
     private void AssertExpiresAfterFullWait()

@@ -32,6 +32,15 @@ internal sealed class JobPurger(
         ShareStateResult[] results = await states.PurgeAsync(group, partitions, call.Timeout, AuditLog.Uncancelled);
         long purged = results.Sum(each => each.Purged);
         int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
+        if (purged == 0 && found is [var watched] && watched.Name == group
+            && Array.TrueForAll(results, each => each.Error == ErrorCode.PolicyViolation))
+        {
+            throw new AdminException(
+                ErrorCode.PolicyViolation,
+                $"The group '{group}' only watches its topic. Delete that group with `broker queue delete {group}`, "
+                + "and purge again.");
+        }
+
         audit.Changed(
             call, "PurgeJobs", Resource.Group(group), failed < 0 ? ErrorCode.None : ErrorCode.RequestTimedOut,
             $"topics={string.Join(',', found.Select(topic => topic.Name))} jobs={purged}");
