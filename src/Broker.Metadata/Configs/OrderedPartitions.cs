@@ -29,7 +29,8 @@ public static class OrderedPartitions
     /// <summary>Other topics than queues may be compacted or joined by key, so they keep Kafka's rule.</summary>
     public static OrderedKeys KeysOf(ClusterImage image, TopicImage topic) =>
         !topic.Settings.IsQueue ? OrderedKeys.None
-        : image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) == "key" ? OrderedKeys.All
+        : image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.Ordering) is "key" or "partition"
+            ? OrderedKeys.All
         : OrderedKeys.WithGroupId;
 
     /// <summary>Whether a share group with these configs has ordered groups.</summary>

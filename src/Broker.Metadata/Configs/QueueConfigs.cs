@@ -36,7 +36,7 @@ public static class QueueConfigs
             -1,
             -1,
             long.MaxValue / 4,
-            "The maximum number of unfinished jobs in each partition of a queue; -1 for no limit."),
+            "The maximum number of waiting jobs in each partition of a queue; -1 for no limit."),
         TopicConfigDefinition.Choice(
             Overflow,
             ["reject", DropOldest],

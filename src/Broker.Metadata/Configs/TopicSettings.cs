@@ -52,7 +52,7 @@ public sealed record TopicSettings(
     /// <summary>The backlog at which a partition refuses writes.</summary>
     public long MaxBacklogBytes { get; init; } = -1;
 
-    /// <summary>The most unfinished jobs in a partition of a queue.</summary>
+    /// <summary>The most jobs that may wait in a partition of a queue.</summary>
     public long MaxBacklogRecords { get; init; } = -1;
 
     /// <summary>Whether jobs beyond <see cref="MaxBacklogRecords"/> are accepted, and displace the oldest.</summary>

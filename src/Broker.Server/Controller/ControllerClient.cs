@@ -190,7 +190,7 @@ internal sealed class ControllerClient(
 
     private static bool MayEndQueue(ControllerRequest request) => request switch
     {
-        DeleteTopics or CommitQueueDeletion => true,
+        DeleteTopics or BeginQueueDeletion or CommitQueueDeletion => true,
         AlterTopicConfigs { ValidateOnly: false } alter =>
             alter.Wishes.SelectMany(each => each.Changes).Any(change => change.Name == QueueConfigs.IsQueue),
         AtomicChange change => change.Steps.Any(MayEndQueue),

@@ -120,7 +120,9 @@ internal sealed class ControllerService
     private static DecisionKind KindOf(ControllerRequest request) => request switch
     {
         CreateTopics or CreatePartitions or AlterTopicConfigs or AlterGroupConfigs => DecisionKind.Update,
-        DeleteTopics or BeginQueueDeletion or CommitQueueDeletion or EndQueueDeletion => DecisionKind.Deletion,
+
+        // Not BeginQueueDeletion: the index of its entry identifies the deletion.
+        DeleteTopics or CommitQueueDeletion or EndQueueDeletion => DecisionKind.Deletion,
         AtomicChange change when change.Steps.Select(KindOf).Distinct().ToArray() is [var kind] => kind,
         _ => DecisionKind.Exclusive,
     };

@@ -110,6 +110,13 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
 
     internal bool IsFull => IsAtSizeLimit || ExceedsLength(HighWatermark, 1);
 
+    /// <summary>The use of the size limit or of a length limit that refuses writes, whichever is higher.</summary>
+    internal long UsedPercent => Math.Max(
+        PercentOf(BacklogBytes, _settings.MaxBacklogBytes), PercentOf(WaitingBefore(HighWatermark), RefusingLength));
+
+    private long RefusingLength =>
+        _settings is { IsQueue: true, DropsOldest: false } ? _settings.MaxBacklogRecords : -1;
+
     internal TransactionIndex Transactions { get; } = new();
 
     internal TransactionEnds TransactionEnds =>
@@ -179,14 +186,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     /// Whether the length limit refuses a batch at an offset. An empty queue takes any, because its producer could
     /// otherwise never send it.
     /// </summary>
-    internal bool ExceedsLength(Offset end, int records)
-    {
-        if (_settings is not { IsQueue: true, DropsOldest: false, MaxBacklogRecords: >= 0 and long limit })
-            return false;
-        long notWaiting = NotWaiting is >= 0 and long known ? known : Progress.Start.Value + Progress.Finished;
-        long waiting = Math.Max(0, end.Value - Math.Max(notWaiting, Replica.LogStart.Value));
-        return waiting + records > limit && (waiting > 0 || limit == 0);
-    }
+    internal bool ExceedsLength(Offset end, int records) => RefusingLength is >= 0 and long limit
+        && WaitingBefore(end) is var waiting && waiting + records > limit && (waiting > 0 || limit == 0);
 
     /// <summary>Runs a timer's or background task's step. An exception quarantines this replica. Any thread.</summary>
     public void Guard<T>(Action<T> step, T argument)
@@ -353,6 +354,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _replica is { } replica && await replica.ViewAsync(cancellation) is { } view
             ? await ViewReads.CompleteAsync(view, replica, _resources.DiskReads)
             : null;
+
+    private static long PercentOf(long used, long limit) => limit < 0 ? 0 : limit == 0 ? 100 : 100 * used / limit;
+
+    private long WaitingBefore(Offset end)
+    {
+        long notWaiting = NotWaiting is >= 0 and long known ? known : Progress.Start.Value + Progress.Finished;
+        return Math.Max(0, end.Value - Math.Max(notWaiting, Replica.LogStart.Value));
+    }
 
     private static ValueTask<ProduceOutcome> Refuse(PartitionFault fault, string message) =>
         ValueTask.FromResult(new ProduceOutcome(fault) { Message = message });

@@ -1,4 +1,6 @@
+using Broker.Protocol;
 using Broker.Server.Configuration;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
@@ -6,22 +8,36 @@ namespace Broker.Server.Queues;
 /// <summary>Removes a share-partition's waiting records by a purge or a length limit. Thread-safe.</summary>
 internal static class BacklogTrimmer
 {
-    /// <summary>Returns the number of jobs once the purge is committed, or null if the leadership ends.</summary>
-    public static async Task<long?> PurgeAsync(SharePartition share)
+    /// <summary>Completes once the purge is committed.</summary>
+    /// <param name="earlier">The last purge. If it is still running, this call is probably its retry.</param>
+    public static async Task<ShareStateResult> PurgeAsync(SharePartition share, Task<ShareStateResult>? earlier)
     {
+        // Records that arrive later must stay, even if the caller stops waiting.
+        long end = share.Partition.HighWatermark.Value;
+        long purged = earlier is { IsCompleted: false } ? (await earlier).Purged : 0;
+
         // A stale config may have another isolation level or start.
         if (!await share.Reader.RefreshConfigAsync())
-            return null;
-        share.ProvideLetterState();
+            return new(ErrorCode.NotLeaderOrFollower);
+        if (share.ReceivesDeadLetters)
+        {
+            // What a watcher finishes is not handled.
+            if (share.Describe() is { StartOffset: >= 0, TakesDeadLetters: false })
+                return new(ErrorCode.PolicyViolation);
+            share.ProvideLetterState();
+            purged += LetterService.PurgeGivenUp(share);
+        }
+
         if (!share.ProvideState() && !share.IsQueue && share.Config.OffsetReset == ShareOffsetReset.Earliest)
             await share.Replace(share.Partition.Replica.LogStart.Value, onlyIfMissing: true);
 
-        // The index tells jobs from transaction markers and aborted records.
-        long purged = 0;
+        // The index distinguishes jobs from transaction markers and aborted records.
         await share.Indexer.CatchUpAsync(null);
         await share.Reader.FindOldestAsync();
-        share.Update(machine => purged = machine.Purge(share.Limit));
-        return await share.Flush() && await share.ConfirmLeadershipAsync() ? purged : null;
+        share.Update(machine => purged += machine.Purge(Math.Min(end, share.Limit)));
+        return await share.Flush() && await share.ConfirmLeadershipAsync()
+            ? new(ErrorCode.None) { Purged = purged }
+            : new(ErrorCode.NotLeaderOrFollower);
     }
 
     /// <summary>Applies <c>broker.backlog.overflow=drop-oldest</c> to the indexed records.</summary>

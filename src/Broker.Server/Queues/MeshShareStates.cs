@@ -173,13 +173,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         if (target.Offsets is { } offsets)
             return DescribeJobs(share, offsets);
         if (call.Purges)
-        {
-            long givenUp = share.ReceivesDeadLetters ? LetterService.PurgeGivenUp(share) : 0;
-            return await BacklogTrimmer.PurgeAsync(share) is { } purged
-                ? new ShareStateResult(ErrorCode.None) { Purged = givenUp + purged }
-                : NotLeader;
-        }
-
+            return await (share.Purge = BacklogTrimmer.PurgeAsync(share, share.Purge));
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);

@@ -76,6 +76,9 @@ internal sealed class SharePartition : Deadline
 
     public BacklogIndexer Indexer { get; }
 
+    /// <summary>The last purge that was started.</summary>
+    public Task<ShareStateResult>? Purge { get; set; }
+
     public bool NeedsIndex => !_isClosed && (_machine?.Index is not null || (IsQueue && IsExtended));
 
     public bool IsClosed => _isClosed;
@@ -565,6 +568,7 @@ internal sealed class SharePartition : Deadline
 
     private void Install(ShareLedger? ledger)
     {
+        ledger?.SoleConsumer ??= _machine?.Ledger.SoleConsumer;
         (_machine, _isReplaced) = (ledger is null ? null : new(ledger, Counts, _resources.MaxEntries), true);
         WakeAll();
     }

@@ -19,7 +19,8 @@ internal sealed class ShareReplicas
 
     /// <summary>The led partitions that have a backlog limit, in no particular order.</summary>
     public IEnumerable<ShareReplica> Limited() =>
-        _replicas.Values.Where(each => each.Partition.Settings.MaxBacklogBytes >= 0 && each.IsLeading);
+        _replicas.Values.Where(each =>
+            each.Partition.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 } && each.IsLeading);
 
     public ShareReplica Add(ShareReplica replica)
     {

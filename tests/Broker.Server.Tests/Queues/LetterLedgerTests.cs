@@ -32,11 +32,22 @@ public sealed class LetterLedgerTests
         Assert.True(LetterLedger.Restart(null, 0, 3) is { Start: 3, TakesDeadLetters: false });
 
     [Fact]
-    public void A_first_fetch_keeps_the_claims_of_a_running_redrive()
+    public void A_first_fetch_keeps_purges_and_the_claims_of_a_running_redrive()
     {
-        ShareLedger marks = Parse("rgg.....");
+        ShareLedger marks = Parse("hrgg.h..");
         marks.IsProvisional = true;
-        Assert.Equal("rgg.....", Show(LetterLedger.Restart(marks, 0, 0)));
+        Assert.Equal("hrgg.h..", Show(LetterLedger.Restart(marks, 0, 0)));
+    }
+
+    [Fact]
+    public void Letters_that_were_purged_or_redriven_alone_stay_settled_when_a_watcher_comes_and_goes()
+    {
+        ShareLedger marks = Parse("hh.a....");
+        marks.IsProvisional = true;
+
+        ShareLedger watcher = LetterLedger.Restart(marks, 0, 6)!;
+        Assert.Equal((6, 5), (watcher.FirstOpen, Apply(watcher, LetterAction.Count).Unsettled));
+        Assert.Equal("aa.a....", Show(LetterLedger.Restart(watcher, 0, null)));
     }
 
     [Fact]

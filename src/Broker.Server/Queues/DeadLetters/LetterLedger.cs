@@ -14,7 +14,10 @@ internal static class LetterLedger
     /// <summary>The position of the redrive group is after it. If an operator resets that, it waits again.</summary>
     public static RecordState Redriven => new(RecordStatus.Parked, 1);
 
-    /// <summary>Redriven on its own, before the position of the redrive group has passed it.</summary>
+    /// <summary>
+    /// Redriven on its own, before the position of the redrive group has passed it. A watcher's ledger also has the
+    /// letters that were purged before it began in this state.
+    /// </summary>
     public static RecordState RedrivenAhead => new(RecordStatus.Parked, 2);
 
     /// <summary>
@@ -27,38 +30,43 @@ internal static class LetterLedger
         long first = start ?? logStart;
 
         // A group that begins after the oldest letter only watches, as in release 1.1.0. So does one from 1.0.0.
-        if (first > logStart && old is not { TakesDeadLetters: true, IsProvisional: false })
-            return new ShareLedger(first);
+        bool watches = first > logStart && old is not { TakesDeadLetters: true, IsProvisional: false };
 
+        // A first fetch keeps what purges and running redrives have done.
+        bool keepsAll = old is { IsProvisional: true } && start is not null;
         var ledger = new ShareLedger(Math.Min(first, logStart))
         {
-            TakesDeadLetters = true,
+            TakesDeadLetters = !watches,
             IsProvisional = start is null,
         };
-        if (old is not { TakesDeadLetters: true })
-            return start is null ? null : ledger;
-
-        bool hasRedriven = false;
-        long end = logStart;
-        foreach (OffsetRun<RecordState> run in old.Unfinished(logStart, long.MaxValue))
+        old ??= new(logStart);
+        foreach ((long from, long end, RecordState state) in RunsOf(old, logStart, long.MaxValue))
         {
-            ledger.Set(end, Math.Min(run.First, first), RecordState.Finished);
-            end = run.End;
-
-            // A first fetch keeps the claims of a running redrive.
-            if (run.Value == Redriven || run.Value == RedrivenAhead
-                || (run.Value == GivenUp && old.IsProvisional && start is not null))
-            {
-                ledger.Set(run.First, run.End, run.Value);
-                hasRedriven = true;
-            }
+            bool isHandled = state == RecordState.Finished && old.TakesDeadLetters;
+            if (state == RedrivenAhead || (isHandled && watches))
+                ledger.Set(from, end, RedrivenAhead);
+            else if (!watches && (state == Redriven || (keepsAll && (isHandled || state == GivenUp))))
+                ledger.Set(from, end, state);
             else
-            {
-                ledger.Set(run.First, Math.Min(run.End, first), GivenUp);
-            }
+                ledger.Set(from, Math.Min(end, first), isHandled || watches ? RecordState.Finished : GivenUp);
         }
 
-        return start is null && !hasRedriven ? null : ledger;
+        return start is null && ledger.Parked == 0 ? null : ledger;
+    }
+
+    /// <summary>All runs of a range, including the finished ones. The ledger may change during the iteration.</summary>
+    public static IEnumerable<OffsetRun<RecordState>> RunsOf(ShareLedger ledger, long first, long end)
+    {
+        foreach (OffsetRun<RecordState> run in ledger.Unfinished(first, end))
+        {
+            if (first < run.First)
+                yield return new(first, run.First, RecordState.Finished);
+            yield return run;
+            first = run.End;
+        }
+
+        if (first < end)
+            yield return new(first, end, RecordState.Finished);
     }
 
     /// <summary>For a topic that has become a queue, in which a parked record would hold back deletion.</summary>

@@ -88,22 +88,6 @@ internal static class LetterService
             _ => null,
         };
 
-    /// <summary>The ledger may change during the iteration.</summary>
-    private static IEnumerable<OffsetRun<RecordState>> RunsOf(ShareLedger ledger, LetterRange[] ranges)
-    {
-        foreach ((long first, long end) in ranges)
-        {
-            long at = first;
-            foreach (OffsetRun<RecordState> run in ledger.Unfinished(first, end))
-            {
-                if (at < run.First)
-                    yield return new(at, run.First, RecordState.Finished);
-                yield return run;
-                at = run.End;
-            }
-
-            if (at < end)
-                yield return new(at, end, RecordState.Finished);
-        }
-    }
+    private static IEnumerable<OffsetRun<RecordState>> RunsOf(ShareLedger ledger, LetterRange[] ranges) =>
+        ranges.SelectMany(range => LetterLedger.RunsOf(ledger, range.First, range.End));
 }

@@ -33,6 +33,9 @@ internal sealed class DeliveryMachine
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
+    // Every offset below it is finished or a pending dead letter.
+    private long _givenUpEnd;
+
     // Unexamined offsets below the frontier: records that fetches passed over, or could not download.
     private readonly OffsetSet _passed = new();
 
@@ -467,7 +470,12 @@ internal sealed class DeliveryMachine
         long end = Math.Min(limit, Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
         if (excess <= 0)
             return false;
-        for (long at = Ledger.Start, stop; excess > 0 && at < end; at = Math.Max(stop, Ledger.Start))
+
+        // Dead letters that cannot be written would otherwise be walked again at each call.
+        _givenUpEnd = Math.Max(_givenUpEnd, Ledger.Start);
+        while (Ledger.At(_givenUpEnd) is { Value: { Status: RecordStatus.Finished } or { IsDeadLetter: true } } run)
+            _givenUpEnd = run.End;
+        for (long at = _givenUpEnd, stop; excess > 0 && at < end; at = Math.Max(stop, Ledger.Start))
         {
             (_, stop, RecordState state) = Ledger.At(at);
             if (_locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked))
