@@ -10,7 +10,7 @@ internal sealed record RenewingMember(string Group, string Member, string Client
 
 /// <summary>
 /// Times the oldest lock of each member that renews its locks, which is the only way to keep a timed one. The time
-/// restarts when that lock ends, so a large batch of slow jobs is no stall. Thread-safe.
+/// starts at a renewal, and restarts when that lock ends, so a large batch of slow jobs is no stall. Thread-safe.
 /// </summary>
 internal sealed class RenewalWatch(ShareReplicas replicas)
 {
@@ -108,9 +108,7 @@ internal sealed class RenewalWatch(ShareReplicas replicas)
                     _runs.Enqueue(run);
             }
 
-            // The lock was acquired or last renewed one lock duration before its expiry.
-            (_oldest, _, RecordLock first) = _runs.Peek();
-            Since = Math.Min(uptime, first.Expiry - (long)machine.Config.LockDuration.TotalMilliseconds);
+            (_oldest, Since) = (_runs.Peek().First, uptime);
         }
 
         public string ClientId { get; }

@@ -18,7 +18,7 @@ public sealed class RenewalStallTests
         world.Send("a", "b", "c", "d");
         (ICallerSession hung, ICallerSession slow) = (world.Open(LockLifetime.Timed), world.Open(LockLifetime.Timed));
         Receipt[] stuck = Receipts(world.Receive(hung, count: 2)), moving = Receipts(world.Receive(slow, count: 2));
-        Renew(580);
+        Renew(600);
         world.Settle(slow, Settlement.Accept, moving[0]);
         moving = moving[1..];
         Assert.False(world.Warns(StalledConsumers.Condition));
@@ -46,7 +46,7 @@ public sealed class RenewalStallTests
     public void The_consumer_timeout_lets_a_standby_replace_a_hung_active_consumer()
     {
         using var world =
-            new QueueWorld(1, "share.consumer.timeout.ms=50000", "share.single.active.consumer.enable=true");
+            new QueueWorld(1, "share.consumer.timeout.ms=30000", "share.single.active.consumer.enable=true");
         world.Send("a", "b");
         ICallerSession hung = world.Open(LockLifetime.Timed);
         Receipt[] stuck = Receipts(world.Receive(hung, count: 1));
