@@ -97,6 +97,23 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(values).ToHaveTextAsync(["Off", "Drop the oldest", "1500ms", "Off", "On", "5m", "On"]);
     }
 
+    [Theory]
+    [InlineData("turns", false, "Active", "stand by")]
+    [InlineData("solos", true, "Exclusive", "are refused")]
+    public async Task The_active_consumer_is_named(string name, bool exclusive, string badge, string others)
+    {
+        await PostAsync("queues", new { name, partitions = 1, singleActiveConsumer = !exclusive });
+        await OpenAsync($"/queues/{name}");
+        ILocator row = Main.Locator($".row:has(> .badge:text-is('{badge}'))");
+        await UntilAsync(async () =>
+        {
+            await PostAsync($"queues/{name}/receive", new { consumer = "first", exclusive });
+            return await row.CountAsync() == 1;
+        });
+        await Expect(row).ToContainTextAsync($"at 127.0.0.1. Other consumers {others}.");
+        await ScreenshotAsync($"consumer-{badge}");
+    }
+
     [Fact]
     public async Task Rates_are_charted_and_each_tab_fits_a_narrow_window()
     {

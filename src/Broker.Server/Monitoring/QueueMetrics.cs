@@ -33,8 +33,7 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
 
     private IEnumerable<Measurement<long>> Usage() => (
         from replica in replicas.Limited()
-        let limit = replica.Partition.Settings.MaxBacklogBytes
-        let percent = limit > 0 ? 100 * replica.Partition.BacklogBytes / limit : 100
+        let percent = replica.Partition.UsedPercent
         orderby percent descending
         select (replica.Topic, percent)).DistinctBy(each => each.Topic).Take(maxSeries)
         .Select(each => meter.Measure(each.percent, new KeyValuePair<string, object?>("topic", each.Topic)));

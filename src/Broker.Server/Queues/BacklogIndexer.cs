@@ -54,6 +54,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     /// <summary>Whether the last background run threw. The cleaner's next pass repeats it.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>Whether jobs must be dropped or expire without a consumer, even if that takes downloads.</summary>
+    private bool HasPolicy => share.DropsOldest || share.Config.RecordTtlMs > 0;
+
     public void Schedule(long withinMs = FollowMs)
     {
         lock (_gate)
@@ -165,7 +168,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             {
                 (index, from) = (machine?.Index, machine?.Index?.End ?? limit);
                 if (index is null || from >= limit || !CanGrow(index)
-                    || (from < share.Partition.Replica.LocalStart.Value && from >= index.Demand))
+                    || (from < share.Partition.Replica.LocalStart.Value && from >= index.Demand && !HasPolicy))
                 {
                     return false;
                 }
@@ -283,6 +286,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     {
         var classifier = new RecordClassifier(share.Config);
         FetchOutcome outcome = await share.Reader.ReadAsync(from, ReadBytes, read, share.Config.ReadCommitted);
+        if (outcome.Download is not null && HasPolicy)
+            Schedule();
         if (outcome is not { Fault: PartitionFault.None, Download: null, Message: null })
             return from;
 

@@ -74,6 +74,24 @@ public sealed class BacklogPolicyTests
         Assert.Equal("b c", world.Drain());
     }
 
+    [Theory]
+    [InlineData(ConfigResource.Topic, QueueConfigs.MaxBacklogRecords, "5", 15)]
+    [InlineData(ConfigResource.Group, ShareConfigTable.RecordTtlMs, "1000", 20)]
+    public void Policies_reach_jobs_in_remote_storage(sbyte type, string config, string value, int expected)
+    {
+        using var world = new QueueWorld(
+            1, "remote.storage.enable=true", "segment.bytes=2048", "local.retention.bytes=0",
+            "broker.backlog.overflow=drop-oldest");
+        for (int i = 0; i < 20; i++)
+            world.Send($"{i} padding={new string('x', 500)}");
+        world.Wait(20);
+        world.EndLeader(isPlanned: true);
+        Configure(world, type, "jobs", config, value);
+        world.Wait(60);
+
+        Assert.Equal(expected, Letters(world).Count);
+    }
+
     [Fact]
     public void A_purge_spares_locked_jobs_counts_no_markers_and_survives_a_crash()
     {
