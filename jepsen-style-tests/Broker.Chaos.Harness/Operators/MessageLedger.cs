@@ -91,10 +91,12 @@ internal sealed class MessageLedger(Tally tally)
             throw;
         }
 
-        // Only a redrive moves a message out of a topic that is not a queue.
         _purging.Remove(topic);
-        GiveUp(_messages.Where((each, id) =>
-            MayBeIn(each, topic) && !live[id].Any(other => other != topic && !view[other]!.IsQueue)));
+        GiveUp(_messages.Where((each, id) => MayBeIn(each, topic) && !IsElsewhere(id)));
+
+        // Only a redrive moves a message out of a topic that is not a queue. A letter that was redriven singly still
+        // looks live, so its copy decides.
+        bool IsElsewhere(int id) => live[id].Any() && live[id].All(other => other != topic && !view[other]!.IsQueue);
     }
 
     /// <summary>Runs requests that set and remove a policy which dead-letters jobs without a delivery.</summary>
