@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -145,11 +143,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
         _member.Traits = traits;
         if (name is not null)
-        {
-            byte[] owned = Encoding.UTF8.GetBytes($"{name.Length} {name} {access.Caller.Principal.Name}");
-            _member.Id = new Guid(SHA256.HashData(owned).AsSpan(0, 16));
-        }
-
+            _member.Id = NamedHolders.Create(access.Caller.Principal.Name, name, _member.Id);
         return null;
     }
 

@@ -9,7 +9,7 @@ internal enum ConsumerTraits : sbyte
     /// <summary>It must be the group's only consumer of the topic.</summary>
     Exclusive = 1,
 
-    /// <summary>With timed locks: its next receive has the same holder.</summary>
+    /// <summary>With timed locks: the holder of its next receive has the same prefix.</summary>
     Named = 2,
 
     /// <summary>With session locks: it handles several records at once, so it gets one per ordered group.</summary>

@@ -15,7 +15,7 @@ namespace Broker.Server.Services.Queues;
 /// </summary>
 internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplicas replicas, TimeProvider time)
 {
-    /// <summary>The response has one view per partition, or none if any of them failed.</summary>
+    /// <summary>The response has one view per partition.</summary>
     public static readonly PeerCall<Request, PartitionView[]> Call = new(
         PeerMethods.SoleConsumers,
         PeerCodec.Json(SoleJson.Default.Request),
@@ -38,8 +38,8 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
 
     public PartitionConsumers Of(SharePartition share) => _local.GetValue(share, static each => new(each));
 
-    /// <returns>The view of each partition in order, or null if one is unavailable.</returns>
-    public Task<PartitionView[]?> SurveyAsync(string group, TopicImage topic, string candidate) =>
+    /// <returns>The view of each partition in order.</returns>
+    public Task<PartitionView[]> SurveyAsync(string group, TopicImage topic, string candidate) =>
         CallAllAsync(topic, new(group, topic.Id.Value, candidate, []), static _ => null);
 
     /// <summary>True once all partitions have committed the reservation, and no other member has locks.</summary>
@@ -52,10 +52,10 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
             IsExclusive = claim.IsExclusive,
             IsAwaited = claim.IsAwaited,
         };
-        return await CallAllAsync(topic, request, index => views[index].Sole) is not null;
+        return PartitionView.AreComplete(await CallAllAsync(topic, request, index => views[index].Sole));
     }
 
-    private async Task<PartitionView[]?> CallAllAsync(TopicImage topic, Request request, Func<int, string?> expected)
+    private async Task<PartitionView[]> CallAllAsync(TopicImage topic, Request request, Func<int, string?> expected)
     {
         var views = new PartitionView[topic.Partitions.Count];
         (Target[] Targets, Task<PartitionView[]> Result)[] calls =
@@ -68,14 +68,11 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
         foreach ((Target[] targets, Task<PartitionView[]> pending) in calls)
         {
             PartitionView[] result = await pending;
-            if (result.Length != targets.Length)
-                return null;
             for (int i = 0; i < targets.Length; i++)
-                views[targets[i].Index] = result[i];
+                views[targets[i].Index] = result.Length == targets.Length ? result[i] : PartitionView.Unavailable;
         }
 
-        // Another broker already knows of added partitions.
-        return Array.Exists(views, each => each.Partitions > views.Length) ? null : views;
+        return views;
     }
 
     private async Task<PartitionView[]> CallAsync(BrokerId leader, Request request) =>
@@ -92,12 +89,7 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
 
         List<PartitionView> views = [];
         foreach (Task<PartitionView?> each in running)
-        {
-            if (await each is not { } view)
-                return [];
-            views.Add(view);
-        }
-
+            views.Add(await each ?? PartitionView.Unavailable);
         return [.. views];
     }
 

@@ -61,6 +61,13 @@ internal sealed class PartitionConsumers
         lock (_gate)
         {
             Sweep();
+            if (_sole is { IsExclusive: true } && _sole.Member == member && IsSoleGone())
+            {
+                // Ordinary consumers may have taken other partitions meanwhile.
+                Store(null);
+                _isUnchecked = true;
+            }
+
             if (!_present.TryGetValue(member, out Presence? presence) || presence.Identity != identity)
                 _present[member] = presence = new(this, member, identity, call.ClientId, call.Address);
             presence.Fetches++;
@@ -208,9 +215,29 @@ internal sealed class PartitionConsumers
         }
     }
 
+    /// <summary>Whether the consumer has locks, or with <paramref name="byOthers"/> whether any other has.</summary>
+    private static bool IsLocked(LockTable locks, string consumer, bool byOthers)
+    {
+        if (!NamedHolders.IsNamed(consumer))
+            return byOthers ? locks.Holders > (locks.HeldBy(consumer) > 0 ? 1 : 0) : locks.HeldBy(consumer) > 0;
+        foreach (OffsetRun<RecordLock> run in locks.Runs)
+        {
+            if (run.Value.Member.StartsWith(consumer, StringComparison.Ordinal) != byOthers)
+                return true;
+        }
+
+        return false;
+    }
+
     private bool IsHeldByOthers(DeliveryMachine? machine, string member) =>
         _acquiring.Exists(each => each.Member != member)
-        || machine?.Locks.Holders > (machine?.Locks.HeldBy(member) > 0 ? 1 : 0);
+        || (machine is not null && IsLocked(machine.Locks, member, byOthers: true));
+
+    private bool IsSoleGone()
+    {
+        using (_share.Enter(out DeliveryMachine? machine))
+            return StateOf(_present.GetValueOrDefault(_sole!.Member), machine) == SoleState.Gone;
+    }
 
     private bool IsPolling(Presence presence) => presence.Fetches > 0 || _share.Uptime - presence.SeenAt < IdleMs;
 
@@ -221,7 +248,7 @@ internal sealed class PartitionConsumers
     {
         if (_sole is null)
             return SoleState.Gone;
-        if (machine is not null && (machine.Locks.HeldBy(_sole.Member) > 0 || machine.Ledger.Held > 0))
+        if (machine is not null && (IsLocked(machine.Locks, _sole.Member, byOthers: false) || machine.Ledger.Held > 0))
             return SoleState.Holding;
         if (_isWorking || (sole is { IsRefused: false }
             && (IsPolling(sole) || sole.Identity is { IsExclusive: true, Lifetime: ConsumerLifetime.Session })))

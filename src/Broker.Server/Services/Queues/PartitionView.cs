@@ -3,6 +3,9 @@ namespace Broker.Server.Services.Queues;
 /// <summary>The strength of a sole consumer's claim in one partition. The numbers are sent between brokers.</summary>
 internal enum SoleState
 {
+    /// <summary>The partition has no reachable leader, or its reservation failed.</summary>
+    Unknown = -1,
+
     /// <summary>It has left or stopped polling, and has no locks; or there is none.</summary>
     Gone = 0,
 
@@ -20,6 +23,7 @@ internal enum SoleState
 internal sealed record PartitionView(string? Sole, SoleState State, int Partitions)
 {
     public static readonly PartitionView Unused = new(null, SoleState.Gone, 0);
+    public static readonly PartitionView Unavailable = new(null, SoleState.Unknown, 0);
 
     public bool IsExclusive { get; init; }
 
@@ -33,7 +37,11 @@ internal sealed record PartitionView(string? Sole, SoleState State, int Partitio
 
     public string? Host { get; init; }
 
+    /// <summary>Whether all partitions responded, and none knows of added ones.</summary>
+    public static bool AreComplete(PartitionView[] views) =>
+        Array.TrueForAll(views, each => each.State != SoleState.Unknown && each.Partitions <= views.Length);
+
     /// <summary>The strongest claim, and among equal ones that of the first partition; null if all are gone.</summary>
     public static PartitionView? IncumbentOf(IEnumerable<PartitionView> views) =>
-        views.Where(each => each.State != SoleState.Gone).MaxBy(each => each.State);
+        views.Where(each => each.State > SoleState.Gone).MaxBy(each => each.State);
 }

@@ -167,7 +167,7 @@ internal sealed class QueueService(
             replicas.Find(id)?.Find(group, false, out share);
             share?.Update(machine => machine.ReleaseAll(member));
             if (share is not null && SoleConsumers.IsSupported)
-                SoleConsumers.Leaders.Of(share).Leave(member);
+                SoleConsumers.Leaders.Of(share).Leave(NamedHolders.ConsumerOf(member));
         }
     }
 
@@ -221,7 +221,7 @@ internal sealed class QueueService(
         }
 
         if (SoleConsumers.IsSupported)
-            SoleConsumers.Leaders.Of(share).Touch(round.Member);
+            SoleConsumers.Leaders.Of(share).Touch(round.ConsumerId);
         if (round.Transaction is { } claim)
         {
             part.InTransaction =

@@ -16,6 +16,9 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
 
     public string Member => member;
 
+    /// <summary>The member, or what all members of one named consumer have in common.</summary>
+    public string ConsumerId => field ??= NamedHolders.ConsumerOf(member);
+
     public List<SharePart> Parts { get; } = [];
 
     /// <summary>Null if the round does not fetch for a consumer.</summary>

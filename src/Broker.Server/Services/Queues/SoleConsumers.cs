@@ -46,7 +46,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         if (round.Consumer is not { } identity || !IsSupported)
             return;
         foreach (SharePart part in parts)
-            part.Presence = leaders.Of(part.Share!).Enter(round.Member, identity, call);
+            part.Presence = leaders.Of(part.Share!).Enter(round.ConsumerId, identity, call);
     }
 
     /// <summary>Sets each part's admission, or its error. Returns whether the member stands by in any.</summary>
@@ -76,7 +76,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
     {
         if (!IsSupported || cluster.Image.FindTopic(queue) is not { } topic)
             return null;
-        PartitionView[] views = await leaders.SurveyAsync(queue, topic, "") ?? [];
+        PartitionView[] views = await leaders.SurveyAsync(queue, topic, "");
         return PartitionView.IncumbentOf(views) is { } active
             ? Array.Find(views, each => each.Sole == active.Sole && each.ClientId is not null)
             : null;
@@ -120,14 +120,15 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
 
     private async Task ClaimAsync(ShareRound round, TopicImage topic, SharePart[] parts, bool attaches)
     {
-        (string group, string member, ConsumerIdentity identity) = (round.Group, round.Member, round.Consumer!.Value);
+        (string group, string member) = (round.Group, round.ConsumerId);
+        ConsumerIdentity identity = round.Consumer!.Value;
         bool needsSole = identity.IsExclusive || (!attaches && parts[0].Share!.Config.HasSingleActiveConsumer);
         PartitionView? local = parts.Select(part => part.Presence!.Owner.View(member))
             .FirstOrDefault(each => each is { IsConfirmed: true, State: >= SoleState.Live } && each.Sole != member);
-        PartitionView[]? views = local is not null && (needsSole || local.IsExclusive)
+        PartitionView[] views = local is not null && (needsSole || local.IsExclusive)
             ? [local]
             : await leaders.SurveyAsync(group, topic, member);
-        PartitionView? incumbent = PartitionView.IncumbentOf(views?.Where(each => needsSole || each.IsExclusive) ?? []);
+        PartitionView? incumbent = PartitionView.IncumbentOf(views.Where(each => needsSole || each.IsExclusive));
         if (incumbent is not null && incumbent.Sole != member)
         {
             if (incumbent.State == SoleState.Awaited || !(incumbent.IsExclusive || identity.IsExclusive))
@@ -138,14 +139,14 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         }
         else if (!needsSole)
         {
-            // An unavailable partition must not stop the ordinary consumers of one that is not reserved.
-            Array.ForEach(parts, part => part.Presence!.Owner.Open(views?[part.Index].Sole));
+            // An unavailable partition must not stop the ordinary consumers of the others.
+            Array.ForEach(parts, part => part.Presence!.Owner.Open(views[part.Index].Sole));
         }
-        else if (identity.IsExclusive && incumbent is null && views?.Any(each => each.HasRivals) == true)
+        else if (identity.IsExclusive && incumbent is null && views.Any(each => each.HasRivals))
         {
             Refuse(parts, Refused, $"'{group}' has other consumers. Stop them before starting an exclusive one.");
         }
-        else if (views is not null)
+        else if (PartitionView.AreComplete(views))
         {
             SoleConsumer claim = new(member, identity.IsExclusive, identity.Lifetime != ConsumerLifetime.Request);
             await ReserveAsync(group, topic, parts, claim, views);

@@ -67,6 +67,24 @@ public sealed class RenewalStallTests
     }
 
     [Fact]
+    public void A_worker_that_works_through_a_batch_does_not_time_out()
+    {
+        using var world = new QueueWorld(1, "share.consumer.timeout.ms=8000");
+        world.Send(Enumerable.Range(0, 25).Select(job => $"{job}"));
+        ICallerSession worker = world.Open(LockLifetime.Timed);
+        Receipt[] batch = Receipts(world.Receive(worker));
+        Assert.Equal(25, batch.Length);
+
+        for (int job = 0; job < batch.Length; job++)
+        {
+            world.Wait(1);
+            if (job % 10 == 9)
+                world.Settle(worker, Settlement.Renew, batch[job..]);
+            world.Settle(worker, Settlement.Accept, batch[job]);
+        }
+    }
+
+    [Fact]
     public void A_repeated_release_does_not_count_a_connected_consumer_again()
     {
         using var world = new QueueWorld();

@@ -1,5 +1,7 @@
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
@@ -111,6 +113,57 @@ public sealed class SoleConsumerTests
     }
 
     [Fact]
+    public void A_named_exclusive_worker_that_returns_too_late_is_refused_in_every_partition()
+    {
+        using var world = new QueueWorld(3);
+        Assert.Empty(Values(world.Receive(Named(world, "x", ConsumerTraits.Exclusive))));
+        world.Send("a", "b", "c");
+        world.Wait(15);
+        Assert.Single(Values(world.Receive(world.Open(), count: 1)));
+
+        FetchResult late = world.Receive(Named(world, "x", ConsumerTraits.Exclusive));
+
+        Assert.Equal((ErrorCode.GroupMaxSizeReached, 0), (late.Error?.Code, late.Records.Count));
+    }
+
+    [Fact]
+    public void An_old_receipt_of_a_named_worker_cannot_settle_the_next_delivery()
+    {
+        using var world = new QueueWorld(1, SingleActive);
+        world.Send("a");
+        Receipt[] old = Receipts(world.Receive(Named(world, "x")));
+        world.Wait(35);
+        ICallerSession session = Named(world, "x");
+        Receipt current = Assert.Single(Receipts(world.Receive(session)));
+
+        var errors = world.Brokers.Run(world.Entry, () => session.SettleAsync("jobs", old, Settlement.Reject));
+
+        Assert.Equal(ErrorCode.InvalidRecordState, Assert.Single(errors)?.Code);
+        world.Settle(session, Settlement.Accept, current);
+    }
+
+    [Fact]
+    public void After_an_exclusive_consumer_a_partition_without_a_leader_does_not_stop_the_others()
+    {
+        using var world = new RoutedWorld();
+        CreateQueueRequest request = new("jobs") { Partitions = 3, ReplicationFactor = 1 };
+        BrokerId entry = new(1);
+        world.Finish(world.Start(entry, QueueOperations.Create, request));
+        world.World.RunFor(TimeSpan.FromSeconds(2));
+        Destination queue =
+            world.Run(entry, async () => await world.Open(entry).ResolveAsync("jobs", AclOperation.Read)).Value!;
+        entry = world.LeaderOf(queue, 0);
+        world.Run(entry, () => world.Open(entry).ProduceAsync(queue, [Records("a")[0] with { Partition = 0 }]));
+        new MessagingClient(world, entry).Consume(new(queue, "jobs") { IsExclusive = true }, credit: 0).Close();
+        world.World.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.NotEqual(entry, world.LeaderOf(queue, 1));
+        world.World.Seat(world.LeaderOf(queue, 1)).Kill();
+
+        Assert.True(new MessagingClient(world, entry).Consume(new(queue, "jobs")).Settle(0, Settlement.Accept));
+    }
+
+    [Fact]
     public void A_concurrent_consumer_gets_one_job_of_an_ordered_group_at_a_time()
     {
         using var world = new QueueWorld();
@@ -167,10 +220,10 @@ public sealed class SoleConsumerTests
         }
     }
 
-    private static ICallerSession Named(QueueWorld world, string name)
+    private static ICallerSession Named(QueueWorld world, string name, ConsumerTraits traits = ConsumerTraits.None)
     {
         ICallerSession session = world.Open(LockLifetime.Timed);
-        Assert.Null(session.Identify(ConsumerTraits.None, name));
+        Assert.Null(session.Identify(traits, name));
         return session;
     }
 

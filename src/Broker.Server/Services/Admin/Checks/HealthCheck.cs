@@ -20,7 +20,7 @@ internal sealed class HealthCheck(
     IBrokerProbe probe,
     UnreplicatedTopics unreplicated,
     Authorizer authorizer,
-    StallAdmin? stalls = null)
+    StallAdmin stalls)
 {
     public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
     {
@@ -63,7 +63,7 @@ internal sealed class HealthCheck(
             Problems = problems,
             Partitions = partitions,
             Failures = failures,
-            Warnings = stalls is null ? warnings : await stalls.NameAsync(call, warnings),
+            Warnings = await stalls.NameAsync(call, warnings),
             Links = [.. survey.Links],
             Down = down,
             Silent = silent.ToDictionary(each => each.Key.Value, each => each.Value),

@@ -53,31 +53,6 @@ internal sealed class StallAdmin(
         return named;
     }
 
-    public async Task<HealthResponse> NameAsync(CallContext call, HealthResponse health)
-    {
-        if (health.Warnings.All(each => each.Condition != StalledConsumers.Condition))
-            return health;
-
-        List<Finding> warnings = [];
-        foreach (Task<Finding> named in health.Warnings.Select(each => NameAsync(call, each)).ToArray())
-            warnings.Add(await named);
-        return new()
-        {
-            Severity = health.Severity,
-            Problems = health.Problems,
-            Partitions = health.Partitions,
-            Failures = health.Failures,
-            Warnings = warnings,
-            Links = health.Links,
-            Down = health.Down,
-            Silent = health.Silent,
-            Draining = health.Draining,
-            Quorum = health.Quorum,
-            Level = health.Level,
-            SupportedLevels = health.SupportedLevels,
-        };
-    }
-
     private async Task<Finding> NameAsync(CallContext call, Finding warning)
     {
         if (warning is not { Condition: StalledConsumers.Condition, Broker: { } broker }
