@@ -39,8 +39,6 @@ internal sealed record TopicView(string Name, TopicId Id, BrokerId[] Leaders, Di
 
     public bool HasLengthLimit => Configs.GetValueOrDefault(LengthConfig) is not (null or "-1");
 
-    public bool IsTiered => Configs.GetValueOrDefault("remote.storage.enable") == "true";
-
     public bool IsValidated => Configs.GetValueOrDefault(ValidationConfig) == "payload";
 }
 

@@ -9,10 +9,6 @@ internal sealed class DropOldest()
     protected override async Task ObserveAsync(OperatorContext context, TopicView queue)
     {
         await context.Traffic.ProduceAsync(queue, 0, 2);
-
-        // Jobs that are only in remote storage are not indexed, and so not dropped, until a fetch reaches them.
-        if (queue.IsTiered)
-            return;
         await context.Calls.UntilAsync(
             "the oldest jobs to leave",
             async () => (await context.Calls.PeekAsync(queue.Name)).Count(j => j is { Partition: 0, IsLocked: false })

@@ -3,8 +3,7 @@ namespace Broker.Chaos.Harness.Operators.Operations;
 /// <summary>Gives a queue a TTL that all of its jobs have exceeded.</summary>
 internal sealed class ExpireJobs() : PolicyAction("expire-jobs", new() { TtlMs = 1 }, evicts: true)
 {
-    // Jobs that are only in remote storage expire when a fetch reaches them.
     protected override Task ObserveAsync(OperatorContext context, TopicView queue) => context.Calls.UntilAsync(
         "all jobs to expire",
-        async () => (await context.Calls.PeekAsync(queue.Name)).TrueForAll(job => job.IsLocked || queue.IsTiered));
+        async () => (await context.Calls.PeekAsync(queue.Name)).TrueForAll(job => job.IsLocked));
 }

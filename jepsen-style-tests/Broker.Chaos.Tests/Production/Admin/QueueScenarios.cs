@@ -76,7 +76,7 @@ internal static class QueueScenarios
         await SettleAsync(run, 1, "accept");
         for (RedriveResponse? step = null; step is not { IsComplete: true };)
             step = await run.RunAsync(QueueOperations.Redrive, new(name, Cursor: step?.Cursor), ToRedrive(name));
-        await SettleAsync(run, Records, "accept");
+        await SettleAsync(run, Records - 1, "accept");
         await run.FillAsync();
         Assert.Equal(Records, (await run.RunAsync(QueueOperations.Peek, new(name), ToPeek(name))).Jobs.Count);
         Assert.Equal(Records, (await run.RunAsync(QueueOperations.Purge, new(name), ToWork(name))).Purged);
