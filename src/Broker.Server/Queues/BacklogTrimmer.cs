@@ -34,7 +34,7 @@ internal static class BacklogTrimmer
         // The index distinguishes jobs from transaction markers and aborted records.
         await share.Indexer.CatchUpAsync(null);
         await share.Reader.FindOldestAsync();
-        share.Update(machine => purged += machine.Purge(Math.Min(end, share.Limit)));
+        share.Update(machine => purged += machine.Cuts.Purge(Math.Min(end, share.Limit)));
         return await share.Flush() && await share.ConfirmLeadershipAsync()
             ? new(ErrorCode.None) { Purged = purged }
             : new(ErrorCode.NotLeaderOrFollower);
@@ -49,7 +49,7 @@ internal static class BacklogTrimmer
         using (share.Enter(out DeliveryMachine? machine))
         {
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
-            if (machine?.DropOldest(share.Partition.Settings.MaxBacklogRecords, share.Limit) == true)
+            if (machine?.Cuts.DropOldest(share.Partition.Settings.MaxBacklogRecords, share.Limit) == true)
                 share.RefreshSoon();
         }
     }

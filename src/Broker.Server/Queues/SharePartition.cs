@@ -97,14 +97,7 @@ internal sealed class SharePartition : Deadline
 
     public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
 
-    public bool HasDiscardedRecently
-    {
-        get
-        {
-            lock (_gate)
-                return Uptime - _machine?.LastLoss < HealthWindowMs;
-        }
-    }
+    public bool HasDiscardedRecently => Has(machine => Uptime - machine.LastLoss < HealthWindowMs);
 
     /// <summary>Whether a queue has old jobs, and no worker has fetched for as long.</summary>
     public bool IsUnattended
@@ -121,14 +114,7 @@ internal sealed class SharePartition : Deadline
     }
 
     /// <summary>Whether a transaction has held records for a long time under this leader.</summary>
-    public bool HasOldHolds
-    {
-        get
-        {
-            lock (_gate)
-                return Uptime - _machine?.OldestHold >= HealthWindowMs;
-        }
-    }
+    public bool HasOldHolds => Has(machine => Uptime - machine.OldestHold >= HealthWindowMs);
 
     /// <summary>The first unfinished offset. Without state it is null, or the log start for a queue.</summary>
     public long? Start
@@ -365,7 +351,7 @@ internal sealed class SharePartition : Deadline
             }
             else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
-                Install(Restarted(start));
+                Install(LedgerRestart.Of(this, _machine, start, IsExtended));
 
                 // Only a fetch has confirmed that this broker's metadata is current.
                 _machine?.Ledger.ConfigIndex =
@@ -544,28 +530,6 @@ internal sealed class SharePartition : Deadline
             return machine is not null && condition(machine);
     }
 
-    private ShareLedger? Restarted(long? start)
-    {
-        long logStart = Partition.Replica.LogStart.Value;
-        if (ReceivesDeadLetters)
-            return LetterLedger.Restart(_machine?.Ledger, logStart, start);
-        if (start is { } offset)
-        {
-            ShareLedger next = _machine?.Ledger.Restart(offset) ?? new(offset);
-            next.TakesDeadLetters =
-                IsExtended && Group == Topic && DeadLetterTopics.IsDefaultName(Topic) && offset <= logStart;
-            return next;
-        }
-
-        if (!IsExtended || _machine is not { DeadLetters.Count: > 0 })
-            return null;
-
-        // To clients, a provisional state is none. It stays until its dead letters are written.
-        ShareLedger pending = _machine.Ledger.Restart(IsQueue ? logStart : Partition.HighWatermark.Value);
-        pending.IsProvisional = true;
-        return pending;
-    }
-
     private void Install(ShareLedger? ledger)
     {
         ledger?.SoleConsumer ??= _machine?.Ledger.SoleConsumer;
@@ -633,7 +597,7 @@ internal sealed class SharePartition : Deadline
         _resources.LeaderMemory.Add(optional - _chargedToLeader);
         (_charged, _chargedToLeader) = (entries, optional);
         if (Group == Topic)
-            Partition.NotWaiting = Partition.Settings.MaxBacklogRecords >= 0 ? machine?.NotWaiting ?? -1 : -1;
+            Partition.NotWaiting = Partition.Settings.MaxBacklogRecords >= 0 ? machine?.Cuts.NotWaiting ?? -1 : -1;
     }
 
     private byte[] TakeChanges()

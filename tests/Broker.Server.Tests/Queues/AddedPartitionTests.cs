@@ -26,8 +26,9 @@ public sealed class AddedPartitionTests
     [Fact(Timeout = 120_000)]
     public async Task Ordered_records_stay_in_place_and_others_use_the_added_partitions()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, Token);
-        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, token);
+        await using BrokerClient admin = await cluster.ConnectAsync(token);
 
         // The partitions that are used by group ids, by keys beside a group id, and by keys alone.
         await CheckAsync("groups", (1, 1, 3), "broker.queue=true", "share.ordering=group");
@@ -42,8 +43,8 @@ public sealed class AddedPartitionTests
             await queue.ProduceAsync(1);
             using ShareWorker worker = await queue.JoinAsync();
             await worker.ReceiveAsync(1);
-            await admin.Admin.AddPartitionsAsync(name, 2, Token);
-            await admin.Admin.AddPartitionsAsync(name, 3, Token);
+            await admin.Admin.AddPartitionsAsync(name, 2, token);
+            await admin.Admin.AddPartitionsAsync(name, 3, token);
             Assert.Equal(
                 expected,
                 (await CountAsync(cluster, name, hasKey: false, hasGroup: true),
@@ -55,14 +56,15 @@ public sealed class AddedPartitionTests
     [Fact(Timeout = 120_000)]
     public async Task Groups_are_spread_only_once_their_jobs_are_finished_and_a_redrive_follows_them()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, Token);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
         TestQueue dead = await TestQueue.CreateAsync(cluster, "dead");
         TestQueue queue = await TestQueue.CreateAsync(
             cluster, "jobs", "broker.queue=true", "share.ordering=group", "errors.deadletterqueue.topic.name=dead");
         using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
         await queue.ProduceAsync(default, [.. Ids.Select(id => $"v {QueueHeaders.GroupId}={id}")]);
-        await client.Admin.AddPartitionsAsync("jobs", 3, Token);
+        await client.Admin.AddPartitionsAsync("jobs", 3, token);
 
         Assert.Equal(ErrorCode.PolicyViolation, await AlterAsync(false, Set("3")));
         Assert.Equal(
@@ -70,7 +72,7 @@ public sealed class AddedPartitionTests
             await AlterAsync(false, new ConfigChange(OrderedPartitions.Config, ConfigOperation.Delete, null)));
         Assert.Equal(ErrorCode.InvalidConfig, await AlterAsync(false, Set("4")));
         Assert.Equal(ErrorCode.None, await AlterAsync(replacesAll: true));
-        Assert.Equal("1", (await client.Admin.DescribeTopicConfigsAsync("jobs", Token))[OrderedPartitions.Config]);
+        Assert.Equal("1", (await client.Admin.DescribeTopicConfigsAsync("jobs", token))[OrderedPartitions.Config]);
 
         await worker.ReceiveAsync(Ids.Length);
         await worker.AcknowledgeAsync(0, Ids.Length - 1, AcknowledgeType.Reject);
@@ -78,12 +80,12 @@ public sealed class AddedPartitionTests
         while (await AlterAsync(false, Set("3")) is not ErrorCode.None and var error)
         {
             Assert.Equal(ErrorCode.PolicyViolation, error);
-            await Task.Delay(20, Token);
+            await Task.Delay(20, token);
         }
 
-        await client.Queues.RedriveAsync("jobs", token: Token);
+        await client.Queues.RedriveAsync("jobs", token: token);
         Assert.All(
-            await client.Queues.ListOffsetsAsync("jobs", Token), partition => Assert.True(partition.Backlog > 1));
+            await client.Queues.ListOffsetsAsync("jobs", token), partition => Assert.True(partition.Backlog > 1));
         Assert.Equal(3, await CountAsync(cluster, "jobs", hasKey: false, hasGroup: true));
 
         static ConfigChange Set(string value) => new(OrderedPartitions.Config, ConfigOperation.Set, value);
@@ -96,15 +98,16 @@ public sealed class AddedPartitionTests
     [Fact(Timeout = 120_000)]
     public async Task Beside_older_brokers_partitions_are_added_without_the_config()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         TestClusterOptions options = new() { Brokers = 1, Settings = { ["metadata.founding.level"] = "10" } };
-        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
         await TestQueue.CreateAsync(cluster, "jobs", "broker.queue=true", "share.ordering=group");
-        await client.Admin.AddPartitionsAsync("jobs", 3, Token);
+        await client.Admin.AddPartitionsAsync("jobs", 3, token);
         Assert.Equal(3, await CountAsync(cluster, "jobs", hasKey: false, hasGroup: true));
 
         var refusal = await Assert.ThrowsAsync<RequestException>(() => client.Admin.AlterTopicConfigsAsync(
-            "jobs", new Dictionary<string, string?> { [OrderedPartitions.Config] = "1" }, [], Token));
+            "jobs", new Dictionary<string, string?> { [OrderedPartitions.Config] = "1" }, [], token));
         Assert.Contains("finalize", refusal.Message, StringComparison.Ordinal);
     }
 

@@ -20,8 +20,9 @@ public sealed class LargeDeadLetterTests
     [Fact(Timeout = 120_000)]
     public async Task Compressed_jobs_of_any_size_are_dead_lettered_and_redriven_whole()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         await using TestCluster cluster = await StartAsync();
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
         TestQueue dead = await TestQueue.CreateAsync(cluster, "dead", "max.message.bytes=1000");
         TestQueue queue = await TestQueue.CreateAsync(
             cluster, "jobs", "errors.deadletterqueue.topic.name=dead", "max.message.bytes=100000");
@@ -41,7 +42,7 @@ public sealed class LargeDeadLetterTests
                 (letter.Headers["a"], letter.Headers["broker-dlq-original-broker-ttl-ms"],
                     letter.Headers["broker-dlq-reason"])));
 
-            Assert.Equal(5, (await client.Queues.RedriveAsync("jobs", token: Token)).Redriven);
+            Assert.Equal(5, (await client.Queues.RedriveAsync("jobs", token: token)).Redriven);
             var jobs = await worker.ReceiveAsync(5);
             Assert.Equal(values, jobs.Select(job => job.Value));
             Assert.All(jobs, job => Assert.Equal(["a"], job.Headers.Keys));
@@ -52,25 +53,26 @@ public sealed class LargeDeadLetterTests
     [Fact(Timeout = 120_000)]
     public async Task A_job_of_exactly_the_largest_size_is_redriven_until_the_limit_is_lowered()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         string value = Noise(30_000);
         using var batch = new RecordBatchBuilder();
         batch.Append(0, Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
 
         await using TestCluster cluster = await StartAsync();
-        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using BrokerClient client = await cluster.ConnectAsync(token);
         TestQueue dead = await TestQueue.CreateAsync(cluster, "dead", "max.message.bytes=1000");
         TestQueue queue = await TestQueue.CreateAsync(
             cluster, "jobs", "errors.deadletterqueue.topic.name=dead", $"max.message.bytes={batch.SizeInBytes}");
         using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
         await queue.ProduceAsync(CompressionType.None, value);
         await RejectAsync();
-        Assert.Equal(1, (await client.Queues.RedriveAsync("jobs", token: Token)).Redriven);
+        Assert.Equal(1, (await client.Queues.RedriveAsync("jobs", token: token)).Redriven);
         await RejectAsync();
 
         await client.Admin.AlterTopicConfigsAsync(
-            "jobs", new Dictionary<string, string?> { ["max.message.bytes"] = "1000" }, [], Token);
+            "jobs", new Dictionary<string, string?> { ["max.message.bytes"] = "1000" }, [], token);
         var refusal =
-            await Assert.ThrowsAsync<RequestException>(() => client.Queues.RedriveAsync("jobs", token: Token));
+            await Assert.ThrowsAsync<RequestException>(() => client.Queues.RedriveAsync("jobs", token: token));
         Assert.Equal(ErrorCode.MessageTooLarge, refusal.Code);
 
         async Task RejectAsync()
@@ -84,6 +86,7 @@ public sealed class LargeDeadLetterTests
     [Fact(Timeout = 120_000)]
     public async Task A_job_that_a_larger_heap_has_accepted_keeps_its_body()
     {
+        CancellationToken token = TestContext.Current.CancellationToken;
         long heap = 1L << 30;
         await using TestCluster cluster = await StartAsync(() => heap);
         TestQueue dead = await TestQueue.CreateAsync(cluster, "dead");
@@ -92,7 +95,7 @@ public sealed class LargeDeadLetterTests
         string value = Noise(1_500_000);
         await queue.ProduceAsync(CompressionType.None, value);
         heap = HeapBytes;
-        await cluster[1].RestartAsync(Token);
+        await cluster[1].RestartAsync(token);
 
         using ShareWorker worker = await queue.JoinAsync(), reader = await dead.JoinAsync();
         await worker.ReceiveAsync(1);

@@ -95,7 +95,7 @@ public sealed class MovedLockTests : IAsyncLifetime
         await stop.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        Assert.Empty(started.CountBy(job => job).Where(job => job.Value > 1));
+        Assert.DoesNotContain(started.CountBy(job => job), job => job.Value > 1);
         Assert.DoesNotContain(AckResult.LockLost, results);
 
         async Task WorkAsync(IQueueConsumer<string, int> worker)

@@ -33,9 +33,6 @@ internal sealed class DeliveryMachine
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
-    // Every offset below it is finished or a pending dead letter.
-    private long _givenUpEnd;
-
     // Unexamined offsets below the frontier: records that fetches passed over, or could not download.
     private readonly OffsetSet _passed = new();
 
@@ -44,6 +41,7 @@ internal sealed class DeliveryMachine
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.FinishedEnd);
         _ready = new ReadySet(ledger, _locks) { Added = (first, end) => Index?.OnReady(first, end) };
+        Cuts = new BacklogCuts(this, _ready, counts);
         Allowance = new LockAllowance(_locks, _ready);
         _returns = new ReturnWatch(ledger);
         _failures = new FailedRecords(ledger, counts);
@@ -67,6 +65,8 @@ internal sealed class DeliveryMachine
     public SelectorSearches Searches { get; }
 
     public LockAllowance Allowance { get; }
+
+    public BacklogCuts Cuts { get; }
 
     public LockTable Locks => _locks;
 
@@ -98,10 +98,6 @@ internal sealed class DeliveryMachine
     /// <summary>These count in the budget, but have limits of their own.</summary>
     public int IndexEntries => (Index?.Entries ?? 0) + Searches.Entries + Allowance.Extra
         + Math.Max(0, _ready.Runs.Entries + _passed.Entries - BaseEntries);
-
-    /// <summary>The number of offsets from 0 on that are not waiting jobs.</summary>
-    public long NotWaiting => Ledger.Start + Ledger.Finished + Ledger.Parked + Ledger.Held + InFlight
-        + DeadLetters.Length + (Index?.Gaps ?? 0);
 
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
     public bool IsOverBudget { get; set; }
@@ -438,67 +434,20 @@ internal sealed class DeliveryMachine
         }
     }
 
-    /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
-    public long Purge(long limit)
+    /// <summary>Finishes or gives up unlocked records, which may also be backing off or delayed.</summary>
+    /// <param name="outcome">Finished, parked or a pending dead letter.</param>
+    public void Withdraw(long first, long end, RecordState outcome)
     {
-        var waiting = new OffsetSet();
-        waiting.Add(Ledger.Start, limit);
-        foreach (OffsetRun<RecordLock> run in _locks.Runs)
-            waiting.Remove(run.First, run.End);
-        foreach (OffsetRun<RecordState> run in Ledger.Runs)
-            waiting.Remove(run.First, run.Value.Status == RecordStatus.Available ? run.First : run.End);
-
-        // Indexing the few records that remain is cheaper than unlinking all others.
-        long before = NotWaiting;
-        Index = Index is null ? null : new BacklogIndex(Ledger, _locks, _ready);
-        foreach (OffsetRun<bool> run in waiting.Within(0, limit))
-        {
-            TakeReady(run.First, run.End);
-            Store(run.First, run.End, RecordState.Finished);
-        }
-
-        ForgetDelays();
-        long purged = Math.Max(0, NotWaiting - before);
-        _counts.Add(DeliveryEvent.Purged, purged);
-        return purged;
+        _ready.BackingOff.Remove(first, end);
+        TakeReady(first, end);
+        if (outcome.IsDeadLetter)
+            Abandon(first, end, outcome.Status, outcome.Deliveries);
+        else
+            Store(first, end, outcome);
     }
 
-    /// <summary>Gives up the oldest waiting records, until at most so many wait among the indexed ones.</summary>
-    /// <returns>Whether there were too many.</returns>
-    public bool DropOldest(long maxWaiting, long limit)
-    {
-        long end = Math.Min(limit, Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
-        if (excess <= 0)
-            return false;
-
-        // Dead letters that cannot be written would otherwise be walked again at each call.
-        _givenUpEnd = Math.Max(_givenUpEnd, Ledger.Start);
-        while (Ledger.At(_givenUpEnd) is { Value: { Status: RecordStatus.Finished } or { IsDeadLetter: true } } run)
-            _givenUpEnd = run.End;
-        for (long at = _givenUpEnd, stop; excess > 0 && at < end; at = Math.Max(stop, Ledger.Start))
-        {
-            (_, stop, RecordState state) = Ledger.At(at);
-            if (_locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked))
-                stop = locked.First == at ? locked.End : Math.Min(stop, locked.First);
-            if (state.Status != RecordStatus.Available || (locked.Length > 0 && locked.First == at))
-                continue;
-            stop = Index!.FindGap(at, Math.Min(Math.Min(stop, end), at + excess));
-            if (stop == at)
-            {
-                Skip(at, ++stop);
-                continue;
-            }
-
-            Withdraw(at, stop);
-            Abandon(at, stop, RecordStatus.Dropped, state.Deliveries);
-            excess -= stop - at;
-        }
-
-        // The timers of dropped records would otherwise stay until they are due.
-        if (_ready.Timers > (2 * (maxWaiting + InFlight)) + 64)
-            ForgetDelays();
-        return true;
-    }
+    /// <summary>Makes the indexer start over, if there is an index.</summary>
+    public void ResetIndex() => Index = Index is null ? null : new BacklogIndex(Ledger, _locks, _ready);
 
     /// <summary>Takes unfinished records out of delivery for good, and ends their locks. None may be held.</summary>
     public void Park(long first, long end, RecordState parked)
@@ -506,8 +455,7 @@ internal sealed class DeliveryMachine
         foreach (OffsetRun<RecordLock> run in _locks.Runs.Within(first, end))
             _locks.Remove(run);
         DeadLetters.Remove(first, end);
-        Withdraw(first, end);
-        Store(first, end, parked);
+        Withdraw(first, end, parked);
         NoteFinished(first, end);
     }
 
@@ -673,13 +621,6 @@ internal sealed class DeliveryMachine
         RecordState state = _retries.Discards ? RecordState.Finished : new(reason, deliveries);
         Store(first, end, state);
         _failures.Add(first, end, reason, state, _uptime);
-    }
-
-    /// <summary>For unlocked records that may also be backing off or delayed. Their state must change next.</summary>
-    private void Withdraw(long first, long end)
-    {
-        _ready.BackingOff.Remove(first, end);
-        TakeReady(first, end);
     }
 
     private void TakeReady(long first, long end)

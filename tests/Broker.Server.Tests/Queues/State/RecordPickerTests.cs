@@ -231,14 +231,14 @@ public sealed class RecordPickerTests
             {
                 // Markers count as jobs until they are indexed.
                 _bench.Fetch("indexer", 0);
-                Assert.Equal(_jobs.RemoveAll(job => job.Holder is null), _bench.Machine.Purge(_bench.End));
+                Assert.Equal(_jobs.RemoveAll(job => job.Holder is null), _bench.Machine.Cuts.Purge(_bench.End));
             }
             else if (kind == 4)
             {
                 _bench.Fetch("indexer", 0);
                 List<Job> waiting = _jobs.FindAll(job => job.Holder is null);
                 int dropped = Math.Min(waiting.Count, _random.Next(30));
-                Assert.Equal(dropped > 0, _bench.Machine.DropOldest(waiting.Count - dropped, _bench.End));
+                Assert.Equal(dropped > 0, _bench.Machine.Cuts.DropOldest(waiting.Count - dropped, _bench.End));
                 _jobs.RemoveAll(waiting[..dropped].Contains);
             }
             else

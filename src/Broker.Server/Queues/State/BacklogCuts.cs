@@ -1,0 +1,68 @@
+namespace Broker.Server.Queues.State;
+
+/// <summary>Selects the waiting records that a purge or a length limit removes. Not thread-safe.</summary>
+internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, DeliveryCounts counts)
+{
+    // Every offset below it is finished or a pending dead letter.
+    private long _givenUpEnd;
+
+    /// <summary>The number of offsets from 0 on that are not waiting jobs.</summary>
+    public long NotWaiting => Ledger.Start + Ledger.Finished + Ledger.Parked + Ledger.Held + machine.InFlight
+        + machine.DeadLetters.Length + (machine.Index?.Gaps ?? 0);
+
+    private ShareLedger Ledger => machine.Ledger;
+
+    /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
+    public long Purge(long limit)
+    {
+        var waiting = new OffsetSet();
+        waiting.Add(Ledger.Start, limit);
+        foreach (OffsetRun<RecordLock> run in machine.Locks.Runs)
+            waiting.Remove(run.First, run.End);
+        foreach (OffsetRun<RecordState> run in Ledger.Runs)
+            waiting.Remove(run.First, run.Value.Status == RecordStatus.Available ? run.First : run.End);
+
+        // Indexing the few records that remain is cheaper than unlinking all others.
+        long before = NotWaiting;
+        machine.ResetIndex();
+        foreach (OffsetRun<bool> run in waiting.Within(0, limit))
+            machine.Withdraw(run.First, run.End, RecordState.Finished);
+        machine.ForgetDelays();
+        long purged = Math.Max(0, NotWaiting - before);
+        counts.Add(DeliveryEvent.Purged, purged);
+        return purged;
+    }
+
+    /// <summary>Gives up the oldest waiting records, until at most so many wait among the indexed ones.</summary>
+    /// <returns>Whether there were too many.</returns>
+    public bool DropOldest(long maxWaiting, long limit)
+    {
+        long end = Math.Min(limit, machine.Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
+        if (excess <= 0)
+            return false;
+
+        // Dead letters that cannot be written would otherwise be walked again at each call.
+        _givenUpEnd = Math.Max(_givenUpEnd, Ledger.Start);
+        while (Ledger.At(_givenUpEnd) is { Value: { Status: RecordStatus.Finished } or { IsDeadLetter: true } } run)
+            _givenUpEnd = run.End;
+        for (long at = _givenUpEnd, stop; excess > 0 && at < end; at = Math.Max(stop, Ledger.Start))
+        {
+            (_, stop, RecordState state) = Ledger.At(at);
+            if (machine.Locks.Runs.TryFind(at, out OffsetRun<RecordLock> locked))
+                stop = locked.First == at ? locked.End : Math.Min(stop, locked.First);
+            if (state.Status != RecordStatus.Available || (locked.Length > 0 && locked.First == at))
+                continue;
+            stop = machine.Index!.FindGap(at, Math.Min(Math.Min(stop, end), at + excess));
+            excess -= stop - at;
+            if (stop == at)
+                machine.Skip(at, ++stop);
+            else
+                machine.Withdraw(at, stop, new(RecordStatus.Dropped, state.Deliveries));
+        }
+
+        // The timers of dropped records would otherwise stay until they are due.
+        if (ready.Timers > (2 * (maxWaiting + machine.InFlight)) + 64)
+            machine.ForgetDelays();
+        return true;
+    }
+}
