@@ -93,6 +93,7 @@ internal static class AdminTable
         QueueExpiry expiry = new(
             services.Cluster, control.Watch, services.QueueUses, peers, services.ShareStates!, deleter, services.Audit,
             services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+        expiry.Register(parts.Health);
         work.Add(expiry.RunAsync);
         return expiry;
     }

@@ -122,8 +122,14 @@ public sealed class QueueExpiryTests : IDisposable
         Wait(3 * ExpirySeconds);
         Assert.True(_world.World.Metadata.Image.Brokers[_entry].Fenced);
         Assert.True(Exists);
+        Assert.True(Warns());
         _world.World.Network.MendAll();
         _world.Until(() => !Exists);
+        Wait(130);
+        Assert.False(Warns());
+
+        bool Warns() => _world.World.Seats.SelectMany(seat => seat.Node!.Host!.Health.Current())
+            .Any(each => each.Kind == "queue_expiry_waiting");
     }
 
     [Fact]

@@ -1,8 +1,10 @@
 using System.Text;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Records;
+using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Services;
 using Xunit;
@@ -100,6 +102,36 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public void Purged_dead_letters_are_not_delivered_to_a_later_consumer()
+    {
+        Send(0, "a", "b");
+        _world.Work(_entry, _queue, Settlement.Reject);
+        Assert.Equal(2, Run(QueueOperations.Purge, new($"{Name}.dlq")).Purged);
+        Send(0, "c");
+        _world.Work(_entry, _queue, Settlement.Reject);
+
+        Assert.Equal(["c"], _world.Work(_entry, DeadLetterTopic(), Settlement.Accept));
+    }
+
+    [Fact]
+    public void A_watcher_of_the_dead_letters_handles_none_and_a_purge_names_the_remedy()
+    {
+        Send(0, "a");
+        _world.Work(_entry, _queue, Settlement.Reject);
+        Destination letters = DeadLetterTopic();
+        IShareStates states = _world.World.Seat(_entry).Node!.Services!.ShareStates!;
+        TimeSpan timeout = Caller.Timeout;
+        _world.Run(_entry, () => states.ResetAsync(letters.Name, [(new(letters.Id, 0), 1)], timeout, default));
+        Send(0, "b");
+        _world.Work(_entry, _queue, Settlement.Reject);
+
+        Assert.Equal(["b"], _world.Work(_entry, letters, Settlement.Accept));
+        Assert.Equal(2, Run(QueueOperations.DescribeUsage, new(Name)).DeadLetters);
+        var refusal = Assert.Throws<AdminException>(() => Run(QueueOperations.Purge, new(letters.Name)));
+        Assert.Contains("only watches", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Purging_another_share_group_leaves_the_queue_alone()
     {
         Assert.Null(_world.Run(_entry, () => _world.Open(_entry).SubscribeAsync(_queue, "audit")));
@@ -149,4 +181,7 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
             yield return page.Jobs;
         }
     }
+
+    private Destination DeadLetterTopic() => _world.Run(
+        _entry, async () => await _world.Open(_entry).ResolveAsync($"{Name}.dlq", AclOperation.Read)).Value!;
 }

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Health;
 using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services.Share;
@@ -35,6 +36,18 @@ internal sealed partial class QueueExpiry(
     private (BrokerId, ProcessIncarnation)[] _brokers = [];
     private MetadataLeadership _leadership = MetadataLeadership.None;
     private long? _warnedAt;
+    private long? _postponedAt;
+
+    /// <summary>A postponed expiry is tried again within <see cref="GraceMs"/>, which renews the warning.</summary>
+    public void Register(HealthConditions health) => health.Add("queue_expiry_waiting", Severity.Warning, () =>
+    {
+        lock (_gate)
+        {
+            return _postponedAt is { } at && time.GetElapsedTime(at).TotalMilliseconds < 2 * GraceMs
+                ? "unused queues cannot expire; the broker's log names one, and the cause"
+                : null;
+        }
+    });
 
     /// <summary>Counts a repeated creation as a use. If that is too late, it creates the queue again.</summary>
     public async Task<CreateQueueResponse> RenewAsync(
@@ -156,7 +169,10 @@ internal sealed partial class QueueExpiry(
         lock (_gate)
         {
             bool isRecent = _warnedAt is { } at && time.GetElapsedTime(at) < WarningInterval;
-            if (cause.Code == ErrorCode.NonEmptyGroup || isRecent)
+            if (cause.Code == ErrorCode.NonEmptyGroup)
+                return;
+            _postponedAt = time.GetTimestamp();
+            if (isRecent)
                 return;
             _warnedAt = time.GetTimestamp();
         }
