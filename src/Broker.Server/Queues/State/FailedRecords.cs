@@ -22,7 +22,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         counts.Add(kind, end - first);
         if (stored.IsDeadLetter)
             DeadLetters.Set(first, end, stored);
-        else
+        else if (reason != RecordStatus.Dropped) // A length limit without dead letters discards on purpose.
             CountLoss(DeliveryEvent.Discarded, end - first, uptime);
     }
 

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
@@ -37,7 +38,7 @@ internal sealed class LocalReads(
         {
             foreach ((int index, long offset) in call.Partitions)
             {
-                long start = call is BrowseCall browse ? Replica(call, index)?.StartOf(browse.Group) ?? 0 : offset;
+                long start = call is BrowseCall browse ? StartOf(browse, index) : offset;
                 var from = new FetchPosition(new(Math.Max(offset, start)), AnyEpoch, AnyEpoch, call.ReadCommitted);
                 round.Add().Ask(new FetchKey("", call.Topic, index), from, maxBytes);
             }
@@ -63,6 +64,17 @@ internal sealed class LocalReads(
     }
 
     private ShareReplica? Replica(RoutedCall call, int index) => shares.Find(new PartitionId(call.Topic, index));
+
+    /// <summary>Dead letters that wait only for a redrive precede the group's start offset.</summary>
+    private long StartOf(BrowseCall call, int index)
+    {
+        SharePartition? share = null;
+        Replica(call, index)?.Find(call.Group, create: false, out share);
+        if (share is null)
+            return 0;
+        using (share.Enter(out DeliveryMachine? machine))
+            return (machine is { KeepsLetters: true } ? machine.Ledger.Start : share.Start) ?? 0;
+    }
 
     private LogReadResult ResultOf(LogReadCall call, FetchPart part)
     {
@@ -99,7 +111,8 @@ internal sealed class LocalReads(
             for (long at = Math.Max(first, machine.Ledger.Start); at < end;)
             {
                 OffsetRun<RecordState> run = machine.Ledger.At(at);
-                if (showsAll ? run.Value.Status != RecordStatus.Finished : run.Value.Status == RecordStatus.Available)
+                bool isWaiting = run.Value.Status == RecordStatus.Available || run.Value == LetterLedger.GivenUp;
+                if (showsAll ? run.Value.Status != RecordStatus.Finished : isWaiting)
                     ranges.Add(new(at, Math.Min(run.End, end) - 1, (short)run.Value.Deliveries));
                 at = run.End;
             }

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Protocol.Records;
 using Broker.Server.Node;
 using Broker.Server.Queues;
@@ -72,6 +73,28 @@ public sealed class BacklogPolicyTests
         Assert.Equal(["failed overflow", "delayed overflow", "a overflow"], Letters(world));
         world.Settle(worker, Settlement.Accept, held[0]);
         Assert.Equal("b c", world.Drain());
+    }
+
+    [Fact]
+    public void Without_dead_letters_overflow_is_discarded_quietly_also_after_a_repeated_creation()
+    {
+        using var world = new QueueWorld(1, "broker.backlog.max.records=1", "broker.backlog.overflow=drop-oldest");
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "");
+        world.Brokers.Finish(world.Brokers.Start(world.Entry, QueueOperations.Create, new CreateQueueRequest("jobs")));
+        world.Send("a", "b");
+        world.Wait(2);
+
+        Assert.Equal("b", world.Drain());
+        Assert.Empty(Letters(world));
+        Assert.False(world.Warns("queue_discards"));
+    }
+
+    [Fact]
+    public void A_queue_cannot_be_its_own_dead_letter_topic()
+    {
+        using var world = new QueueWorld();
+        Configure(
+            world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "jobs", ErrorCode.InvalidConfig);
     }
 
     [Theory]
@@ -190,12 +213,13 @@ public sealed class BacklogPolicyTests
         return result;
     }
 
-    private static void Configure(QueueWorld world, sbyte type, string name, string config, string value)
+    private static void Configure(
+        QueueWorld world, sbyte type, string name, string config, string value, ErrorCode expected = ErrorCode.None)
     {
         ConfigResource change = new(type, name, false, [new(config, ConfigOperation.Set, value)]);
         var results = world.Brokers.Run(
             world.Entry, () => ServicesOf(world).ConfigAlteration.AlterAsync(Caller, [change], validateOnly: false));
-        Assert.Equal(ErrorCode.None, results[0].Item1);
+        Assert.Equal(expected, results[0].Item1);
         world.Wait(1);
     }
 

@@ -114,6 +114,16 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public void A_peek_shows_the_dead_letters_that_wait_only_for_a_redrive()
+    {
+        Send(0, "a", "b");
+        _world.Work(_entry, _queue, Settlement.Reject);
+        _world.Work(_entry, DeadLetterTopic(), Settlement.Reject);
+
+        Assert.Equal(["a", "b"], Run(QueueOperations.Peek, new($"{Name}.dlq")).Jobs.Select(TextOf));
+    }
+
+    [Fact]
     public void A_watcher_of_the_dead_letters_handles_none_and_a_purge_names_the_remedy()
     {
         Send(0, "a");

@@ -89,7 +89,9 @@ internal sealed class QueueCreator(
         bool hasLength = long.TryParse(length, CultureInfo.InvariantCulture, out long jobs) && jobs >= 0;
         var spec = new TopicWish(name, default, request.Partitions ?? (hasLength ? 1 : -1), replicas, [], [.. ofTopic]);
         AdminException.ThrowIfFailed(topics.CheckCreation(call, spec, isNamedTwice: false));
-        bool needsDeadLetters = deadLetters is not null || !request.IsTemporary;
+
+        // An operator may have switched the dead letters off.
+        bool needsDeadLetters = deadLetters is not null;
         if (IsComplete(name, needsDeadLetters))
             await changes.RefreshAsync(call);
         if (IsComplete(name, needsDeadLetters))
