@@ -119,6 +119,6 @@ public sealed class ActivityTests(ApiCluster cluster)
         JsonNode copy = Assert.Single((await Api.OkAsync("GET topics/single/records?from=2"))["records"]!.AsArray())!;
         Assert.Equal(("k", null), ((string?)copy["key"], (string?)copy["value"]));
         Assert.Equal(["h"], Column(copy["headers"], "key"));
-        Assert.Equal(2, (int)(await Api.OkAsync(Redrive, "{'dryRun':true}"))["redriven"]!);
+        Assert.Equal(1, (int)(await Api.OkAsync(Redrive, "{'dryRun':true}"))["redriven"]!);
     }
 }

@@ -13,7 +13,7 @@ public sealed class LogGrowthTests
     [Fact]
     public void Indexes_beyond_the_budget_are_unloaded_and_a_read_loads_them_again()
     {
-        const int Entries = 40, Budget = 2000;
+        const int Entries = 40, Budget = 500;
         using var bench = new LogBench(_disk, "/data", new LogOptions { SegmentBytes = 1000 }, tailBytes: 0);
         for (int i = 0; i < Entries; i++)
             bench.Append(EntryKind.Data, 1, 600);

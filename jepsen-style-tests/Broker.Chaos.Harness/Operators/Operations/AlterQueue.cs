@@ -10,7 +10,7 @@ internal sealed class AlterQueue() : OperatorAction("alter-queue", weight: 3)
 
     public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
     {
-        // By a documented rule, such a queue would discard its failed jobs.
+        // The broker refuses this for a queue, and any other group would discard its failed records.
         if (step.NameOf("dlq") == step.Name)
             return null;
 

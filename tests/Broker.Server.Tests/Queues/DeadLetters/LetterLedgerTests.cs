@@ -2,7 +2,7 @@ using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 using Xunit;
 
-namespace Broker.Server.Tests.Queues;
+namespace Broker.Server.Tests.Queues.DeadLetters;
 
 /// <summary>One character per offset: h handled, r redriven, a redriven ahead, g given up, and a dot waiting.</summary>
 [Trait("Tier", "Default")]
