@@ -31,6 +31,7 @@ internal sealed class Consumer : IDisposable
     private const int MaxSettling = 10_000;
     private const int MaxPageRecords = 1000;
     private const int MaxPageBytes = 512 << 10;
+    private const int MinWindowPerPartition = 1000;
 
     private static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -54,6 +55,7 @@ internal sealed class Consumer : IDisposable
     private CancellationTokenSource? _polling;
     private long? _drainingSince;
     private long _sent;
+    private long _largestCredit;
 
     /// <summary>The deliveries that are sent or enlisted.</summary>
     private int _outstanding;
@@ -122,6 +124,7 @@ internal sealed class Consumer : IDisposable
     public void SetCredit(long credit, bool drains)
     {
         (Credit, _drainingSince) = (credit, drains ? _drainingSince ?? _client.Time.GetTimestamp() : null);
+        _largestCredit = Math.Max(_largestCredit, credit);
         if (drains || credit == 0)
             InterruptFetch();
         _changed.Set();
@@ -138,7 +141,7 @@ internal sealed class Consumer : IDisposable
         {
             _tableMemory.Set(Delivery.Cost * (_outstanding + (long)_source.Postponed));
             long affordable = Math.Max(_tableMemory.FairGrowth / Delivery.Cost, _outstanding == 0 ? 1 : 0);
-            long allowed = _rounds.Backlog < MaxSettling ? Math.Min(Credit, affordable) : 0;
+            long allowed = _rounds.Backlog < MaxSettling ? WithinWindow(Math.Min(Credit, affordable)) : 0;
             bool isDraining = _drainingSince is not null;
             if (isDraining && (allowed <= 0 || IsDrainOverdue()))
                 CompleteDrain();
@@ -183,6 +186,7 @@ internal sealed class Consumer : IDisposable
 
         (delivery.Stage, delivery.Outcome, _enlisted) = (DeliveryStage.Enlisted, outcome, _enlisted + 1);
         transaction.Enlist(this, delivery);
+        _changed.Set();
     }
 
     /// <summary>For a transaction that consists of this one acknowledgement.</summary>
@@ -253,6 +257,19 @@ internal sealed class Consumer : IDisposable
             if (error?.Code == SoleConsumers.Refused && !IsStopped)
                 Evict(error);
         }
+    }
+
+    /// <summary>
+    /// Some clients renew their credit on receipt, without settling. If only memory limits the locks, one of them
+    /// would take the whole queue. So a consumer holds no more than the largest credit that it has granted.
+    /// </summary>
+    private long WithinWindow(long wanted)
+    {
+        long window = Math.Max(_largestCredit, (long)MinWindowPerPartition * Spec.Destination.Partitions);
+        long room = window - (_outstanding - _enlisted);
+        bool isLimited = room < wanted && Spec is { TakesLocks: true, IsSequential: true }
+            && _client.Consumers.LocksByMemory(Spec.Group!);
+        return isLimited ? room : wanted;
     }
 
     private bool IsDrainOverdue() => _client.Time.GetElapsedTime(_drainingSince!.Value) >= MaxDrain

@@ -37,6 +37,9 @@ internal sealed class ConsumerRegistry(
 
     public StalledConsumers Stalls => stalls;
 
+    /// <summary>Whether only memory limits the locks of a group.</summary>
+    public Func<string, bool> LocksByMemory { get; init; } = static _ => false;
+
     /// <summary>Whether a consumer of the group is attached to this broker, even one that is not listed.</summary>
     public bool HasLocal(string group)
     {

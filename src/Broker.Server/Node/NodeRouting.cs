@@ -76,7 +76,10 @@ internal static class NodeRouting
             group => services.Options.Groups.Share.For(group, services.Cluster.Image).ConsumerTimeout,
             services.QueueService.Renewals);
         stalls.Register(services.Health);
-        var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids);
+        var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids)
+        {
+            LocksByMemory = group => services.Options.Groups.Share.For(group, services.Cluster.Image).LocksByMemory,
+        };
         peers.Serve(consumers);
         return consumers;
     }

@@ -65,11 +65,11 @@ const scenarios = {
     // Three consumers with credit for 1,000 never settle, and the partition has 2,000 locks.
     async prefetch(urls, name) {
         const [idle, busy] = await Promise.all(urls.slice(0, 2).map(connect));
-        await (await openSender(busy, name))(numbers(0, 4000));
+        await (await openSender(busy, name))(numbers(0, 5000));
         const hoarders = [];
         for (let i = 0; i < 3; i++) {
             hoarders.push(await openReceiver(idle, { source: name, credit_window: 1000, autoaccept: false }));
-            await until(() => hoarders[i].messages.length > 0);
+            await until(() => hoarders[i].messages.length >= 1000);
         }
         const worker = await openReceiver(busy, { source: name, credit_window: 1000 });
         await until(() => worker.messages.length >= 2000);
@@ -77,7 +77,7 @@ const scenarios = {
         // Their locks end with their connection.
         idle.on("disconnected", () => {});
         idle.socket.destroy();
-        await until(() => distinct(worker) === 4000);
+        await until(() => distinct(worker) === 5000);
         await close(busy);
     },
 
