@@ -68,11 +68,15 @@ const scenarios = {
         await (await openSender(busy, name))(numbers(0, 5000));
         const hoarders = [];
         for (let i = 0; i < 3; i++) {
-            hoarders.push(await openReceiver(idle, { source: name, credit_window: 1000, autoaccept: false }));
+            // rhea takes at most 2,048 unsettled messages per session.
+            const session = idle.create_session();
+            session.begin();
+            hoarders.push(await openReceiver(session, { source: name, credit_window: 1000, autoaccept: false }));
             await until(() => hoarders[i].messages.length >= 1000);
         }
         const worker = await openReceiver(busy, { source: name, credit_window: 1000 });
         await until(() => worker.messages.length >= 2000);
+        assert.deepEqual(hoarders.map(distinct), [1000, 1000, 1000]);
 
         // Their locks end with their connection.
         idle.on("disconnected", () => {});
