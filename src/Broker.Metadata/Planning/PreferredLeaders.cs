@@ -17,6 +17,9 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
     private SortedDictionary<BrokerId, (ProcessIncarnation Process, TimeSpan Since)> _up = [];
     private SortedDictionary<PartitionId, (Term Term, TimeSpan Since, int Attempts)> _led = [];
 
+    /// <summary>Whether any partition is <see cref="Misplaced"/>.</summary>
+    public bool HasAny => _led.Count > 0;
+
     /// <summary>The partitions that are led here but belong elsewhere, as of the last decision.</summary>
     public IEnumerable<PartitionId> Misplaced => _led.Keys;
 
