@@ -108,8 +108,10 @@ public sealed class PreferredLeadersTests
     {
         Decide(Led(1));
         Assert.Empty(_broker3.Misplaced);
+        Assert.False(_broker3.HasAny);
         Decide(Led(0));
         Assert.NotEmpty(_broker3.Misplaced);
+        Assert.True(_broker3.HasAny);
     }
 
     private static LeadershipReport Led(int partition, int term = 5) => Cluster.Report(1, partition, term, 3, 1, 2, 3);
