@@ -34,6 +34,7 @@ x-settings: &settings
   BROKER__SASL_BOOTSTRAP_USER: admin
   BROKER__SASL_BOOTSTRAP_PASSWORD_FILE: /run/secrets/admin.password
   BROKER__AUTHORIZER_CLASS_NAME: StandardAuthorizer
+  BROKER__PRINCIPAL_PREFIX_ENABLE: "true"
   BROKER__SUPER_USERS: User:admin
 
 services:

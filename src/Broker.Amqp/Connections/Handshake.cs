@@ -62,7 +62,10 @@ internal sealed class Handshake(IClientTransport transport, FrameStream stream, 
 
     private async Task LogInAsync(ListenerSecurity listener)
     {
-        var sasl = new SaslSession(listener, transport.RemoteAddress, login => Login = login);
+        var sasl = new SaslSession(listener, transport.RemoteAddress, login => Login = login)
+        {
+            Certificate = (transport as TlsTransport)?.Certificate,
+        };
         SaslInit init = await OfferAsync(sasl.Mechanisms);
         ErrorCode code = sasl.Begin(init.Mechanism.Value, usesRawMessages: false);
         ArraySegment<byte> message = init.InitialResponse;

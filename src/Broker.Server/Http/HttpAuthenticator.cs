@@ -47,7 +47,11 @@ internal sealed class HttpAuthenticator(HttpSecurity access, string listener)
             if (scheme is null || parts is not [_, string credential])
                 throw new AuthenticationException("this broker does not accept that kind of Authorization header");
             if (scheme == Bearer)
-                return Audited(http, (await authenticator.CheckTokenAsync(credential)).Principal, scheme);
+            {
+                Login login = await authenticator.CheckTokenAsync(credential, http.Connection.ClientCertificate);
+                return Audited(http, login.Principal, scheme);
+            }
+
             (user, string password) = DecodeBasic(credential);
             return Audited(http, (await authenticator.CheckPasswordAsync(user, password)).Principal, scheme);
         }

@@ -37,6 +37,7 @@ internal sealed partial class NodeSecurity
         Authenticator = new Authenticator(() => cluster().Image, BootstrapUser.Read(security), tokens)
         {
             OtherUsers = security.JaasUsers,
+            ReservesPrefixes = security.PrefixesPrincipals,
             CatchUpAsync = async () => await cluster().BarrierAsync(CatchUpTimeout, CancellationToken.None),
         };
         Sessions = new UserSessions(() => cluster().Image);

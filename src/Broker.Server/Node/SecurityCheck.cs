@@ -14,6 +14,16 @@ public static class SecurityCheck
         return [.. NodeSecurity.OpenPorts(options)];
     }
 
+    /// <summary>Describes, for an operator, whether mechanisms share user names. Null without authentication.</summary>
+    public static string? DescribePrincipals(BrokerOptions options) => options.Security switch
+    {
+        { PrefixesPrincipals: true } => "User:NAME for passwords, User:oauth:NAME for tokens and User:cert:NAME for "
+            + "certificates (principal.prefix.enable)",
+        { Listeners.Count: 0, Tokens: null, Http: null } => null,
+        _ => "a password, a token and a certificate with the same name are the same user, also in super.users; "
+            + "principal.prefix.enable=true separates them (see docs/security.md)",
+    };
+
     /// <summary>Describes, for an operator, how other brokers authenticate.</summary>
     public static string DescribePeerAuthentication(BrokerOptions options) => options.Security switch
     {

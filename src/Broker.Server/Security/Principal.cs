@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Broker.Server.Security.Tls;
 
 namespace Broker.Server.Security;
 
@@ -18,7 +17,7 @@ public sealed record Principal(string Name)
     public ImmutableArray<string> Roles { get; init; } = [];
 
     /// <summary>The name in earlier releases. It differs only for some certificate subjects.</summary>
-    internal string FormerName { get; } = SubjectName.Former(Name);
+    internal string FormerName { get; } = PrincipalPrefix.Former(Name);
 
     public bool Equals(Principal? other) => Name == other?.Name;
 

@@ -60,6 +60,8 @@ internal sealed class CheckConfigCommand : Command
         Console.WriteLine($"HTTP: {options.HttpBind?.ToString() ?? "off"}");
         Console.WriteLine($"metadata voters: {string.Join(',', options.MetadataVoters)}");
         Console.WriteLine($"ACLs: {(options.Authorization.IsEnabled ? "on" : "off")}");
+        if (SecurityCheck.DescribePrincipals(options) is { } principals)
+            Console.WriteLine($"principals: {principals}");
         await CheckRemoteStorageAsync(options, parsed.GetValue(_remoteStorage), stop);
         Console.WriteLine("The configuration is valid.");
     }

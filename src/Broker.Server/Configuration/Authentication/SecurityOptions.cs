@@ -18,6 +18,8 @@ internal sealed class SecurityOptions
 
     public TokenOptions? Tokens { get; init; }
 
+    public bool PrefixesPrincipals { get; init; }
+
     public string? BootstrapUser { get; init; }
 
     public string? BootstrapPassword { get; init; }
@@ -75,6 +77,8 @@ internal sealed record TokenOptions(
     public string ScopeClaim { get; init; } = "scope";
 
     public (string Scope, string Role)[] ScopeRoles { get; init; } = [];
+
+    public bool PrefixesUser { get; init; }
 }
 
 internal enum ClientAuth
@@ -104,4 +108,6 @@ internal sealed class EndpointTlsOptions
     public SslProtocols Protocols { get; init; }
 
     public required PrincipalRules Rules { get; init; }
+
+    public bool PrefixesUser { get; init; }
 }

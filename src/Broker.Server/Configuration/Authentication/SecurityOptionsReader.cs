@@ -44,6 +44,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
             Http = values.Get(Https) ? ReadTls(Http, OwnClientAuth(Http)) : null,
             ProbeBind = values.Address(ProbeBind),
             Tokens = usesTokens ? ReadTokens() : null,
+            PrefixesPrincipals = values.Get(PrincipalPrefixes),
             JaasUsers = values.JaasUsers,
             BootstrapUser = Text(BootstrapUser),
             BootstrapPassword = Text(BootstrapPassword),
@@ -115,6 +116,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         Protocols = Get(TlsVersions, name).Aggregate(
             SslProtocols.None, (all, each) => all | (each == "TLSv1.2" ? SslProtocols.Tls12 : SslProtocols.Tls13)),
         Rules = Get(MappingRules, name),
+        PrefixesUser = values.Get(PrincipalPrefixes),
     };
 
     private TokenOptions ReadTokens()
@@ -131,6 +133,7 @@ internal sealed class SecurityOptionsReader(SettingValues values, List<string> e
         {
             ScopeClaim = Require(ScopeClaim, "OAUTHBEARER"),
             ScopeRoles = values.Get(ScopeRoles) ?? [],
+            PrefixesUser = values.Get(PrincipalPrefixes),
         };
     }
 

@@ -136,6 +136,10 @@ internal static class SecuritySettings
         "sasl.oauthbearer.scope.roles", "", "a list of SCOPE=ROLE, or empty", "The roles that scopes grant.",
         ParseScopeRoles);
 
+    public static readonly Setting<bool> PrincipalPrefixes = SettingKind.Flag(
+        "principal.prefix.enable", false,
+        "Names the users of tokens `oauth:NAME` and those of certificates `cert:NAME`, apart from password users.");
+
     /// <summary>The settings that <c>listener.name.NAME.KEY</c> overrides.</summary>
     private static readonly SettingDefinition[] PerListener =
     [
@@ -150,6 +154,7 @@ internal static class SecuritySettings
         PeerSecret, PeerSecretFile, PeerSecretMigration, HostNameCheck, Https, ProbeBind,
         BootstrapUser, BootstrapPassword, BootstrapPasswordFile,
         Issuer, Audience, KeysUrl, KeysRefresh, ClockSkew, SubjectClaim, RolesClaim, ScopeClaim, ScopeRoles,
+        PrincipalPrefixes,
     ];
 
     /// <summary>The listener and the setting, if the key has the form <c>listener.name.NAME.KEY</c>.</summary>

@@ -29,7 +29,10 @@ internal sealed class ClientHandshake(
         {
             Adopt(login.Principal);
             listener.Sessions.Track(login, CloseDeleted, closed);
-        });
+        })
+        {
+            Certificate = (transport as TlsTransport)?.Certificate,
+        };
         (session.Sasl, reader.Gate) = (sasl, sasl.Check);
         while (!sasl.HasAuthenticated && await reader.ReadAsync() is { } frame)
         {

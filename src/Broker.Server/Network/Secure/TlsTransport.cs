@@ -16,6 +16,9 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
 
     public string RemoteAddress => inner.RemoteAddress;
 
+    /// <summary>The client's certificate, if it presented one in the handshake.</summary>
+    public X509Certificate? Certificate { get; private set; }
+
     /// <summary>Returns the user of the client's certificate, or the anonymous user.</summary>
     /// <exception cref="ClientLostException">The handshake failed.</exception>
     public async Task<Principal> HandshakeAsync()
@@ -37,9 +40,9 @@ internal sealed class TlsTransport(IClientTransport inner, ListenerSecurity list
             throw new ClientLostException("the TLS handshake failed", e);
         }
 
-        X509Certificate? certificate = ((SslStream)_stream.Tls).RemoteCertificate;
-        Principal principal = endpoint.PrincipalOf(certificate);
-        if (certificate is not null)
+        Certificate = ((SslStream)_stream.Tls).RemoteCertificate;
+        Principal principal = endpoint.PrincipalOf(Certificate);
+        if (Certificate is not null)
             listener.Audit.Authenticated(principal, RemoteAddress, listener.Name, "SSL");
         return principal;
     }

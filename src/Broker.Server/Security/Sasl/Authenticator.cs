@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Broker.Metadata;
 using Broker.Protocol.Security;
@@ -13,6 +14,9 @@ namespace Broker.Server.Security.Sasl;
 internal sealed record Login(Principal Principal, DateTimeOffset? Expiry = null)
 {
     public LoginSource Source { get; init; }
+
+    /// <summary>A token's user name, without a <see cref="PrincipalPrefix"/>.</summary>
+    public string? Subject { get; init; }
 }
 
 internal enum LoginSource
@@ -38,6 +42,9 @@ internal sealed class Authenticator(
 
     /// <summary>Passwords from JAAS settings. Like the bootstrap user's, each applies until one is stored.</summary>
     public IReadOnlyDictionary<string, string>? OtherUsers { get; init; }
+
+    /// <summary>Whether the users of other mechanisms have a <see cref="PrincipalPrefix"/>.</summary>
+    public bool ReservesPrefixes { get; init; }
 
     /// <summary>Waits briefly for committed metadata, so that a password works everywhere once it is set.</summary>
     public Func<Task> CatchUpAsync { get; init; } = () => Task.CompletedTask;
@@ -87,13 +94,24 @@ internal sealed class Authenticator(
     }
 
     /// <summary>The login of a user whose password was verified.</summary>
-    public Login LoginOf(string user) => new(new Principal(user))
+    public Login LoginOf(string user)
     {
-        Source = ConfiguredPassword(user) is null ? LoginSource.StoredUser : LoginSource.BootstrapUser,
-    };
+        if (ReservesPrefixes && PrincipalPrefix.IsReserved(user))
+        {
+            throw new AuthenticationException(
+                "principal.prefix.enable reserves this user name for another mechanism; create a user with another");
+        }
 
-    public Task<Login> CheckTokenAsync(string token) =>
-        tokens?.ValidateAsync(token) ?? throw new AuthenticationException("this broker does not accept tokens");
+        return new Login(new Principal(user))
+        {
+            Source = ConfiguredPassword(user) is null ? LoginSource.StoredUser : LoginSource.BootstrapUser,
+        };
+    }
+
+    /// <param name="certificate">The client's TLS certificate, to which the token may be bound (RFC 8705).</param>
+    public Task<Login> CheckTokenAsync(string token, X509Certificate? certificate = null) =>
+        tokens?.ValidateAsync(token, certificate)
+        ?? throw new AuthenticationException("this broker does not accept tokens");
 
     public static void Verify(ScramCredential credential, byte[] clientKey)
     {

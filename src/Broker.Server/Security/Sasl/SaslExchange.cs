@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Unicode;
 using Broker.Metadata;
@@ -8,7 +9,8 @@ using Broker.Protocol.Security;
 namespace Broker.Server.Security.Sasl;
 
 /// <summary>The server's side of one PLAIN (RFC 4616), SCRAM (RFC 5802) or OAUTHBEARER (RFC 7628) exchange.</summary>
-internal sealed class SaslExchange(string mechanism, Authenticator authenticator, string serverNonce)
+internal sealed class SaslExchange(
+    string mechanism, Authenticator authenticator, string serverNonce, X509Certificate? certificate = null)
 {
     private ScramRound? _first;
 
@@ -52,9 +54,9 @@ internal sealed class SaslExchange(string mechanism, Authenticator authenticator
         }
 
         IsCheckingToken = true;
-        Login login = await authenticator.CheckTokenAsync(auth[Prefix.Length..].Trim());
+        Login login = await authenticator.CheckTokenAsync(auth[Prefix.Length..].Trim(), certificate);
         IsCheckingToken = false;
-        Claim(login.Principal.Name, actAs);
+        Claim(login.Principal.Name, actAs == login.Subject ? "" : actAs);
         return login;
     }
 

@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -22,6 +23,9 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
     private string? _rejection;
 
     public IReadOnlyList<string> Mechanisms => listener.Protocol.Mechanisms;
+
+    /// <summary>The client's TLS certificate, if it presented one.</summary>
+    public X509Certificate? Certificate { get; init; }
 
     public bool HasAuthenticated => _principal is not null;
 
@@ -51,6 +55,12 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
             : null;
     }
 
+    /// <summary>Shortens a long poll, so that it returns no record that is written after the session expires.</summary>
+    public TimeSpan LimitWait(TimeSpan wait) =>
+        Lifetime > TimeSpan.Zero && Lifetime - listener.Time.GetElapsedTime(_authenticatedAt) is var left && left < wait
+            ? TimeSpan.FromTicks(Math.Max(0, left.Ticks))
+            : wait;
+
     public ErrorCode Begin(string mechanism, bool usesRawMessages)
     {
         if (_exchange is not null || (usesRawMessages && HasAuthenticated))
@@ -59,7 +69,7 @@ internal sealed class SaslSession(ListenerSecurity listener, string address, Act
             return ErrorCode.IllegalSaslState;
         }
 
-        _exchange = new SaslExchange(mechanism, listener.Authenticator, ScramMechanism.NewNonce());
+        _exchange = new SaslExchange(mechanism, listener.Authenticator, ScramMechanism.NewNonce(), Certificate);
         if (!Mechanisms.Contains(mechanism))
         {
             Fail("the mechanism is not in sasl.enabled.mechanisms");

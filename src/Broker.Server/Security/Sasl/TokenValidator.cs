@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -17,7 +18,7 @@ internal sealed class TokenValidator(TokenOptions options, SigningKeys signingKe
     private readonly JsonWebTokenHandler _handler = new();
 
     /// <exception cref="AuthenticationException">The token is rejected.</exception>
-    public async Task<Login> ValidateAsync(string text)
+    public async Task<Login> ValidateAsync(string text, X509Certificate? certificate)
     {
         (JsonWebToken token, string keyId) = Parse(text);
         IList<SecurityKey> keys = await signingKeys.GetAsync(keyId);
@@ -36,12 +37,19 @@ internal sealed class TokenValidator(TokenOptions options, SigningKeys signingKe
         if (!result.IsValid)
             throw new AuthenticationException(Explain(result.Exception));
 
+        using JsonDocument header = JsonDocument.Parse(Base64Url.DecodeFromChars(token.EncodedHeader));
         using JsonDocument claims = JsonDocument.Parse(Base64Url.DecodeFromChars(token.EncodedPayload));
+        if (TokenUse.Check(header.RootElement, claims.RootElement, certificate) is { } refusal)
+            throw new AuthenticationException(refusal);
         if (Strings(claims.RootElement, options.SubjectClaim) is not [{ Length: > 0 } user])
             throw new AuthenticationException($"the token has no '{options.SubjectClaim}' claim");
 
         var expiry = new DateTimeOffset(DateTimeUtil.Add(token.ValidTo, options.ClockSkew).Ticks, TimeSpan.Zero);
-        return new Login(new Principal(user) { Roles = [.. RolesOf(claims.RootElement).Distinct()] }, expiry);
+        Principal principal = new(options.PrefixesUser ? PrincipalPrefix.Token + user : user)
+        {
+            Roles = [.. RolesOf(claims.RootElement).Distinct()],
+        };
+        return new Login(principal, expiry) { Subject = user };
     }
 
     private IEnumerable<string> RolesOf(JsonElement claims)
@@ -84,9 +92,17 @@ internal sealed class TokenValidator(TokenOptions options, SigningKeys signingKe
             return [];
         if (!claims.TryGetProperty(name, out JsonElement value))
         {
-            return name.Split('.', 2) is [var head, var rest] && claims.TryGetProperty(head, out value)
-                ? Strings(value, rest)
-                : [];
+            // A step of the path may contain dots itself, as a client id or a URL does. The shortest one wins.
+            for (int dot = 0; dot < name.Length; dot++)
+            {
+                if (name[dot] == '.' && claims.TryGetProperty(name.AsSpan(0, dot), out value)
+                    && Strings(value, name[(dot + 1)..]) is [_, ..] found)
+                {
+                    return found;
+                }
+            }
+
+            return [];
         }
 
         JsonElement[] items = value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];

@@ -30,7 +30,8 @@ internal sealed class TlsEndpoint(string name, EndpointTlsOptions options, Certi
 
     /// <summary>The user of a certificate that passed the handshake.</summary>
     public Principal PrincipalOf(X509Certificate? certificate) => certificate is X509Certificate2 presented
-        ? new Principal(UserOf(SubjectName.Of(presented.SubjectName))!)
+        ? new Principal(
+            (options.PrefixesUser ? PrincipalPrefix.Certificate : "") + UserOf(SubjectName.Of(presented.SubjectName)))
         : Principal.Anonymous;
 
     /// <exception cref="IOException">The connection ended before the handshake began.</exception>
