@@ -47,7 +47,8 @@ public sealed record DeadLetterOrigin(
 
         DateTimeOffset? Time(string name) => Number(name, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } ms
             ? DateTimeOffset.FromUnixTimeMilliseconds(ms)
-            : DateTimeOffset.TryParseExact(Text(name), "O", CultureInfo.InvariantCulture, default, out var time) ? time
+            : DateTimeOffset.TryParseExact(
+                Text(name), "O", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time
             : null;
 
         string? Text(string name) =>

@@ -24,6 +24,7 @@ public static class RestoreOperations
 }
 
 [JsonSourceGenerationOptions(
+    Converters = [typeof(UtcTimeConverter)],
     GenerationMode = JsonSourceGenerationMode.Metadata,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
