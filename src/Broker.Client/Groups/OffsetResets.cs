@@ -56,7 +56,7 @@ internal sealed class OffsetResets(AdminClient admin, CoordinatorCalls coordinat
             return;
         }
 
-        OffsetCommitRequest request = new() { GroupId = group };
+        OffsetCommitRequest request = new() { GroupId = group, IsReset = true };
         foreach (IGrouping<string, OffsetReset> topic in resets.GroupBy(reset => reset.Partition.Topic))
         {
             OffsetCommitRequest.OffsetCommitRequestTopic named = request.Topics.Add();

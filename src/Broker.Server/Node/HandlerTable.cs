@@ -109,7 +109,7 @@ internal static class HandlerTable
         new FindCoordinatorHandler(services.CoordinatorService),
         new JoinGroupHandler(services.MembershipService),
         new HeartbeatHandler(services.MembershipService),
-        new LeaveGroupHandler(services.MembershipService),
+        new LeaveGroupHandler(services.MembershipService, services.Audit),
         new SyncGroupHandler(services.MembershipService),
         new DescribeGroupsHandler(services.GroupService, services.Authorizer),
         new ListGroupsHandler(services.GroupService),

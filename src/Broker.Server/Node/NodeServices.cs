@@ -138,7 +138,7 @@ internal sealed class NodeServices
         field ??= new(new GroupFinder(Groups, Authorizer), Finder, Options.Offsets, Authorizer, Audit, Time);
 
     public TransactionService TransactionService =>
-        field ??= new(Cluster, Controller, Transactions, CoordinatorTopics, LiveOptions, Authorizer);
+        field ??= new(Cluster, Controller, Transactions, CoordinatorTopics, LiveOptions, Authorizer, Audit);
 
     public AclService AclService => field ??= new(Cluster, Controller, Authorizer, Audit);
 

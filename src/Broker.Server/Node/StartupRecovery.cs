@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Recovery;
+using Broker.Server.Security;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -90,6 +91,9 @@ internal sealed partial class StartupRecovery
         ApplyToReplicas(plan, stop);
         store.Replace(_directory.MetadataPath, _self, _directory.First, plan.Metadata);
         _files.Write(RecoveryFiles.LostVoters, RecoveryCodec.Encode(plan.LostVoters));
+        new AuditLog(_environment.Loggers.CreateLogger(AuditLog.Category)).Changed(
+            CallContext.OfBroker(_self, stop), "RecoverCluster", Resource.Cluster.ToString(),
+            $"cluster={request.Cluster} survivors={string.Join(',', request.Survivors)}");
         _files.SetRequired(false);
         _files.Delete(RecoveryFiles.Pending);
         LogRecovered(_logger, request.Cluster, request.Survivors, plan.Partitions.Count);

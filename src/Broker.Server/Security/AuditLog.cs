@@ -59,6 +59,11 @@ internal sealed partial class AuditLog(ILogger logger)
             Changed(call, action, resource.ToString(), $"(timed out, outcome unknown) {detail}");
     }
 
+    /// <summary>Logs a change by a command that works on files or the bucket, and so has no login.</summary>
+    /// <param name="user">The operating system's user, as the command reported it.</param>
+    public void ChangedOffline(string user, string host, string action, string detail) =>
+        LogChanged(logger, new($"Local:{user}"), new(host), new(action), new($"{Resource.Cluster}"), new(detail));
+
     /// <summary>Like <see cref="Quote"/>, without the enclosing quotes.</summary>
     public static string Escape(string text) => Quote(text)[1..^1];
 

@@ -19,6 +19,8 @@ internal sealed class OffsetService(
     AuditLog audit,
     TimeProvider time)
 {
+    private readonly OffsetAudit _offsetAudit = new(audit);
+
     /// <summary>Commits the valid offsets with one append, and returns one result per offset, in order.</summary>
     /// <param name="transaction">If set, the offsets are pending until the transaction ends.</param>
     public async Task<ErrorCode[]> CommitAsync(
@@ -26,7 +28,8 @@ internal sealed class OffsetService(
         string group,
         MemberClaim member,
         IReadOnlyList<OffsetToCommit> offsets,
-        TransactionClaim? transaction = null)
+        TransactionClaim? transaction = null,
+        bool isReset = false)
     {
         if (transaction?.Id is { } id && authorizer.Denies(call, AclOperation.Write, Resource.TransactionalId(id)))
             return [.. offsets.Select(_ => ErrorCode.TransactionalIdAuthorizationFailed)];
@@ -57,6 +60,8 @@ internal sealed class OffsetService(
             error = await (transaction is { } claim
                 ? coordinator.CommitAsync(group, member, claim, records, call.Client)
                 : coordinator.CommitAsync(group, member, records, call.Client));
+            if (member.Generation < 0 && transaction is null)
+                _offsetAudit.Committed(call, group, records, error, isReset);
         }
 
         return error == ErrorCode.None ? results : [.. results.Select(each => DependsOnGroup(each) ? error : each)];

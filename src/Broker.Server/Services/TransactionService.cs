@@ -18,7 +18,8 @@ internal sealed class TransactionService(
     TransactionCoordinators coordinators,
     CoordinatorTopics topics,
     LiveOptions options,
-    Authorizer authorizer)
+    Authorizer authorizer,
+    AuditLog audit)
 {
     public async Task<(ErrorCode Error, ProducerId Producer, short Epoch)> InitIdempotentAsync(CallContext call)
     {
@@ -46,11 +47,14 @@ internal sealed class TransactionService(
             return Failure(ErrorCode.InvalidRequest);
         if (timeoutMs <= 0 || timeoutMs > options.At(cluster.Image).Transactions.MaxTimeout.TotalMilliseconds)
             return Failure(ErrorCode.InvalidTransactionTimeout);
+        if (coordinator is null)
+            return Failure(error);
 
-        return coordinator is null
-            ? Failure(error)
-            : await coordinator.InitAsync(
-                id, timeoutMs, isNew ? null : (producer, epoch), call.Cancellation, call.Client);
+        // Tools abort a transaction by fencing its producer. The abort may take effect even if the request fails.
+        if (isNew && coordinator.Find(id).State is { Status: TransactionStatus.Ongoing })
+            audit.Changed(call, "FenceProducer", $"{Resource.TransactionalId(id)}", "aborts the open transaction");
+        return await coordinator.InitAsync(
+            id, timeoutMs, isNew ? null : (producer, epoch), call.Cancellation, call.Client);
     }
 
     /// <summary>Adds all partitions or none. Only verifies them if the claim does not join.</summary>

@@ -4,6 +4,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Security;
 using Broker.Tiering.Restoring;
 using Broker.Tiering.Retaining;
 using Broker.Tiering.Stores;
@@ -148,6 +149,7 @@ internal sealed class BackupService : IBackupCluster
         TimeSpan period = _options.Interval / 2;
         TimeSpan retry = FirstRetry;
         Task sweep = Task.CompletedTask;
+        var audit = new AuditLog(_host.Context.Loggers.CreateLogger(AuditLog.Category));
         try
         {
             for (TimeSpan wait = Min(period, Poll); ;)
@@ -167,6 +169,9 @@ internal sealed class BackupService : IBackupCluster
                         await sweep;
                         sweep = SweepAsync(point, stopping);
                     }
+
+                    if (point.Number % AuditNotes.PointsPerPass == 0 && audit.LogsChanges)
+                        await new AuditNotes(_archive).DeliverAsync(audit, stopping);
 
                     // Even late points leave transactions some time between pauses.
                     (wait, retry) = (period - Min(_time.GetElapsedTime(begun), period * 0.9), FirstRetry);

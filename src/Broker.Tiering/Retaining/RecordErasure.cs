@@ -27,7 +27,18 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
     // As of the first point after the request. Retention may move them further meanwhile.
     private readonly Dictionary<PartitionId, Offset> _starts = [];
 
+    /// <summary>Why a pin prevents the erasure, as far as the latest point shows; null if none does.</summary>
+    public async Task<string?> CheckPinsAsync(BackupPoint latest, CancellationToken cancellation)
+    {
+        if (await new PointPins(archive).ListAsync(cancellation) is not { Count: > 0 } pins)
+            return null;
+
+        await ReadStartsAsync(latest, cancellation);
+        return await CheckKeptAsync(latest, pins, cancellation);
+    }
+
     /// <summary>Asks the running cluster for a point that needs no deleted records, and waits for it.</summary>
+    /// <exception cref="BackupException">Deleted records would remain after a prune up to that point.</exception>
     public async Task<BackupPoint> RewriteAsync(CancellationToken cancellation)
     {
         BackupPoint point = await archive.ReadPointAsync(null, cancellation);
@@ -41,25 +52,21 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
         long last = point.Number + MaxPoints;
         await archive.WriteMarkAsync(Key, last, cancellation);
         point = await WaitForAsync(await archive.LatestNumberAsync(cancellation) + 2, cancellation);
-        foreach (PartitionBackup backup in point.Partitions.Values)
-        {
-            if ((await archive.ReadSnapshotAsync(backup, cancellation)).Base.LogStartOffset is { Value: > 0 } start)
-                _starts[backup.Id] = start;
-        }
-
+        await ReadStartsAsync(point, cancellation);
         do
         {
             point = await WaitForAsync(point.Number + 1, cancellation);
         }
-        while (point.Number < last && await ListsDeletedAsync(point, cancellation));
+        while (point.Number < last && await ListsDeletedAsync(AffectedIn(point), cancellation));
 
         (await archive.Store.DeleteAsync(Key, cancellation)).ThrowIfFailed();
-        return point;
+        return await CheckAsync(point, cancellation) is { } obstacle ? throw new BackupException(obstacle) : point;
     }
 
     /// <summary>Deletes tiered objects, and returns the partitions that still have deleted records.</summary>
     public async Task<List<PartitionId>> FinishAsync(BackupPoint oldest, CancellationToken cancellation)
     {
+        // A point may have been pinned since the check.
         HashSet<PartitionId> pinned = [];
         foreach ((long number, _) in await archive.ListPointsAsync(cancellation))
         {
@@ -71,14 +78,59 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
         foreach (PartitionBackup backup in AffectedIn(oldest))
         {
             PartitionSnapshot snapshot = await archive.ReadSnapshotAsync(backup, cancellation);
-            if (pinned.Contains(backup.Id) || !await TryDeleteTieredAsync(backup.Id, snapshot.Manifest, cancellation)
-                || await SegmentHasDeletedAsync(backup, cancellation))
-            {
+            if (pinned.Contains(backup.Id) || !await TryDeleteTieredAsync(backup.Id, snapshot.Manifest, cancellation))
                 left.Add(backup.Id);
-            }
         }
 
         return left;
+    }
+
+    private async Task ReadStartsAsync(BackupPoint point, CancellationToken cancellation)
+    {
+        _starts.Clear();
+        foreach (PartitionBackup backup in point.Partitions.Values)
+        {
+            if ((await archive.ReadSnapshotAsync(backup, cancellation)).Base.LogStartOffset is { Value: > 0 } start)
+                _starts[backup.Id] = start;
+        }
+    }
+
+    private async Task<string?> CheckAsync(BackupPoint point, CancellationToken cancellation)
+    {
+        (_, long[] kept) = await BackupErasure.PlanAsync(archive, point, cancellation);
+        if (await CheckKeptAsync(point, kept, cancellation) is { } obstacle)
+            return obstacle;
+
+        List<PartitionId> left = [];
+        foreach (PartitionBackup backup in AffectedIn(point))
+        {
+            if (await ListsDeletedAsync([backup], cancellation) || await SegmentHasDeletedAsync(backup, cancellation))
+                left.Add(backup.Id);
+        }
+
+        return left is [] ? null
+            : "Nothing was deleted: compacted segments or tiered objects still have deleted records of "
+                + $"{CarriedCuts.Describe(point.DecodeImage(), left)}. Wait for compaction and retention and repeat "
+                + "the command, or omit --deleted-records to prune the points anyway.";
+    }
+
+    private async Task<string?> CheckKeptAsync(BackupPoint latest, IEnumerable<long> kept, CancellationToken token)
+    {
+        List<long> points = [];
+        HashSet<PartitionId> held = [];
+        foreach (long number in kept.Order())
+        {
+            BackupPoint point = await archive.FindPointAsync(number, token) ?? latest;
+            PartitionId[] ids = [.. AffectedIn(latest).Select(each => each.Id).Where(point.Partitions.ContainsKey)];
+            held.UnionWith(ids);
+            if (ids.Length > 0)
+                points.Add(number);
+        }
+
+        return points is [] ? null
+            : $"Nothing was deleted: deleted records of {CarriedCuts.Describe(latest.DecodeImage(), held)} may stay in "
+                + $"these pinned points: {string.Join(", ", points)}. Run 'broker backup unpin --point {points[0]}', "
+                + "or wait for the topic restore that uses the point, and repeat the command.";
     }
 
     private IEnumerable<PartitionBackup> AffectedIn(BackupPoint point) =>
@@ -102,9 +154,9 @@ internal sealed class RecordErasure(BackupArchive archive, BrokerOptions options
         return await archive.ReadPointAsync(null, cancellation);
     }
 
-    private async Task<bool> ListsDeletedAsync(BackupPoint point, CancellationToken cancellation)
+    private async Task<bool> ListsDeletedAsync(IEnumerable<PartitionBackup> backups, CancellationToken cancellation)
     {
-        foreach (PartitionBackup backup in AffectedIn(point))
+        foreach (PartitionBackup backup in backups)
         {
             if ((await archive.ReadSnapshotAsync(backup, cancellation)).Manifest is { } manifest
                 && (await _pages.FindAsync(backup.Id, manifest, manifest.Start, cancellation))?.First

@@ -38,7 +38,11 @@ public sealed class RecordErasureTests
         await new PointPins(site.Archive).PinAsync(pinned, Token);
         foreach ((string topic, int deleted) in topics)
             await client.Admin.DeleteRecordsAsync(new(topic, 0), new Offset(deleted), Token);
-        Assert.Equal(3, (await EraseAsync()).Count);
+        var points = await site.Archive.ListPointsAsync(Token);
+        string refusal = (await Assert.ThrowsAsync<BackupException>(EraseAsync)).Message;
+        Assert.All(topics, topic => Assert.Contains(topic.Name, refusal));
+        Assert.Contains($"unpin --point {pinned.Number}", refusal);
+        Assert.Empty(points.Except(await site.Archive.ListPointsAsync(Token)));
         Assert.Empty((await new BackupVerifier(site.Archive, isQuick: false).VerifyAsync(pinned, Token)).Problems);
 
         await new PointPins(site.Archive).UnpinAsync(pinned.Number, Token);

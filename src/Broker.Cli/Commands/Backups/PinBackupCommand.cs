@@ -13,6 +13,7 @@ internal sealed class PinBackupCommand() : BucketCommand("pin", "Keep a backup p
     {
         BackupPoint point = await bucket.Archive.ReadPointAsync(bucket.Point, token);
         await new PointPins(bucket.Archive).PinAsync(point, token);
+        await OfflineAudit.RecordAsync(bucket.Archive, "PinBackup", $"point={point.Number}", token);
         if (bucket.IsJson)
             Json.Print(new JsonObject { ["number"] = point.Number, ["time"] = point.Time });
         else

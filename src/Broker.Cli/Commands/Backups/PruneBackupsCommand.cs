@@ -31,24 +31,39 @@ internal sealed class PruneBackupsCommand : BucketCommand
         BackupPoint oldest = await bucket.Archive.ReadPointAsync(bucket.Point, token);
         (long[] points, long[] pinned) = await BackupErasure.PlanAsync(bucket.Archive, oldest, token);
         bool deletes = parsed.GetValue(_yes);
-        RecordErasure? erasure = null;
-        if (deletes && parsed.GetValue(_records))
+        RecordErasure? erasure =
+            parsed.GetValue(_records) ? new(bucket.Archive, bucket.Options, bucket.Environment.Time) : null;
+        if (erasure is not null && await erasure.CheckPinsAsync(oldest, token) is { } obstacle)
+        {
+            if (deletes)
+                throw new BackupException(obstacle);
+            Console.Error.WriteLine($"warning: {obstacle}");
+        }
+
+        if (deletes && erasure is not null)
         {
             Console.Error.WriteLine("waiting for the cluster to write three or more backup points");
-            erasure = new RecordErasure(bucket.Archive, bucket.Options, bucket.Environment.Time);
             oldest = await erasure.RewriteAsync(token);
             (points, pinned) = await BackupErasure.PlanAsync(bucket.Archive, oldest, token);
         }
 
         if (deletes)
+        {
+            // First, so that an interrupted deletion is audited too.
+            string action = erasure is null ? "PruneBackups" : "EraseRecords";
+            await OfflineAudit.RecordAsync(
+                bucket.Archive, action, $"prune points={points.Length} before={oldest.Number}", token);
             await BackupErasure.RunAsync(bucket.Archive, oldest, points, token);
-        if (erasure is not null && await erasure.FinishAsync(oldest, token) is [_, ..] left)
+        }
+
+        if (deletes && erasure is not null && await erasure.FinishAsync(oldest, token) is [_, ..] left)
         {
             throw new BackupException(
                 $"Deleted {points.Length} points, but the bucket may still have deleted records of "
                 + $"{CarriedCuts.Describe(oldest.DecodeImage(), left)}. Unpin older points, or wait for restores, "
                 + "compaction and retention, and repeat the command.");
         }
+
         if (bucket.IsJson)
         {
             Json.Print(new JsonObject

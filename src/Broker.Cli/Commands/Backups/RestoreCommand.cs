@@ -95,6 +95,9 @@ internal sealed class RestoreCommand : BucketCommand
                 Console.Error.WriteLine("The restore was interrupted. Repeat the command to continue it.");
                 throw;
             }
+
+            string detail = $"point={restore.Plan.Point.Number} broker={self} cluster={restore.Plan.Record.Cluster}";
+            await OfflineAudit.RecordAsync(new(store), "RestoreCluster", detail, token);
         }
 
         if (bucket.IsJson)

@@ -16,6 +16,7 @@ internal sealed class UnpinBackupCommand() : BucketCommand("unpin", "Let the pin
         if (!(await pins.ListAsync(token)).Contains(number))
             throw new BackupException($"Backup point {number} is not pinned; see 'broker backup list'.");
 
+        await OfflineAudit.RecordAsync(bucket.Archive, "UnpinBackup", $"point={number}", token);
         await pins.UnpinAsync(number, token);
         if (bucket.IsJson)
             Json.Print(new JsonObject { ["number"] = number });

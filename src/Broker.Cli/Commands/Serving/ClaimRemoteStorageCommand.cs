@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Backups;
 using Broker.Cli.Input;
 using Broker.Model;
 using Broker.Server.Configuration;
@@ -62,6 +63,7 @@ internal sealed class ClaimRemoteStorageCommand : Command
         }
 
         (await StoreOwnership.TransferAsync(store, cluster, stop)).ThrowIfFailed();
+        await OfflineAudit.RecordAsync(new(store), "ClaimRemoteStorage", $"cluster={cluster}", stop);
         Console.WriteLine($"Transferred {store.Url} to cluster {cluster}.");
     }
 }

@@ -42,7 +42,8 @@ internal sealed class OffsetCommitHandler(OffsetService offsets)
         }
 
         var member = new MemberClaim(request.MemberId, request.GroupInstanceId, request.GenerationId);
-        ErrorCode[] errors = await offsets.CommitAsync(context.Call, request.GroupId, member, commits);
+        ErrorCode[] errors =
+            await offsets.CommitAsync(context.Call, request.GroupId, member, commits, isReset: request.IsReset);
         for (int i = 0; i < errors.Length; i++)
             (results[i].PartitionIndex, results[i].ErrorCode) = (commits[i].Index, Known(errors[i], context.Version));
         return true;

@@ -92,7 +92,7 @@ internal sealed class GroupAdmin(
             return;
         }
 
-        // The coordinator sees an ordinary commit, which it does not audit.
+        // The coordinator sees an ordinary commit, which it may take for a consumer's.
         await groups.CommitAsync(call, reset.Group, reset.Topic.Name, targets);
         audit.Changed(call, "ResetOffsets", $"{Resource.Group(reset.Group)}", reset.Topic.Name);
     }
