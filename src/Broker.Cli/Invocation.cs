@@ -8,6 +8,7 @@ using Broker.Schemas;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Network;
+using Broker.Tiering.Backups;
 
 namespace Broker.Cli;
 
@@ -31,15 +32,22 @@ internal static class Invocation
     {
         using var console = new Utf8Console();
         ParseResult parsed = root.Parse(args);
+
+        // Help and chaos reports have their own layout, and show no text of other users.
+        InvocationConfiguration configuration = new()
+        {
+            EnableDefaultExceptionHandler = false,
+            ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null : StopLimit,
+            Output = Console.Out,
+            Error = Console.Error,
+        };
+        if (!ChaosCommand.Includes(parsed))
+            LineWriter.Install();
         try
         {
             if (parsed.Errors.Count == 0 && parsed.Action == parsed.CommandResult.Command.Action)
                 CommandLineChecks.Validate(parsed);
-            int code = await parsed.InvokeAsync(new InvocationConfiguration
-            {
-                EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = ChaosCommand.Includes(parsed) ? null : StopLimit,
-            });
+            int code = await parsed.InvokeAsync(configuration);
             return parsed.Errors.Count > 0 ? Misused : code;
         }
         catch (OperationCanceledException)
@@ -71,7 +79,15 @@ internal static class Invocation
 
     private static int Report(Exception e, int code)
     {
-        Console.Error.WriteLine($"broker: {e.Message}");
+        IReadOnlyList<string> lines = e switch
+        {
+            UsageException usage => usage.Lines,
+            ConfigurationException invalid => invalid.Errors,
+            BackupException => e.Message.Split('\n'),
+            _ => [e.Message],
+        };
+        foreach ((int index, string line) in lines.Index())
+            Console.Error.WriteLine(index == 0 ? $"broker: {line}" : line);
         return code;
     }
 }

@@ -115,7 +115,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, File.ReadAllBytes))
             .OfType<string>().ToArray() is { Length: > 0 } advice)
         {
-            throw Error(string.Join('\n', advice));
+            throw new UsageException([$"{path}: {advice[0]}", .. advice[1..]]);
         }
 
         X509Certificate2Collection? authorities = Get(InlineCa) is { } ca

@@ -34,5 +34,7 @@ internal static class ConsoleLogs
             console.SingleLine = true;
             console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
         });
+        logging.Services.AddSingleton<ConsoleFormatter>(services => new PlainLogFormatter(services));
+        logging.AddConsole(console => console.FormatterName = PlainLogFormatter.FormatName);
     }
 }

@@ -12,7 +12,7 @@ namespace Broker.Cli.Output;
 /// </summary>
 internal static class Json
 {
-    public static void Print(JsonNode? value) => Console.WriteLine(Format(value, isIndented: true));
+    public static void Print(JsonNode? value) => LineWriter.PrintDocument(Format(value, isIndented: true));
 
     public static void Print(IEnumerable<JsonObject> values) => Print(values.ToJson());
 

@@ -12,12 +12,12 @@ internal static class TextTable
         Table table = new Table().Border(TableBorder.None);
         foreach (string column in columns)
         {
-            table.AddColumn(new TableColumn(Markup.Escape(column)).NoWrap().PadLeft(0).PadRight(2));
+            table.AddColumn(new TableColumn(Escape(column)).NoWrap().PadLeft(0).PadRight(2));
         }
 
         foreach (string[] row in rows)
         {
-            table.AddRow([.. row.Select(Markup.Escape)]);
+            table.AddRow([.. row.Select(Escape)]);
         }
 
         IAnsiConsole console = AnsiConsole.Create(new AnsiConsoleSettings());
@@ -28,4 +28,6 @@ internal static class TextTable
 
         console.Write(table);
     }
+
+    private static string Escape(string text) => Markup.Escape(PlainText.Line(text));
 }

@@ -1,15 +1,17 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Broker.Cli.Input;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol.Admin;
 using Broker.Schemas.Records;
 
 namespace Broker.Cli.Commands.Records;
 
-/// <summary>Prints records to standard output, bytes as they are unless it has a decoder.</summary>
+/// <summary>Prints records, decoded if it has a decoder. Control characters are escaped only on a terminal.</summary>
 /// <param name="token">The command's. The end of a read must not cancel the printing of its last record.</param>
 internal sealed class RecordPrinter(
     ConsumeFormat format, string separator, RecordConverter? decoder, CancellationToken token)
@@ -83,16 +85,19 @@ internal sealed class RecordPrinter(
             Warn(record, "value", value);
             if (format == ConsumeFormat.KeyValue)
             {
-                _output.Write(key?.Json ?? record.Key);
+                WriteData(key?.Json ?? record.Key);
                 _output.Write(_separator);
             }
 
-            _output.Write(value?.Json ?? record.Value);
+            WriteData(value?.Json ?? record.Value);
         }
 
         _output.WriteByte((byte)'\n');
         _output.Flush();
     }
+
+    private void WriteData(ReadOnlySpan<byte> data) => _output.Write(
+        Console.IsOutputRedirected ? data : Encoding.UTF8.GetBytes(PlainText.Lines(Encoding.UTF8.GetString(data))));
 
     private void WriteJson(
         ConsumedRecord<byte[], byte[]> record, int? deliveryCount, PeekedJob? job, DecodedPayload? key,
@@ -129,6 +134,6 @@ internal sealed class RecordPrinter(
 
         json.WriteEndObject();
         json.Flush();
-        _output.Write(_json.WrittenSpan);
+        WriteData(_json.WrittenSpan);
     }
 }

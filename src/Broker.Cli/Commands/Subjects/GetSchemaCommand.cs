@@ -39,7 +39,7 @@ internal sealed class GetSchemaCommand : SchemaCommand
         SchemaDefinition schema = found?.Schema ?? await registry.GetSchemaAsync(id!.Value, token);
         if (!IsJson(parsed))
         {
-            Console.WriteLine(schema.Type == SchemaType.Protobuf ? schema.Text.TrimEnd() : Indent(schema.Text));
+            LineWriter.PrintDocument(schema.Type == SchemaType.Protobuf ? schema.Text.TrimEnd() : Indent(schema.Text));
             return;
         }
 

@@ -44,7 +44,9 @@ internal sealed class AddPartitionsCommand : ClientCommand
         {
             Console.Error.WriteLine(
                 $"ordered groups stay in the first {ordered} to keep their order, unless a stock Kafka client or an "
-                + "SDK before 1.2.0 produces them\nto spread them, stop the producers, let the jobs finish, and run: "
+                + "SDK before 1.2.0 produces them");
+            Console.Error.WriteLine(
+                "to spread them, stop the producers, let the jobs finish, and run: "
                 + $"broker topic alter {name} -c {OrderedPartitions}={total}");
         }
     }
