@@ -165,14 +165,14 @@ public sealed class QueueTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Link("Policies").ClickAsync();
         await Expect(Main).ToContainTextAsync("Requires the DescribeConfigs permission");
         await Link("Jobs").ClickAsync();
-        await Expect(Main.GetByRole(AriaRole.Alert).Last).ToContainTextAsync("Read permission on this Topic");
+        await Expect(Main.GetByRole(AriaRole.Alert).Last).ToContainTextAsync("Read permission on Topic:wages");
 
         // The group's permissions do not open its topic.
         await GrantAsync(AclOperation.All, AclResourceType.Group);
         await Button("Purge jobs").ClickAsync();
         await Field("Type its name to confirm").FillAsync("wages");
         await Button("Purge").ClickAsync();
-        await Expect(Alert).ToContainTextAsync("Read permission on this Topic");
+        await Expect(Alert).ToContainTextAsync("Read permission on Topic:wages");
         await ScreenshotAsync("purge-denied");
 
         Task GrantAsync(AclOperation operation, AclResourceType type) =>

@@ -189,6 +189,10 @@ internal sealed class Connection
         if (_handshake.Login is { } login)
             Services.Security!.Sessions.Track(login, expel, _ended.Token);
 
+        // The next tick would leave time to deliver messages that are sent after the login has expired.
+        using ITimer? expiry = _handshake.Lifetime is { TotalMilliseconds: > 0 and <= int.MaxValue } lifetime
+            ? Services.Time.CreateTimer(_ => Post(Watch), null, lifetime, Timeout.InfiniteTimeSpan)
+            : null;
         while (true)
         {
             while (!_isClosing && Stream.TryRead(out InboundFrame frame))

@@ -50,7 +50,13 @@ internal static class WorkerEndpoints
             Selector = string.IsNullOrWhiteSpace(request.Selector) ? null : request.Selector,
         };
         PullConsumer worker = Worker(call, group, request);
-        FetchResult result = await call.MeterAsync(() => worker.ReceiveAsync(topic, options, call.Token));
+        var poll = new LongPoll(call, name, group)
+        {
+            Return = records => worker.SettleAsync([.. records.Select(each => each.Receipt)], Settlement.Return),
+        };
+        FetchResult result = await call.MeterAsync(() => waitMs > 0
+            ? poll.RunAsync(stop => worker.ReceiveAsync(topic, options, stop))
+            : worker.ReceiveAsync(topic, options, call.Token));
 
         // A leader reports a group of another type only as an invalid request.
         if (result.Error is { Code: ErrorCode.InvalidRequest }

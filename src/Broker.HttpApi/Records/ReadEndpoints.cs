@@ -76,11 +76,6 @@ internal static class ReadEndpoints
             call.Http.Response.ContentType = EventStream;
             call.Http.Response.Headers["X-Accel-Buffering"] = "no";
         }
-        else
-        {
-            // A stream must not outlive its token or password. Each read checks the ACLs.
-            await HttpAuthentication.AuthenticateAsync(call.Http, call.Node);
-        }
 
         await WriteEventAsync(call, $"event: records\nid: {page.Cursor}", page);
     }

@@ -24,7 +24,10 @@ internal sealed class TopicReader(
         while (true)
         {
             TimeSpan left = wait - Stopwatch.GetElapsedTime(start);
-            FetchResult result = await PollAsync(limit, TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxPoll.Ticks)));
+            TimeSpan step = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxPoll.Ticks));
+            FetchResult result = wait > TimeSpan.Zero
+                ? await new LongPoll(call, topic).RunAsync(stop => PollAsync(limit, step, stop))
+                : await PollAsync(limit, step, call.Token);
             if (left > MaxPoll && result is { Records: [], Error: null or { Code: ErrorCode.LeaderNotAvailable } })
                 continue;
 
@@ -34,7 +37,7 @@ internal sealed class TopicReader(
         }
     }
 
-    private async Task<FetchResult> PollAsync(int limit, TimeSpan wait)
+    private async Task<FetchResult> PollAsync(int limit, TimeSpan wait, CancellationToken stop)
     {
         call.Token.ThrowIfCancellationRequested();
         if (!call.Node.IsReady)
@@ -55,7 +58,7 @@ internal sealed class TopicReader(
             ReadCommitted = isolation == ReadIsolation.ReadCommitted,
             Memory = call.Limits.Memory,
         };
-        FetchResult result = await call.MeterAsync(() => call.Session.ReadAsync(found, positions, options, call.Token));
+        FetchResult result = await call.MeterAsync(() => call.Session.ReadAsync(found, positions, options, stop));
         foreach ((int partition, long offset) in positions)
             cursor[partition] = offset;
         if (result.Records is [.., var last])

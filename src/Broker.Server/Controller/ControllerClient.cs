@@ -179,8 +179,10 @@ internal sealed class ControllerClient(
         long began = time.GetTimestamp();
         ControllerReply? reply = await route.AskAsync(request, timeout, cancellation);
         TimeSpan left = timeout - time.GetElapsedTime(began);
-        if (Lease is not null && reply is { Status: ControllerStatus.Done } && MayEndQueue(request)
-            && left > TimeSpan.Zero)
+
+        // Once a revocation has returned, no connected broker may deliver a later record under the old ACLs.
+        if (Lease is not null && reply is { Status: ControllerStatus.Done } && left > TimeSpan.Zero
+            && (MayEndQueue(request) || request is AlterAccess))
         {
             await Lease.AwaitPeersAsync(reply.Index, cancellation).WithinAsync(left, time, cancellation);
         }

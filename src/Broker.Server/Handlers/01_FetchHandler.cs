@@ -122,7 +122,7 @@ internal sealed class FetchHandler(
     {
         var wait = new FetchWait();
         Action end = wait.End;
-        CallContext call = context.Call with { Timeout = TimeSpan.FromMilliseconds(request.MaxWaitMs) };
+        CallContext call = context.Call with { Timeout = context.LongPollOf(request.MaxWaitMs) };
         context.Session.BeginWait((short)ApiKey.Fetch, end);
         try
         {

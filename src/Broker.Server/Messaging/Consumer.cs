@@ -1,3 +1,4 @@
+using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Replication;
@@ -135,6 +136,7 @@ internal sealed class Consumer : IDisposable
     public async Task RunAsync()
     {
         using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
+        _client.Guard(EvictWhenRevokedAsync());
         if (Spec is { IsExclusive: true, TakesLocks: true })
             _client.Guard(StayAttachedAsync());
         while (!IsStopped)
@@ -244,6 +246,15 @@ internal sealed class Consumer : IDisposable
     private static ConsumerTraits TraitsOf(ConsumerSpec spec) =>
         (spec.IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None)
         | (spec.IsSequential ? ConsumerTraits.None : ConsumerTraits.Concurrent);
+
+    /// <summary>Without credit it makes no call that could be denied, and would keep its locks.</summary>
+    private async Task EvictWhenRevokedAsync()
+    {
+        RouteError? denial = await Serial.Outside(
+            () => _session.WhenRevokedAsync(AclOperation.Read, Spec.Destination.Name, Spec.Group));
+        if (denial is not null && Eviction is null && !_hasLeft)
+            Evict(denial);
+    }
 
     /// <summary>Without credit it does not fetch, and a new leader would give its place to another consumer.</summary>
     private async Task StayAttachedAsync()

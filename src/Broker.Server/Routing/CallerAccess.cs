@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 using Broker.Server.Services.Share;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Routing;
 
@@ -34,7 +35,12 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
             if (_granted.Contains((operation, resource)))
                 return null;
             if (authorizer.Denial(caller, operation, resource) is { } denial)
-                return new(denial.Code, $"{caller.Principal} lacks {operation} on {resource}.");
+            {
+                return new(denial.Code, authorizer.IsReserved(caller, operation, resource)
+                    ? denial.Message!
+                    : $"{caller.Principal} lacks {operation} on {resource}.");
+            }
+
             _granted.Add((operation, resource));
             return null;
         }
@@ -45,6 +51,24 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
         ?? (string.IsNullOrWhiteSpace(group) || group.Length > ShareGroupFinder.MaxIdLength
             ? new(ErrorCode.InvalidGroupId, $"A group id needs 1 to {ShareGroupFinder.MaxIdLength} characters.")
             : null);
+
+    /// <inheritdoc cref="ICallerSession.WhenRevokedAsync"/>
+    public async Task<RouteError?> WhenRevokedAsync(
+        AclOperation operation, string topic, string? group, CancellationToken stop)
+    {
+        var changed = new Wake();
+        using IDisposable? watch = authorizer.Watch(caller, changed.Set);
+        using CancellationTokenRegistration registration = stop.Register(changed.Set);
+        while (watch is not null && !stop.IsCancellationRequested)
+        {
+            RouteError? denial = group is null ? null : Authorize(operation, Resource.Group(group));
+            if ((denial ?? Authorize(operation, Resource.Topic(topic))) is { } error)
+                return error;
+            await changed.WaitAsync();
+        }
+
+        return null;
+    }
 
     /// <summary>Create on the cluster covers every topic.</summary>
     public RouteError? AuthorizeCreation(string topic) =>

@@ -75,6 +75,9 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
     public RouteError? AuthorizeGroup(string group) => access.AuthorizeGroup(AclOperation.Read, group);
 
+    public Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group = null) =>
+        access.WhenRevokedAsync(operation, topic, group, _closing.Token);
+
     public TimeSpan Charge(string quota, long bytes) =>
         router.Quotas.IsActive ? router.Quotas.Charge(access.Caller, quota, bytes) : TimeSpan.Zero;
 

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Security;
 
 namespace Broker.Server.Routing;
 
@@ -10,7 +11,7 @@ namespace Broker.Server.Routing;
 /// <param name="IsQueue">Whether the share group of the same name owns it.</param>
 internal sealed record Destination(string Name, TopicId Id, int Partitions, bool IsQueue)
 {
-    public const string TemporaryPrefix = "temp-queue.";
+    public const string TemporaryPrefix = TemporaryNames.Prefix;
 
     /// <summary>An ordinary topic from which the share group of the same name receives, as from a queue.</summary>
     public bool IsDeadLetterTopic => !IsQueue && DeadLetterTopics.IsDefaultName(Name);

@@ -26,6 +26,12 @@ internal interface ICallerSession : IDisposable
     RouteError? AuthorizeGroup(string group);
 
     /// <summary>
+    /// Returns the denial once the caller lacks the operation on the topic or the group. Returns null when the session
+    /// is disposed, or at once if no ACLs apply.
+    /// </summary>
+    Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group = null);
+
+    /// <summary>
     /// Records usage of a byte-rate quota, and returns how long the caller must now pause. The adapter counts the bytes
     /// of its own protocol and enforces the pause.
     /// </summary>

@@ -56,6 +56,18 @@ internal sealed class AclIndex
             (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
                 & Bit(operation)) > 0);
 
+    /// <summary>Whether every ACL matches both topics or neither.</summary>
+    public bool MatchSamePatterns(string topic, string other)
+    {
+        if (!_byType.TryGetValue(AclResourceType.Topic, out Patterns? patterns))
+            return true;
+        int common = topic.AsSpan().CommonPrefixLength(other);
+        return !HasOwn(topic) && !HasOwn(other);
+
+        bool HasOwn(string name) => patterns.Literal.ContainsKey(name) || patterns.PrefixLengths.Any(length =>
+            length > common && length <= name.Length && patterns.Prefixed.ContainsKey(name.AsSpan(0, length)));
+    }
+
     /// <summary>The roles of which a user is a stored member, each with its <c>Role:</c> prefix.</summary>
     public IEnumerable<string> RolesOf(string user) => _byType.TryGetValue(AclResourceType.User, out Patterns? patterns)
         ? patterns.ByPrincipal[user].Concat(patterns.ByPrincipal[AllUsers]).Where(IsMembership)

@@ -7,24 +7,29 @@ namespace Broker.Server.Security;
 
 /// <summary>
 /// Decides what a caller may do. A super user may do everything; otherwise a matching deny ACL wins over any allow
-/// ACL, and the default is to deny. Thread-safe.
+/// ACL, and the default is to deny. No ACL opens another user's temporary queue for reading. Thread-safe.
 /// </summary>
 /// <param name="acls">The current ACLs. Returns the same instance until they change.</param>
 internal sealed class Authorizer(
     AuthorizationOptions options, Func<IReadOnlyCollection<AclBinding>> acls, AuditLog audit, TimeProvider time)
 {
     private const int Everything = int.MaxValue;
+    private const int MaxQuotedLength = 255;
 
     /// <summary>An identical denial, as for each partition of a request, is logged once in this interval.</summary>
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConditionalWeakTable<Principal, Identity> _identities = [];
+    private readonly AccessWatchers _watchers = new();
     private readonly Lock _gate = new();
     private volatile AclIndex _index = new([]);
     private (Principal?, string?, AclOperation, Resource) _lastDenial;
     private long _lastDenialAt;
 
     public bool IsEnabled => options.IsEnabled;
+
+    /// <summary>Read it before authorizing. The decision holds while this returns the same instance.</summary>
+    public object? Version => options.IsEnabled ? acls() : null;
 
     private AclIndex Index
     {
@@ -61,15 +66,50 @@ internal sealed class Authorizer(
     }
 
     /// <summary>Like <see cref="Denies"/>, with the error to return. Null if the operation is allowed.</summary>
-    public (ErrorCode Code, string? Message)? Denial(in CallContext call, AclOperation operation, Resource resource) =>
+    /// <param name="isNameKnown">
+    /// False if the broker looked the name up. The error then has it only if the caller may describe the resource.
+    /// </param>
+    public (ErrorCode Code, string? Message)? Denial(
+        in CallContext call, AclOperation operation, Resource resource, bool isNameKnown = true) =>
         Denies(call, operation, resource)
-            ? (resource.DenialCode,
-                $"{call.Principal} lacks the {operation} permission on this {resource.Type} resource. "
-                + "An administrator can grant it with 'broker acl add'.")
+            ? (resource.DenialCode, Explain(call, operation, resource, isNameKnown))
             : null;
 
+    /// <summary>The message of a <see cref="Denial"/>.</summary>
+    public string Explain(in CallContext call, AclOperation operation, Resource resource, bool isNameKnown)
+    {
+        // A request can have a long name once, and get an error for each of many partitions.
+        string subject = resource.Name.Length <= MaxQuotedLength
+            && (isNameKnown || Allows(call, AclOperation.Describe, resource))
+                ? resource.ToString()
+                : $"a {resource.Type} resource";
+        return $"{call.Principal} lacks the {operation} permission on {subject}. "
+            + (IsReserved(call, operation, resource)
+                ? "It is temporary, and belongs to the user who created it."
+                : "An administrator can grant it with 'broker acl add'.");
+    }
+
+    /// <summary>Whether the operation is left to the creator of a temporary queue, whatever the ACLs allow.</summary>
+    public bool IsReserved(in CallContext call, AclOperation operation, Resource resource) =>
+        (LimitOf(call, resource) & AclIndex.Bit(operation)) == 0;
+
+    /// <summary>Whether listings show the topic. A responder can describe a temporary one only by its name.</summary>
     public bool CanSeeTopic(in CallContext call, string topic) =>
-        Allows(call, AclOperation.Describe, Resource.Topic(topic));
+        Allows(call, AclOperation.Describe, Resource.Topic(topic))
+        && (!TemporaryNames.IsOfOther(topic, call.Principal) || IsOperator(call));
+
+    /// <summary>Whether the same ACLs apply to both topics, so that every user has the same access to them.</summary>
+    public bool HaveSameAcls(string topic, string other) => Index.MatchSamePatterns(topic, other);
+
+    /// <summary>
+    /// Runs an action after each change of the ACLs or users. Authorize again after this call, so that no change is
+    /// missed. Null if no change can affect the caller.
+    /// </summary>
+    /// <param name="changed">Runs on any thread, possibly just after the disposal. It must not block or throw.</param>
+    public IDisposable? Watch(in CallContext call, Action changed) =>
+        options.IsEnabled && !call.IsAuthorized ? _watchers.Add(changed) : null;
+
+    public void NotifyWatchers() => _watchers.Notify();
 
     /// <summary>Whether the operation is allowed on at least one possible topic.</summary>
     public bool AllowsAnyTopic(in CallContext call, AclOperation operation) =>
@@ -86,10 +126,35 @@ internal sealed class Authorizer(
             return Everything;
 
         Identity identity = IdentityOf(call.Principal);
-        return identity.IsSuperUser
-            ? Everything
-            : Index.Evaluate(identity.Names, call.Address, resource) ?? (options.AllowIfNoAclFound ? Everything : 0);
+        if (identity.IsSuperUser)
+            return Everything;
+        int? allowed = Index.Evaluate(identity.Names, call.Address, resource);
+        return (allowed ?? (options.AllowIfNoAclFound ? Everything : 0)) & LimitOf(call, resource);
     }
+
+    /// <summary>The most that ACLs can allow.</summary>
+    private int LimitOf(in CallContext call, Resource resource)
+    {
+        if (resource.Type is not (AclResourceType.Topic or AclResourceType.Group)
+            || !TemporaryNames.IsOfOther(resource.Name, call.Principal))
+        {
+            return Everything;
+        }
+
+        // What a responder's producer uses.
+        int limit = resource.Type == AclResourceType.Topic
+            ? AclIndex.Bit(AclOperation.Write) | AclIndex.Bit(AclOperation.Describe) | AclIndex.Bit(AclOperation.Create)
+            : 0;
+        if (IsOperator(call))
+            limit |= AclIndex.Bit(AclOperation.Describe) | AclIndex.Bit(AclOperation.DescribeConfigs);
+
+        // Deleting a queue also removes its group's configs.
+        if (Allows(call, AclOperation.Alter, Resource.Cluster) || Allows(call, AclOperation.Delete, Resource.Cluster))
+            limit |= AclIndex.Bit(AclOperation.Delete) | AclIndex.Bit(AclOperation.AlterConfigs);
+        return limit;
+    }
+
+    private bool IsOperator(in CallContext call) => Allows(call, AclOperation.Describe, Resource.Cluster);
 
     private Identity IdentityOf(Principal principal)
     {

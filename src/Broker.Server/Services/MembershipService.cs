@@ -38,7 +38,9 @@ internal sealed class MembershipService(
 
         try
         {
-            return await coordinator.JoinAsync(group, request, call.Client).OrCancelledAsync(call.Cancellation);
+            Task<JoinAnswer> joined = coordinator.JoinAsync(group, request, call.Client);
+            return await WaitAsync(call, coordinator, group, new(request.MemberId, request.InstanceId), joined)
+                ?? JoinAnswer.Refuse(ErrorCode.GroupAuthorizationFailed, request.MemberId);
         }
         catch (OperationCanceledException)
         {
@@ -53,7 +55,9 @@ internal sealed class MembershipService(
 
         try
         {
-            return await coordinator.SyncAsync(group, request).OrCancelledAsync(call.Cancellation);
+            LeavingMember member = new(request.Claim.MemberId, request.Claim.InstanceId);
+            return await WaitAsync(call, coordinator, group, member, coordinator.SyncAsync(group, request))
+                ?? SyncAnswer.Refuse(ErrorCode.GroupAuthorizationFailed);
         }
         catch (OperationCanceledException)
         {
@@ -95,6 +99,28 @@ internal sealed class MembershipService(
 
         bool IsVisible(PartitionId id) =>
             cluster.Image.FindTopic(id.Topic) is not { } topic || authorizer.CanSeeTopic(call, topic.Name);
+    }
+
+    /// <summary>Waits for a rebalance. Returns null, and removes the member, if its access is revoked.</summary>
+    private async Task<T?> WaitAsync<T>(
+        CallContext call, GroupCoordinator coordinator, string group, LeavingMember member, Task<T> response)
+        where T : class
+    {
+        var changes = new Pulse();
+        using IDisposable? watch = authorizer.Watch(call, changes.Fire);
+        while (true)
+        {
+            Task changed = changes.Next;
+            if (authorizer.Denies(call, AclOperation.Read, Resource.Group(group)))
+                break;
+            if (watch is null || response.IsCompleted)
+                return await response.OrCancelledAsync(call.Cancellation);
+            await Waiting.FirstAsync(response, changed).OrCancelledAsync(call.Cancellation);
+        }
+
+        // It could otherwise be assigned partitions, or lead the rebalance, until its session times out.
+        await coordinator.LeaveAsync(group, [member]);
+        return null;
     }
 
     private (ErrorCode, string?)? Rejection(CallContext call, string group, HeartbeatArgs request)

@@ -14,6 +14,8 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
 {
     public ClusterImage Image => cluster.Image;
 
+    public Authorizer Authorizer => authorizer;
+
     /// <summary>Authorizes and finds a topic. A denied name gets the same error whether or not it exists.</summary>
     public ErrorCode FindTopic(in CallContext call, AclOperation operation, TopicRef wanted, out TopicImage? topic)
     {

@@ -123,6 +123,9 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
 
         public RouteError? AuthorizeGroup(string group) => null;
 
+        public Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group) =>
+            Task.FromResult<RouteError?>(null);
+
         public RouteError? Identify(ConsumerTraits traits, string? name) => null;
 
         public Task<RouteError?> AttachAsync(Destination topic, string group) => Task.FromResult<RouteError?>(null);

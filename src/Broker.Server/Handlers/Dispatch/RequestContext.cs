@@ -28,6 +28,13 @@ internal readonly record struct RequestContext(
 
     public CallContext CallWithin(int timeoutMs) => Call with { Timeout = RequestTimeouts.Of(timeoutMs) };
 
+    /// <summary>How long a fetch may wait: not beyond the expiry of its login.</summary>
+    public TimeSpan LongPollOf(int maxWaitMs)
+    {
+        TimeSpan wait = TimeSpan.FromMilliseconds(maxWaitMs);
+        return Session.Sasl?.LimitWait(wait) ?? wait;
+    }
+
     /// <summary>Records usage, and mutes the connection if the client is now over its quota.</summary>
     public void Charge(string quota, double amount)
     {

@@ -90,7 +90,7 @@ internal sealed class ShareFetchHandler(
         // At most one second's worth per response keeps throttle times short.
         double rate = context.Quotas?.LimitOf(context.Call, ClientQuota.ConsumerByteRate) ?? int.MaxValue;
         int maxBytes = (int)Math.Min(request.MaxBytes, rate);
-        return new ShareLimits(request.MaxRecords, maxBytes, TimeSpan.FromMilliseconds(request.MaxWaitMs))
+        return new ShareLimits(request.MaxRecords, maxBytes, context.LongPollOf(request.MaxWaitMs))
         {
             MinBytes = Math.Min(request.MinBytes, maxBytes),
             CompletesBatches = request.ShareAcquireMode == BatchOptimized,

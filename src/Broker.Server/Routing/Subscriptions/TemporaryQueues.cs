@@ -29,7 +29,7 @@ internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, 
 
     public async Task<Routed<Destination>> CreateAsync(CallerAccess access, bool isQueue)
     {
-        string name = $"{Destination.TemporaryPrefix}{cluster.Self}.{ids.NewGuid():N}";
+        string name = TemporaryNames.Create(cluster.Self, ids.NewGuid(), access.Caller.Principal);
         if (access.AuthorizeCreation(name) is { } denial)
             return denial;
 

@@ -25,6 +25,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
     /// <summary>Whether the last read returned no records, and some are being downloaded.</summary>
     public bool AwaitsDownload { get; private set; }
 
+    /// <summary>The authorizer's version when the parts were last authorized.</summary>
+    public object? AclVersion { get; set; }
+
     public int Count { get; private set; }
 
     public FetchPart this[int index] => _parts[index];
@@ -121,7 +124,7 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         for (int i = 0; i < Count; i++)
             _parts[i].Clear();
 
-        Count = 0;
+        (Count, AclVersion) = (0, null);
         pool.Return(this);
     }
 

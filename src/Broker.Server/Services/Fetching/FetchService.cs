@@ -37,6 +37,7 @@ internal sealed class FetchService(
     /// <param name="rack">The consumer's rack, or empty.</param>
     public void Locate(in CallContext call, FetchRound round, bool byId, string rack)
     {
+        round.AclVersion = finder.Authorizer.Version;
         TopicImage? topic = null;
         ErrorCode error = ErrorCode.None;
         for (int i = 0; i < round.Count; i++)
@@ -60,7 +61,7 @@ internal sealed class FetchService(
         ? new(true)
         : round.ReadAsync(minBytes, Math.Clamp(maxBytes, 0, options.Requests.MaxFetchBytes));
 
-    /// <summary>Reads until there are enough bytes, the call times out, or the caller ends the wait.</summary>
+    /// <summary>Reads until there are enough bytes, the wait times out or is ended, or access is revoked.</summary>
     /// <param name="woken">Runs before each further read.</param>
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask WaitAsync(
@@ -69,12 +70,14 @@ internal sealed class FetchService(
         deadlines.Add(wait.Deadline, deadlines.After(call.Timeout));
         using CancellationTokenRegistration registration =
             call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
+        using IDisposable? watch = round.AclVersion is null ? null : finder.Authorizer.Watch(call, wait.Wake);
         try
         {
             while (true)
             {
                 round.Watch(wait);
-                if (await ReadAsync(round, minBytes, maxBytes) || wait.IsOver)
+                bool isComplete = await ReadAsync(round, minBytes, maxBytes);
+                if (RefuseRevoked(call, round, wait) || isComplete || wait.IsOver)
                     return;
 
                 // The records are read again after the wait, and other fetches need the memory meanwhile.
@@ -136,6 +139,28 @@ internal sealed class FetchService(
         }
 
         return bytes;
+    }
+
+    /// <summary>Runs after a read, so that it sees every revocation that preceded the records.</summary>
+    /// <returns>Whether the caller has lost a partition.</returns>
+    private bool RefuseRevoked(in CallContext call, FetchRound round, FetchWait wait)
+    {
+        Authorizer authorizer = finder.Authorizer;
+        if (ReferenceEquals(round.AclVersion, authorizer.Version))
+            return false;
+
+        round.AclVersion = authorizer.Version;
+        foreach (FetchPart part in round.Parts)
+        {
+            if (part.Topic is null || !authorizer.Denies(call, AclOperation.Read, Resource.Topic(part.Topic.Name)))
+                continue;
+            part.Partition?.Unwatch(wait);
+            part.Slices.Clear();
+            (part.Topic, part.Partition, part.Outcome) = (null, null, default);
+            part.Error = ErrorCode.TopicAuthorizationFailed;
+        }
+
+        return round.Has(ErrorCode.TopicAuthorizationFailed);
     }
 
     private void SendNear(FetchRound round, string rack, string listener)

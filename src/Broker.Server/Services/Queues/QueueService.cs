@@ -110,6 +110,7 @@ internal sealed class QueueService(
     /// </summary>
     public async ValueTask<ErrorCode> RunAsync(CallContext call, ShareRound round, ShareLimits limits = default)
     {
+        round.AclVersion = authorizer.Version;
         if (Check(call, round.Group) is { } refusal)
             return refusal.Code;
 
@@ -155,7 +156,22 @@ internal sealed class QueueService(
         }
 
         await ConfirmAsync(call, round);
-        return ErrorCode.None;
+
+        // An error would hide the results of acknowledgements. The member's next request gets it instead.
+        return round.IsRevoked && round.Parts.TrueForAll(static part => part.Acknowledgements.Count == 0)
+            ? Check(call, round.Group)?.Code ?? ErrorCode.None
+            : ErrorCode.None;
+    }
+
+    /// <inheritdoc cref="Authorizer.Watch"/>
+    public IDisposable? WatchAccess(in CallContext call, Action changed) => authorizer.Watch(call, changed);
+
+    /// <summary>Releases a member's records in the partitions that it may no longer read.</summary>
+    public void ReleaseRevoked(CallContext call, string group, string member, IEnumerable<PartitionId> partitions)
+    {
+        bool hasGroup = authorizer.Allows(call, AclOperation.Read, Resource.Group(group));
+        Release(group, member, partitions.Where(id => cluster.Image.FindTopic(id.Topic) is { } topic
+            && !(hasGroup && authorizer.Allows(call, AclOperation.Read, Resource.Topic(topic.Name)))));
     }
 
     /// <summary>Releases the records of a member whose session has ended.</summary>
@@ -264,6 +280,8 @@ internal sealed class QueueService(
     {
         ErrorCode error = finder.FindTopic(call, AclOperation.Read, part.Wanted, out TopicImage? topic);
         part.Topic = topic;
+        if (error == ErrorCode.TopicAuthorizationFailed && part.Wanted.In(cluster.Image) is { } denied)
+            part.Message = authorizer.Explain(call, AclOperation.Read, Resource.Topic(denied.Name), isNameKnown: false);
         if (topic is null)
             return error;
         if ((uint)part.Index >= topic.Partitions.Count)
@@ -281,6 +299,23 @@ internal sealed class QueueService(
         part.Share = share;
         part.Message = refusal ?? part.Message;
         return error;
+    }
+
+    /// <summary>Authorizes a fetch again if the ACLs have changed since it began.</summary>
+    private bool IsRevoked(in CallContext call, ShareRound round)
+    {
+        if (ReferenceEquals(round.AclVersion, authorizer.Version))
+            return round.IsRevoked;
+
+        round.AclVersion = authorizer.Version;
+        round.IsRevoked |= authorizer.Denies(call, AclOperation.Read, Resource.Group(round.Group));
+        foreach (SharePart part in round.Parts.Where(static part => part is { Fetches: true, Topic: not null }))
+        {
+            if (authorizer.Denial(call, AclOperation.Read, Resource.Topic(part.Topic!.Name)) is { } denial)
+                (part.Error, part.Message, round.IsRevoked) = (denial.Code, denial.Message, true);
+        }
+
+        return round.IsRevoked;
     }
 
     /// <summary>Makes the member a consumer without acquiring. An exclusive one must retry while it waits.</summary>
@@ -308,12 +343,16 @@ internal sealed class QueueService(
             wait.End();
         using CancellationTokenRegistration registration =
             call.Cancellation.UnsafeRegister(static wait => ((FetchWait)wait!).End(), wait);
+        using IDisposable? watch = round.AclVersion is null ? null : authorizer.Watch(call, wait.Wake);
         ITimer? standby = null;
         long searchEnd = deadlines.After(limits.MaxWait + SearchTimeout);
         try
         {
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
             {
+                if (IsRevoked(call, round))
+                    break;
+
                 // Initializes all together: with "latest", a partition that is left for a later fetch would skip the
                 // records that arrive until then.
                 if (parts.FindAll(static part => part.Share!.Reader.NeedsState()) is { Count: > 0 } added)
@@ -442,7 +481,7 @@ internal sealed class QueueService(
 
         foreach (SharePart part in round.Parts.Where(static part => part.Acquired is not null))
         {
-            if (part.Error == ErrorCode.None && !call.Cancellation.IsCancellationRequested)
+            if (part.Error == ErrorCode.None && !call.Cancellation.IsCancellationRequested && !IsRevoked(call, round))
             {
                 Fetched?.Invoke(part.Topic!.Name, part.Delivery.Bytes);
                 part.Share!.Partition.CountClientBytes(part.Delivery.Bytes);

@@ -39,6 +39,12 @@ internal sealed class ShareRound(string group, string member, MemoryBudget budge
     /// </summary>
     public TransactionClaim? Transaction { get; set; }
 
+    /// <summary>The authorizer's version when the round was last authorized.</summary>
+    public object? AclVersion { get; set; }
+
+    /// <summary>Whether the caller lost the group or a topic during the fetch, which then delivers nothing.</summary>
+    public bool IsRevoked { get; set; }
+
     public ShareGroupConfig? Config { get; set; }
 
     public int LockDurationMs => (int)(Config?.LockDuration.TotalMilliseconds ?? 0);

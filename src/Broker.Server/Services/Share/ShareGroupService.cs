@@ -47,7 +47,7 @@ internal sealed class ShareGroupService(
         ShareResult found = finder.Reject(call, AclOperation.Describe, group) ?? finder.Describe(group);
         IEnumerable<string> subscribed = found.Group.Members.Values.SelectMany(member => member.Topics).Distinct();
         IEnumerable<string> hidden = found.Group.Topics.Where(topic => !authorizer.CanSeeTopic(call, topic));
-        return DenyTopics(call, AclOperation.Describe, group, subscribed)
+        return DenyTopics(call, AclOperation.Describe, group, subscribed, isNameKnown: false)
             ?? found with { Group = found.Group with { Topics = found.Group.Topics.Except(hidden) } };
     }
 
@@ -102,11 +102,12 @@ internal sealed class ShareGroupService(
         _ => null,
     };
 
-    private ShareResult? DenyTopics(CallContext call, AclOperation operation, string group, IEnumerable<string> topics)
+    private ShareResult? DenyTopics(
+        CallContext call, AclOperation operation, string group, IEnumerable<string> topics, bool isNameKnown = true)
     {
         foreach (string topic in topics)
         {
-            if (authorizer.Denial(call, operation, Resource.Topic(topic)) is { } denial)
+            if (authorizer.Denial(call, operation, Resource.Topic(topic), isNameKnown) is { } denial)
                 return ShareResult.Failed(group, denial.Code, denial.Message);
         }
 

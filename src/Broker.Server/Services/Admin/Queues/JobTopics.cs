@@ -31,8 +31,9 @@ internal sealed class JobTopics(IClusterView cluster, ShareSubscriptions subscri
             && (own.Settings.IsQueue || DeadLetterTopics.IsDefaultName(group));
         string[] read = isOwn ? [group] : await FindReadAsync(call, group);
         string[] names = only is null ? read : [only];
+        bool isNameKnown = isOwn || only is not null;
         foreach (string name in names)
-            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(name)));
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(name), isNameKnown));
 
         TopicImage[] topics = [.. names.Intersect(read).Select(cluster.Image.FindTopic).OfType<TopicImage>()];
         return only is null || topics.Length > 0 ? topics : throw new AdminException(

@@ -1,0 +1,44 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using System.Text;
+using Broker.Model;
+
+namespace Broker.Server.Security;
+
+/// <summary>
+/// The names of temporary queues and topics, which identify their creator (decision 0102). A name ends in 32 hex
+/// digits: the marker, 15 random ones, and 16 of a hash of everything before them and the user's name.
+/// </summary>
+internal static class TemporaryNames
+{
+    public const string Prefix = "temp-queue.";
+
+    /// <summary>Release 1.1.0 creates only lower-case names, which have no owner, but cleans up both kinds.</summary>
+    private const char Marker = 'A';
+    private const int RandomDigits = 15;
+    private const int HashDigits = 16;
+
+    private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789abcdef");
+
+    public static string Create(BrokerId broker, Guid random, Principal creator)
+    {
+        string stem = $"{Prefix}{broker}.{Marker}{random.ToString("N")[^RandomDigits..]}";
+        return stem + HashOf(stem, creator);
+    }
+
+    /// <summary>Whether the name is, or begins with, that of another user's temporary queue or topic.</summary>
+    public static bool IsOfOther(string name, Principal user)
+    {
+        if (!name.StartsWith(Prefix, StringComparison.Ordinal))
+            return false;
+
+        int marker = name.IndexOf('.', Prefix.Length) + 1;
+        int hash = marker + 1 + RandomDigits;
+        return name.Length >= hash + HashDigits && name[marker] == Marker
+            && !name.AsSpan(marker + 1, RandomDigits + HashDigits).ContainsAnyExcept(Digits)
+            && !name.AsSpan(hash, HashDigits).SequenceEqual(HashOf(name.AsSpan(0, hash), user));
+    }
+
+    private static string HashOf(ReadOnlySpan<char> stem, Principal user) => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(stem, user.Name))), 0, HashDigits / 2);
+}
