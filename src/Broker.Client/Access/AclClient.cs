@@ -1,4 +1,6 @@
 using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client.Access;
@@ -68,6 +70,23 @@ public sealed class AclClient : IAclClient
         }
 
         return [.. response.FilterResults.SelectMany(result => result.MatchingAcls).Select(BindingOf).Distinct()];
+    }
+
+    /// <summary>
+    /// Lists the share groups whose dead letters are copied with a user's permissions: at most 1,000, and first those
+    /// whose user lacks one.
+    /// </summary>
+    /// <param name="principal">Such as <c>User:alice</c>; null for all users.</param>
+    /// <param name="token">Cancels the call.</param>
+    /// <exception cref="RequestException">The caller is not authorized, or the broker is too old.</exception>
+    public async Task<IReadOnlyList<AccessDependency>> ListDependenciesAsync(
+        string? principal = null, CancellationToken token = default)
+    {
+        const string Failed = "cannot list what depends on ACLs";
+        AccessDependenciesResponse? response = await _admin.Operations
+            .TryRunAsync(AccessOperations.ListDependencies, new(principal), Failed, token).ConfigureAwait(false);
+        return response?.Dependencies
+            ?? throw new RequestException(ErrorCode.UnsupportedVersion, Failed, "the broker is too old; upgrade it");
     }
 
     private static DeleteAclsRequest.DeleteAclsFilter Encode(AclFilter filter) =>

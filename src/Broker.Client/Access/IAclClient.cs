@@ -1,4 +1,5 @@
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Access;
 
 namespace Broker.Client.Access;
 
@@ -13,4 +14,9 @@ public interface IAclClient
 
     /// <inheritdoc cref="AclClient.DeleteAsync"/>
     Task<IReadOnlyList<AclBinding>> DeleteAsync(IReadOnlyList<AclFilter> filters, CancellationToken token = default);
+
+    /// <inheritdoc cref="AclClient.ListDependenciesAsync"/>
+    Task<IReadOnlyList<AccessDependency>> ListDependenciesAsync(
+        string? principal = null, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListDependenciesAsync)}.");
 }

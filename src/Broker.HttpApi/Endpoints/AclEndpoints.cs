@@ -1,6 +1,9 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Access;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Microsoft.AspNetCore.Builder;
@@ -23,7 +26,13 @@ internal static class AclEndpoints
             .WithName("createAcls").WithSummary("Create ACLs");
         acls.MapDelete("/acls", DeleteAsync).WithName("deleteAcls")
             .WithSummary("Delete the ACLs that match a filter, which must have a principal or resourceName");
+        acls.MapGet("/acls/dependencies", ListDependenciesAsync).WithName("listAclDependencies")
+            .WithSummary("List the share groups whose dead letters are copied with a user's permissions");
     }
+
+    internal static async Task<IReadOnlyList<AccessDependency>> ListDependenciesAsync(
+        ApiCall call, string? principal) =>
+        (await call.RunAsync(AccessOperations.ListDependencies, new(principal))).Dependencies;
 
     internal static async Task<Page<Acl>> ListAsync(
         ApiCall call, string? principal, string? operation, string? resourceType, string? resourceName,
@@ -59,7 +68,21 @@ internal static class AclEndpoints
         AclMatches deleted = (await call.RunAsync(caller => call.Services.AclService.DeleteAsync(caller, [filter])))[0];
         AdminException.ThrowIfFailed(deleted.Error);
         await call.CatchUpAsync();
-        return new AclList([.. deleted.Acls.Select(Acl.Of)]);
+        return new AclList([.. deleted.Acls.Select(Acl.Of)]) { Denied = await FindDeniedAsync(call) };
+    }
+
+    private static async Task<AccessDependency[]?> FindDeniedAsync(ApiCall call)
+    {
+        try
+        {
+            AccessDependency[] denied = [.. (await ListDependenciesAsync(call, null)).Where(each => each.IsDenied)];
+            return denied.Length > 0 ? denied : null;
+        }
+        catch (AdminException)
+        {
+            // The deletion has succeeded, and may have removed the caller's own access.
+            return null;
+        }
     }
 
     private static AclFilter FilterOf(
@@ -79,7 +102,12 @@ internal static class AclEndpoints
     }
 }
 
-internal sealed record AclList(IReadOnlyList<Acl> Acls);
+internal sealed record AclList(IReadOnlyList<Acl> Acls)
+{
+    [Description("Only in the response to a deletion: the work that now lacks a permission, if any.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<AccessDependency>? Denied { get; init; }
+}
 
 internal sealed record Acl(
     string Principal, string Operation, string ResourceType, string ResourceName, string PatternType = "Literal",

@@ -49,6 +49,9 @@ internal sealed class ChangeAclsCommand : ClientCommand
             await Console.Error.WriteLineAsync($"broker: there is no ACL '{missing}'; see 'broker acl list'");
             ExitCode = 1;
         }
+
+        if (changed.Count > 0)
+            await DependencyWarnings.PrintDeniedAsync(client, token);
     }
 
     private List<AclBinding> Read(ParseResult parsed)

@@ -37,6 +37,8 @@ internal sealed class ChangeUserCommand : ClientCommand
         if (_sets && user.StartsWith("User:", StringComparison.Ordinal))
             throw new UsageException("write the user name without User:");
 
+        // Before the deletion, because a user may delete itself.
+        var dependencies = _sets ? [] : await DependencyWarnings.FindAsync(client, $"User:{user}", token);
         await (_sets
             ? client.Users.SetPasswordAsync(user, await ReadPasswordAsync(token), parsed.GetValue(_iterations), token)
             : client.Users.DeleteAsync(user, token));
@@ -44,6 +46,7 @@ internal sealed class ChangeUserCommand : ClientCommand
             Json.Print(new JsonObject { ["user"] = user, ["deleted"] = !_sets });
         else
             Console.WriteLine(_sets ? $"Set the password of '{user}'." : $"Deleted user '{user}'.");
+        DependencyWarnings.Print(dependencies);
     }
 
     private static async Task<string> ReadPasswordAsync(CancellationToken token)

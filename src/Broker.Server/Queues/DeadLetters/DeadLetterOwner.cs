@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Model.Acls;
 using Broker.Server.Security;
 
 namespace Broker.Server.Queues.DeadLetters;
 
 /// <summary>
 /// The user who set a group's dead-letter topic. Dead letters are copied with that user's permissions, so the config
-/// cannot move records that the user could not move with a client.
+/// cannot move records that the user could not move with a client. A queue's own dead letters need no user.
 /// </summary>
 internal static class DeadLetterOwner
 {
@@ -16,7 +17,35 @@ internal static class DeadLetterOwner
     /// <summary>For a queue that is created on first use, whose user needs no ACLs on its dead letters.</summary>
     public static CallContext AsBroker(in CallContext call) => call with { ActsAsBroker = true, IsAuthorized = true };
 
-    public static bool IsBroker(in CallContext owner) => owner.Address == BrokerAddress;
+    /// <summary>Whether the broker copies these dead letters as itself (decision 0102).</summary>
+    /// <param name="source">Null for any topic but the group's own.</param>
+    public static bool IsExempt(string group, string? source, string target, ClusterImage image, Authorizer authorizer)
+    {
+        if (DeadLetterTopics.IsImplicit(group, target))
+            return true;
+        if (source != group)
+            return false;
+
+        // The name alone proves nothing: 'billing.dlq' may belong to another team than 'billing'. An owner is recorded
+        // only after Write on the target was authorized.
+        bool isOwn = image.FindTopic(group) is { Settings.IsQueue: true }
+            && target == QueueConfigs.DeadLetterTopicOf(group)
+            && image.FindTopic(target) is not { Settings.IsQueue: true }
+            && (IsRecorded(group, image) || authorizer.HaveSameAcls(group, target));
+        return isOwn || Of(group, image).Address == BrokerAddress;
+    }
+
+    public static bool IsRecorded(string group, ClusterImage image) =>
+        image.ConfigsOfGroup(group).ContainsKey(ShareConfigTable.DeadLetterOwner);
+
+    /// <summary>What an owner needs.</summary>
+    public static (AclOperation Operation, string Topic)[] Permissions(IEnumerable<string> sources, string target) =>
+        [.. sources.Select(source => (AclOperation.Read, source)), (AclOperation.Write, target)];
+
+    /// <summary>How to change the owner, as the end of a sentence. A group id can be unsafe in a shell.</summary>
+    public static string Takeover(string group, string target) =>
+        $"run `broker queue configure {(TopicNames.Check(group) is null ? group : "GROUP")} -c "
+        + $"{ShareConfigTable.DeadLetterTopic}={target}` as a user who may read the jobs and write to that topic";
 
     /// <summary>Adds the caller to config changes that touch the dead-letter topic.</summary>
     public static ImmutableArray<ConfigChange> Record(in CallContext call, ImmutableArray<ConfigChange> changes)

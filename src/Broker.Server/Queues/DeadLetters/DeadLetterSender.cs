@@ -1,6 +1,5 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Model.Acls;
 using Broker.Protocol.Records;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
@@ -48,14 +47,18 @@ internal sealed class DeadLetterSender(HostedPartitions partitions, Authorizer a
     /// <summary>Returns why the group may not copy records between these topics, or null.</summary>
     public string? Denial(string group, string source, string target, ClusterImage image)
     {
-        CallContext owner = DeadLetterOwner.Of(group, image);
-        if (DeadLetterTopics.IsImplicit(group, target) || (DeadLetterOwner.IsBroker(owner) && source == group))
+        if (!authorizer.IsEnabled || DeadLetterOwner.IsExempt(group, source, target, image, authorizer))
             return null;
-        return authorizer.Allows(owner, AclOperation.Read, Resource.Topic(source))
-            && authorizer.Allows(owner, AclOperation.Write, Resource.Topic(target))
-                ? null
-                : $"{owner.Principal}, who set {ShareConfigTable.DeadLetterTopic}, needs Read on topic '{source}' and "
-                    + $"Write on topic '{target}'. Grant them, or set the config again as another user.";
+
+        CallContext owner = DeadLetterOwner.Of(group, image);
+        string missing = string.Join(" and ", DeadLetterOwner.Permissions([source], target)
+            .Where(each => !authorizer.Allows(owner, each.Operation, Resource.Topic(each.Topic)))
+            .Select(each => $"{each.Operation} on topic '{each.Topic}'"));
+        return missing.Length == 0 ? null
+            : DeadLetterOwner.IsRecorded(group, image)
+                ? $"{owner.Principal}, who set {ShareConfigTable.DeadLetterTopic}, needs {missing}. Grant that, or "
+                    + $"{DeadLetterOwner.Takeover(group, target)}."
+            : $"No user has set the dead-letter topic; {DeadLetterOwner.Takeover(group, target)}.";
     }
 
     /// <summary>Returns null once the batch is durable, or else the reason.</summary>

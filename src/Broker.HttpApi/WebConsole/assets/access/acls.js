@@ -9,6 +9,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { badge, button, muted, needs, toast } from "../ui/widgets.js";
+import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
 /**
  * @typedef {{ principal: string, operation: string, resourceType: string, resourceName: string, patternType: string,
@@ -105,7 +106,11 @@ const removeAcl = (refresh, acl) => openForm({
 export function aclList(lifetime, search) {
     /** @type {PagedList<Acl>} */
     const list = new PagedList(lifetime, "/acls", { search });
-    const refresh = () => list.poll.refresh();
+    const dependencies = pollDependencies(lifetime);
+    const refresh = () => {
+        dependencies.refresh();
+        return list.poll.refresh();
+    };
     return () => {
         if (statusOf(list.poll.error) === 409) {
             return empty("ACLs are not enabled", "Set authorizer.class.name=StandardAuthorizer on every broker.");
@@ -126,6 +131,7 @@ export function aclList(lifetime, search) {
                 ["Actions", acl => button("Remove", () => removeAcl(refresh, acl),
                     { class: "danger", ...permission, "aria-label": `Remove: ${describe(acl)}` }), "number"],
             ]), empty("No ACLs", "Add one to grant access to a user who is not a super user.")),
+            ...dependencyNotices(dependencies, each => each.isDenied),
         ];
     };
 }

@@ -7,6 +7,7 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { badge, button, link, needs, toast } from "../ui/widgets.js";
+import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
 const PASSWORD = { type: "password", required: true, autocomplete: "new-password" };
 
@@ -38,6 +39,15 @@ export function userList(lifetime) {
     /** @type {PagedList<{ name: string, mechanisms: string[] }>} */
     const list = new PagedList(lifetime, "/users");
     const refresh = () => list.poll.refresh();
+    /** @type {ReturnType<typeof pollDependencies> | undefined} */
+    let dependencies;
+    const deleted = new Set();
+    /** @param {string} name */
+    const onDeleted = name => {
+        deleted.add(`User:${name}`);
+        dependencies ??= pollDependencies(lifetime);
+        return refresh();
+    };
     return () => {
         const permission = needs(clusterOperations(), "Alter");
         return [
@@ -51,10 +61,11 @@ export function userList(lifetime) {
                 ["Actions", ({ name }) => [
                     button("Change password", () => setPassword(refresh, name),
                         { ...permission, "aria-label": `Change the password of ${name}` }),
-                    button("Delete", () => deleteUser(refresh, name),
+                    button("Delete", () => deleteUser(() => onDeleted(name), name),
                         { class: "danger", ...permission, "aria-label": `Delete ${name}` }),
                 ], "number"],
             ]), empty("No stored users", "The bootstrap user, and users of tokens or certificates, are not listed.")),
+            ...(dependencies ? dependencyNotices(dependencies, each => deleted.has(each.principal)) : []),
         ];
     };
 }

@@ -55,7 +55,12 @@ internal sealed class HealthCheck(
         if (levels.Min(each => (int?)each.Newest) is { } supported && supported > image.Level)
             problems.Add(ClusterFindings.NotFinalized(image.Level, supported));
 
-        Finding[] warnings = [.. survey.Conditions(Severity.Warning, WithNames), .. CheckTwoReplicas(call, image)];
+        Finding[] warnings =
+        [
+            .. survey.Conditions(Severity.Warning, WithNames),
+            .. CheckTwoReplicas(call, image),
+            .. new DeadLetterDependencies(call, image, authorizer).Warnings(),
+        ];
         return new HealthResponse
         {
             Severity = problems.Concat(partitions.Select(each => each.Problem))

@@ -1,0 +1,33 @@
+using Broker.Metadata;
+using Broker.Protocol.Admin.Access;
+using Broker.Server.Controller;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services.Admin;
+
+namespace Broker.Server.Node;
+
+/// <summary>Composes what follows a change of access: the end of waiting calls, and the report.</summary>
+internal static class NodeAccess
+{
+    /// <summary>Call before <see cref="AdminTable.Start"/>.</summary>
+    public static void Start(NodeServices services, MetadataWatch watch, Router router, NodeWork work)
+    {
+        Authorizer authorizer = services.Authorizer;
+        DependencyAdmin dependencies = new(services.Cluster, router.Subscriptions, authorizer);
+        services.Admin.Add(AccessOperations.ListDependencies, dependencies.ListAsync);
+        if (authorizer.IsEnabled)
+            work.Add(stop => NotifyAsync(watch, authorizer, stop));
+    }
+
+    // A task of its own, because thousands of watchers would delay the metadata log's thread.
+    private static async Task NotifyAsync(MetadataWatch watch, Authorizer authorizer, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            AccessRules seen = watch.Image.Access;
+            authorizer.NotifyWatchers();
+            await watch.UntilAsync(image => !ReferenceEquals(image.Access, seen), Timeout.InfiniteTimeSpan, stop);
+        }
+    }
+}
