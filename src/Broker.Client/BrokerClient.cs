@@ -43,6 +43,7 @@ public sealed class BrokerClient : IBrokerClient
         BrokerConfigs = new BrokerConfigClient(options, _pool, Admin);
         Draining = new DrainMarks(this);
         Restores = new RestoreClient(this);
+        Teams = new TeamClient(Admin);
         Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
@@ -80,6 +81,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Restores topics and queues from the cluster's backup.</summary>
     public RestoreClient Restores { get; }
 
+    /// <summary>The limits of teams that share the cluster.</summary>
+    public TeamClient Teams { get; }
+
     /// <summary>The balancer and maintenance mode.</summary>
     public BalancerClient Balancer { get; }
 
@@ -114,6 +118,7 @@ public sealed class BrokerClient : IBrokerClient
     IDrainMarks IBrokerClient.Draining => Draining;
 
     IRestoreClient IBrokerClient.Restores => Restores;
+    ITeamClient IBrokerClient.Teams => Teams;
     IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;
     IDiskClient IBrokerClient.Disks => Disks;

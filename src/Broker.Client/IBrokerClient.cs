@@ -43,6 +43,9 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     IRestoreClient Restores =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Restores)}.");
 
+    /// <inheritdoc cref="BrokerClient.Teams"/>
+    ITeamClient Teams => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Teams)}.");
+
     /// <inheritdoc cref="BrokerClient.Balancer"/>
     IBalancerClient Balancer { get; }
 

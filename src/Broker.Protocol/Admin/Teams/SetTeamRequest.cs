@@ -1,0 +1,5 @@
+namespace Broker.Protocol.Admin.Teams;
+
+/// <summary>Creates a team, or replaces all of its limits.</summary>
+/// <param name="ValidateOnly">Checks the request, and changes nothing.</param>
+public sealed record SetTeamRequest(TeamLimits Limits, bool ValidateOnly = false);
