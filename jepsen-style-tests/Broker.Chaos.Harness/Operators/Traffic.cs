@@ -10,6 +10,7 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
     public const sbyte Accept = 1;
     public const sbyte Release = 2;
     public const sbyte Reject = 3;
+    private const sbyte Renew = 4;
 
     /// <summary>Far below the 16 hops after which the broker discards a dead letter.</summary>
     private const int MaxFailures = 5;
@@ -34,10 +35,11 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
     /// <summary>Fetches once, as the group with the topic's name, and settles what it gets.</summary>
     /// <param name="outcome">Null draws one for each job.</param>
     /// <param name="whileHolding">Runs before the acknowledgement, if there are jobs.</param>
+    /// <param name="renews">Renews the locks before that.</param>
     /// <returns>The number of jobs, and whether their locks lasted until the acknowledgement.</returns>
     public async Task<(int Jobs, bool IsConfirmed)> WorkAsync(
         TopicView topic, int partition, sbyte? outcome, int maxRecords = 500, int waitMs = 100,
-        bool isExclusive = false, Func<Task>? whileHolding = null)
+        bool isExclusive = false, Func<Task>? whileHolding = null, bool renews = false)
     {
         (string member, BrokerId leader) = ($"worker-{random.NextInt64()}", topic.Leaders[partition]);
         ShareFetchRequest fetch = new()
@@ -84,14 +86,14 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
         if (settled.AcknowledgementBatches.Count > 0)
         {
             close.Topics.Add(new() { TopicId = topic.Id, Partitions = { settled } });
+            if (renews)
+                await RenewAsync(topic, member, settled);
             await (whileHolding?.Invoke() ?? Task.CompletedTask);
         }
 
         ShareAcknowledgeResponse closed = await calls.SendAsync(close, 2, leader);
         OperatorCalls.CheckPartition(data.ErrorCode, data.ErrorMessage);
-        return (
-            settled.AcknowledgementBatches.Count,
-            closed is { ErrorCode: ErrorCode.None, Responses: [{ Partitions: [{ ErrorCode: ErrorCode.None }] }] });
+        return (settled.AcknowledgementBatches.Count, Confirms(closed));
     }
 
     /// <summary>Races with a step: it mostly uses the step's topic, and sometimes any other.</summary>
@@ -115,4 +117,28 @@ internal sealed class Traffic(IOperatorTransport transport, OperatorCalls calls,
             }
         }
     }
+
+    private async Task RenewAsync(TopicView topic, string member, ShareAcknowledgeRequest.AcknowledgePartition held)
+    {
+        ShareAcknowledgeRequest.AcknowledgePartition renewed = new() { PartitionIndex = held.PartitionIndex };
+        foreach (var batch in held.AcknowledgementBatches)
+        {
+            renewed.AcknowledgementBatches.Add(
+                new() { FirstOffset = batch.FirstOffset, LastOffset = batch.LastOffset, AcknowledgeTypes = { Renew } });
+        }
+
+        ShareAcknowledgeRequest request = new()
+        {
+            GroupId = topic.Name,
+            MemberId = member,
+            ShareSessionEpoch = 1,
+            IsRenewAck = true,
+            Topics = { new() { TopicId = topic.Id, Partitions = { renewed } } },
+        };
+        if (!Confirms(await calls.SendAsync(request, 2, topic.Leaders[held.PartitionIndex])))
+            throw new RetryException("the locks ended before their renewal");
+    }
+
+    private static bool Confirms(ShareAcknowledgeResponse response) =>
+        response is { ErrorCode: ErrorCode.None, Responses: [{ Partitions: [{ ErrorCode: ErrorCode.None }] }] };
 }
