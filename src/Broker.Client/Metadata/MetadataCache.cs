@@ -91,6 +91,16 @@ internal sealed class MetadataCache
         return refreshing.WaitAsync(token);
     }
 
+    /// <summary>Refreshes the metadata with a request that starts after this call.</summary>
+    /// <exception cref="UnreachableException">No broker responded.</exception>
+    public async Task RefreshFromNowAsync(CancellationToken token)
+    {
+        if (Volatile.Read(ref _refreshing) is Task earlier)
+            await earlier.WaitAsync(token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
+        await RefreshAsync(token).ConfigureAwait(false);
+    }
+
     /// <summary>
     /// Asks again for a topic that is missing and is to be written to: a cluster that creates topics by itself does so
     /// now. Whoever only reads never asks like this, so that a name that was mistyped creates nothing.

@@ -244,10 +244,9 @@ internal sealed class BatchSender(
             return false;
         }
 
-        if (code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId
-            && transactions is null && IsNowhere(queue))
+        if (code is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId && transactions is null)
         {
-            queues.Renumber(queue);
+            _ = RenumberOrFailAsync(queue, new RequestException(code, Rejected, answer.ErrorMessage));
             return false;
         }
 
@@ -262,6 +261,21 @@ internal sealed class BatchSender(
 
         Retry(queue, error, atOnce: isNewer);
         return !isNewer && Retriable.AsksForMetadata(code);
+    }
+
+    /// <summary>The leader may know of a recreated topic before the client does. The batch stays in flight.</summary>
+    private async Task RenumberOrFailAsync(PartitionQueue queue, RequestException rejection)
+    {
+        if (!IsNowhere(queue))
+        {
+            Task refresh = metadata.RefreshFromNowAsync(queues.Aborted);
+            await refresh.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (IsNowhere(queue))
+            queues.Renumber(queue);
+        else
+            queues.Fail(queue, rejection);
     }
 
     private void FailInvalid(PartitionQueue queue, ProduceResponse.PartitionProduceResponse answer)

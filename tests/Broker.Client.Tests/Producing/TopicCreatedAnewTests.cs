@@ -18,6 +18,7 @@ public sealed class TopicCreatedAnewTests : IAsyncDisposable
     private readonly List<(long Producer, int Sequence)> _sent = [];
     private readonly Queue<ErrorCode> _answers = [];
     private int _producers;
+    private ErrorCode _recreatedAt = ErrorCode.NotLeaderOrFollower;
 
     public TopicCreatedAnewTests()
     {
@@ -44,6 +45,18 @@ public sealed class TopicCreatedAnewTests : IAsyncDisposable
     {
         await SendAsync(
             ErrorCode.None, ErrorCode.NotLeaderOrFollower, ErrorCode.OutOfOrderSequenceNumber, ErrorCode.None);
+
+        Assert.Equal([(1, 0), (1, 1), (1, 1), (2, 0)], _sent);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.OutOfOrderSequenceNumber)]
+    [InlineData(ErrorCode.UnknownProducerId)]
+    public async Task A_rejection_that_precedes_the_new_metadata_does_not_fail_the_batch(ErrorCode rejection)
+    {
+        _recreatedAt = rejection;
+
+        await SendAsync(ErrorCode.None, ErrorCode.RequestTimedOut, rejection, ErrorCode.None);
 
         Assert.Equal([(1, 0), (1, 1), (1, 1), (2, 0)], _sent);
     }
@@ -79,7 +92,7 @@ public sealed class TopicCreatedAnewTests : IAsyncDisposable
         topic.Name = Topic;
         ProduceResponse.PartitionProduceResponse partition = topic.PartitionResponses.Add();
         partition.ErrorCode = _answers.Dequeue();
-        if (partition.ErrorCode == ErrorCode.NotLeaderOrFollower)
+        if (partition.ErrorCode == _recreatedAt)
         {
             // Its leader's epoch is lower than what the producer knows of the last topic: only metadata tells.
             partition.CurrentLeader = new ProduceResponse.LeaderIdAndEpoch { LeaderId = ScriptedBroker.Id };
