@@ -53,8 +53,8 @@ internal sealed class ElectionService(IClusterView cluster, IElections elections
 
         ImmutableArray<ElectionOutcome> outcomes =
             await elections.ElectWithoutStateAsync(ids, call.Timeout, AuditLog.Uncancelled);
-        if (outcomes.Count(outcome => outcome != ElectionOutcome.NotNeeded) is > 0 and int count)
-            audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"unclean partitions={count}");
+        int count = outcomes.Count(outcome => outcome != ElectionOutcome.NotNeeded);
+        audit.Changed(call, "ElectLeaders", Resource.Cluster, ErrorCode.None, $"unclean partitions={count}");
         return ids.Zip(outcomes, (id, outcome) => outcome switch
         {
             ElectionOutcome.NotNeeded => OfUnclean(image, id, isCurrent),

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
+using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 
@@ -28,10 +29,11 @@ internal sealed class AdminCoverage
         ApiKey.ShareGroupHeartbeat, ApiKey.ShareFetch, ApiKey.ShareAcknowledge,
     ];
 
-    private readonly ConcurrentBag<string> _ran = [];
+    private readonly ConcurrentBag<(string Call, string? User)> _ran = [];
 
     /// <param name="call">Such as <c>broker topic create t</c> or <c>DELETE topics/t</c>.</param>
-    public void Add(string call) => _ran.Add(call);
+    /// <param name="user">The user who made this call and no other.</param>
+    public void Add(string call, ClientOptions? user = null) => _ran.Add((call, user?.Sasl!.Username));
 
     /// <summary>Adds the Kafka APIs that the running brokers have served.</summary>
     public async Task AddServedApisAsync(NodeCluster cluster, CancellationToken token)
@@ -45,11 +47,31 @@ internal sealed class AdminCoverage
         }
     }
 
-    public IEnumerable<string> Missing() =>
-        from required in Operations().Concat(Apis()).Concat(Commands()).Concat(Routes())
-        let pattern = $"^{Regex.Replace(required, @"\{\w+\}", "[^/]+")}($|[ ?])"
-        where !_ran.Any(call => Regex.IsMatch(call, pattern))
-        select required;
+    public IEnumerable<string> Missing() => Required().Where(required => !UsersOf(required).Any());
+
+    /// <summary>The calls that change something, but for which no broker has logged a change by the caller.</summary>
+    public IEnumerable<string> Unaudited(NodeCluster cluster)
+    {
+        Match[] changes =
+        [
+            .. cluster.Nodes.SelectMany(node => Regex.Matches(
+                File.ReadAllText(node.LogFile), """changed principal="User:([^"]+)" \S+ action="(\w+)" """)),
+        ];
+        return from required in Required()
+               where !AuditRules.IsExempt(required)
+               let action = AuditRules.ActionOf(required)
+               let users = UsersOf(required).ToHashSet()
+               where !changes.Any(line => users.Contains(line.Groups[1].Value) || line.Groups[2].Value == action)
+               select required;
+    }
+
+    private IEnumerable<string?> UsersOf(string required)
+    {
+        Regex pattern = new($"^{Regex.Replace(required, @"\{\w+\}", "[^/]+")}($|[ ?])");
+        return _ran.Where(each => pattern.IsMatch(each.Call)).Select(each => each.User);
+    }
+
+    private static IEnumerable<string> Required() => Operations().Concat(Apis()).Concat(Commands()).Concat(Routes());
 
     private static IEnumerable<string> Operations() =>
         from type in typeof(QueueOperations).Assembly.GetTypes()

@@ -63,7 +63,15 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
             await RunAsync(scenario);
 
         await coverage.AddServedApisAsync(profile.Cluster, Token);
-        string[] problems = [.. failures, .. coverage.Missing().Select(each => $"No scenario ran {each}.")];
+
+        // Brokers write their logs in the background.
+        await Record.ExceptionAsync(
+            () => AdminScenario.ExpectAsync(false, () => Task.FromResult(coverage.Unaudited(profile.Cluster).Any())));
+        string[] problems =
+        [
+            .. failures, .. coverage.Missing().Select(each => $"No scenario ran {each}."),
+            .. coverage.Unaudited(profile.Cluster).Select(each => $"{each} left no audit line; see AuditRules."),
+        ];
         Assert.True(problems.Length == 0, string.Join('\n', problems));
 
         static bool IsRestored(TopicDescription topic) => topic.Name.StartsWith("Restores", StringComparison.Ordinal);

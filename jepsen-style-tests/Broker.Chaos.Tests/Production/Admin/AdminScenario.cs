@@ -54,10 +54,11 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
     public async Task<string> CliAsync(string line, params Grant[] grants)
     {
         string file = Path.Combine(Profile.Folder, $"{Name}.properties");
-        await File.WriteAllTextAsync(file, ProgramEnvironment.Profile((await LogInAsync(grants)).User), Token);
+        (_, ClientOptions user) = await LogInAsync(grants);
+        await File.WriteAllTextAsync(file, ProgramEnvironment.Profile(user), Token);
         string printed =
             await Tool.RunAsync("timeout", ["180", Tree.Broker, .. line.Split(' '), "--profile", file], Input);
-        Coverage.Add($"broker {line}");
+        Coverage.Add($"broker {line}", user);
         return printed;
     }
 
@@ -66,7 +67,7 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
         (Node entry, ClientOptions user) = await LogInAsync(grants);
         using HttpClient http = Profile.Http(entry, user);
         JsonNode response = await http.CallAsync(call, body, Token);
-        Coverage.Add(call);
+        Coverage.Add(call, user);
         return response;
     }
 
@@ -94,9 +95,11 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
             TimeoutMs = (int)Limit.TotalMilliseconds / 2,
             Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
         };
-        AdminResponse response = await SendAsync(message, grants);
+        (_, ClientOptions user) = await LogInAsync(grants);
+        await using BrokerClient client = BrokerClient.Create(user);
+        AdminResponse response = await SendAsync(client, message);
         Assert.True(response.ErrorCode == ErrorCode.None, $"{operation.Name}: {response.ErrorMessage}");
-        Coverage.Add($"operation {operation.Name}");
+        Coverage.Add($"operation {operation.Name}", user);
         return JsonSerializer.Deserialize(response.Body.Span, operation.Response)!;
     }
 

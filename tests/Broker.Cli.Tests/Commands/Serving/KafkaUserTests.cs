@@ -21,7 +21,7 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
     public async Task Clients_with_inline_pem_reach_a_broker_that_Kafka_variables_configure()
     {
         (await cli.RunAsync("tls", "create", _folder, "--broker", "localhost", "--client", "app")).Success();
-        int[] ports = FreePorts();
+        int[] ports = FreePorts(3);
         using Process broker = Serve(ports);
         Task<string[]> printed =
             Task.WhenAll(broker.StandardOutput.ReadToEndAsync(Token), broker.StandardError.ReadToEndAsync(Token));
@@ -63,9 +63,9 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
         Assert.Equal(2, result.Code);
     }
 
-    private static int[] FreePorts()
+    internal static int[] FreePorts(int count)
     {
-        TcpListener[] listeners = [.. Enumerable.Range(0, 3).Select(_ => new TcpListener(IPAddress.Loopback, 0))];
+        TcpListener[] listeners = [.. Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0))];
         Array.ForEach(listeners, listener => listener.Start());
         int[] ports = [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
         Array.ForEach(listeners, listener => listener.Dispose());

@@ -272,6 +272,41 @@ public sealed class GroupHandlersTests : IDisposable
             ErrorCode.GroupSubscribedToTopic, Assert.Single(Assert.Single(kept.Topics).Partitions).ErrorCode);
     }
 
+    [Fact]
+    public async Task Resets_are_audited_but_not_the_progress_of_a_standalone_consumer()
+    {
+        _log.Lead(1);
+        foreach (long offset in (long[])[5, 6, 6, 9, 2, 3, 50, 51])
+        {
+            OffsetCommitRequest commit = CommitOf("g", 0, offset, "");
+            commit.IsReset = offset == 50;
+            await AskAsync(commit, 8);
+        }
+
+        Assert.Equal(
+            ["SetOffsets orders: 0=5", "SetOffsets orders: 0=2", "ResetOffsets orders: 0=50"],
+            _bench.Audit.Lines.Select(line => line.Split('"')).Select(fields => $"{fields[5]} {fields[9]}"));
+    }
+
+    [Theory]
+    [InlineData("the consumer is being closed", 0)]
+    [InlineData("member was removed by an admin", 1)]
+    public async Task Removing_a_member_is_audited_but_not_its_own_requests(string reason, int lines)
+    {
+        _log.Lead(1);
+        JoinGroupResponse joined = await JoinAsync(5);
+        await AskAsync(SyncOf(joined, 3), 3);
+        OffsetCommitRequest commit = CommitOf("g", 0, 1, "");
+        Assert.NotEqual(ErrorCode.None, (await AskAsync(commit, 8)).Topics[0].Partitions[0].ErrorCode);
+        (commit.MemberId, commit.GenerationId) = (joined.MemberId, joined.GenerationId);
+        Assert.Equal(ErrorCode.None, (await AskAsync(commit, 8)).Topics[0].Partitions[0].ErrorCode);
+        LeaveGroupRequest leave = LeaveOf(joined.MemberId, 5);
+        leave.Members[0].Reason = reason;
+        await AskAsync(leave, 5);
+
+        Assert.Equal(Enumerable.Repeat("RemoveMember", lines), _bench.Audit.Lines.Select(line => line.Split('"')[5]));
+    }
+
     private static OffsetCommitRequest CommitOf(string group, int partition, long offset, string metadata)
     {
         var request = new OffsetCommitRequest { GroupId = group };

@@ -21,6 +21,8 @@ public sealed class SecureBroker : IAsyncLifetime
 
     internal AuditLines Audit { get; } = new();
 
+    internal bool PrefixesPrincipals { get; init; }
+
     private string KeysFile => Path.Combine(Folder.FullName, "jwks.json");
 
     public static RsaSecurityKey NewKey(string id) => new(RSA.Create(2048)) { KeyId = id };
@@ -40,7 +42,7 @@ public sealed class SecureBroker : IAsyncLifetime
                 ["listeners.short.bind"] = "127.0.0.1:0",
                 ["listeners.hasty.bind"] = "127.0.0.1:0",
                 ["listener.security.protocol.map"] =
-                    "client:SASL_SSL,mtls:SSL,sasl:SASL_PLAINTEXT,short:SASL_PLAINTEXT,hasty:SASL_SSL",
+                    "client:SASL_SSL,mtls:SSL,sasl:SASL_PLAINTEXT,short:SASL_PLAINTEXT,hasty:SASL_SSL,bound:SASL_SSL",
                 ["listener.name.short.connections.max.reauth.ms"] = "500",
                 ["listener.name.hasty.connection.authentication.timeout.ms"] = "100",
                 ["connection.authentication.timeout.ms"] = "600000",
@@ -48,6 +50,9 @@ public sealed class SecureBroker : IAsyncLifetime
                 ["http.ssl.enable"] = "true",
                 ["ssl.client.auth"] = "required",
                 ["ssl.principal.mapping.rules"] = "RULE:^CN=([^,]+)$/$1/L",
+                ["principal.prefix.enable"] = PrefixesPrincipals ? "true" : "false",
+                ["listeners.bound.bind"] = "127.0.0.1:0",
+                ["listener.name.bound.ssl.client.auth"] = "requested",
                 ["super.users"] = "User:admin;Role:ops",
                 ["sasl.enabled.mechanisms"] = "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER",
                 ["sasl.oauthbearer.jwks.endpoint.url"] = "file:" + KeysFile,

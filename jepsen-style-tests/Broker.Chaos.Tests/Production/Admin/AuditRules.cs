@@ -1,0 +1,49 @@
+using System.Text.RegularExpressions;
+
+namespace Broker.Chaos.Tests.Production.Admin;
+
+/// <summary>Which of the calls in <see cref="AdminCoverage"/> must be audited. Anything new must.</summary>
+internal static class AuditRules
+{
+    private static readonly string[] Exempt =
+    [
+        // These only read.
+        @"(API|operation) (Describe|List|Plan|Check|Peek)\w+", "operation CanStop",
+        @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
+        "broker (debug bundle|queue peek|export)",
+
+        // These are the traffic of producers and consumers.
+        "API ConsumerGroupHeartbeat", @"POST \S+/(records|receive|acknowledge)",
+
+        // Each admin operation is checked by itself.
+        "API Admin",
+    ];
+
+    /// <summary>Metrics show that a Kafka API was served, but not for whom, so its action is searched.</summary>
+    private static readonly Dictionary<string, string> Actions = new()
+    {
+        ["API Metadata"] = "CreateTopic",
+        ["API CreateTopics"] = "CreateTopic",
+        ["API DeleteTopics"] = "DeleteTopic",
+        ["API OffsetCommit"] = "ResetOffsets",
+        ["API OffsetDelete"] = "DeleteOffset",
+        ["API DeleteGroups"] = "DeleteGroup",
+        ["API InitProducerId"] = "FenceProducer",
+        ["API WriteTxnMarkers"] = "AbortTransaction",
+        ["API CreateAcls"] = "CreateAcl",
+        ["API DeleteAcls"] = "DeleteAcl",
+        ["API AlterConfigs"] = "ReplaceConfigs",
+        ["API IncrementalAlterConfigs"] = "AlterConfigs",
+        ["API AlterPartitionReassignments"] = "Reassign",
+        ["API AlterClientQuotas"] = "AlterQuota",
+        ["API AlterUserScramCredentials"] = "SetCredential",
+        ["API AddRaftVoter"] = "AddVoter",
+        ["API RemoveRaftVoter"] = "RemoveVoter",
+    };
+
+    public static bool IsExempt(string call) => Exempt.Any(pattern => Regex.IsMatch(call, $"^{pattern}$"));
+
+    /// <summary>By default, a Kafka API's action is its name. Null for other calls.</summary>
+    public static string? ActionOf(string call) =>
+        call.Split(' ') is ["API", var name] ? Actions.GetValueOrDefault(call, name) : null;
+}
