@@ -345,6 +345,22 @@ groups:
           summary: "Broker {{ $labels.broker }} refuses new entries of the {{ $labels.budget }} budget"
           description: See budget_nearly_used in docs/runbooks.md.
 
+      - alert: TeamLimitNearlyReached
+        expr: broker_health_condition{condition="team_limit_nearly_reached"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A team uses 80% of a limit; see broker team list"
+          description: See team_limit_nearly_reached in docs/runbooks.md.
+
+      - alert: TeamLimitReached
+        expr: broker_health_condition{condition="team_limit_reached"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A team has reached a limit; see broker team list"
+          description: See team_limit_reached in docs/runbooks.md.
+
       - alert: QueueSaturated
         expr: broker_queue_saturated > 0
         for: 5m

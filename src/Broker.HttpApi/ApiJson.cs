@@ -19,6 +19,7 @@ namespace Broker.HttpApi;
 
 /// <summary>Reading is strict: a misspelled or repeated field is an error, not a silent default.</summary>
 [JsonSourceGenerationOptions(
+    Converters = [typeof(UtcTimeConverter)],
     GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
@@ -64,6 +65,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<Acl>))]
 [JsonSerializable(typeof(AclList))]
 [JsonSerializable(typeof(Page<EntityQuotas>))]
+[JsonSerializable(typeof(Page<TeamInfo>))]
+[JsonSerializable(typeof(NewTeamLimits))]
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]

@@ -50,5 +50,6 @@ internal static class ApiRoutes
         UserEndpoints.Map(api);
         AclEndpoints.Map(api);
         QuotaEndpoints.Map(api);
+        TeamEndpoints.Map(api);
     }
 }

@@ -58,7 +58,10 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
         _worker = new Worker(host.Context.Scheduler);
-        var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token);
+        var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token)
+        {
+            Acls = () => host.Cluster.Image.Access.Acls,
+        };
         var access = new SubjectAccess(host.Authorizer, host.Audit);
         _service = new RegistryService(view, writer, _worker, parser, access, _time);
         Subjects = new SubjectRestorer(view, writer, _worker, access, _time);

@@ -45,6 +45,7 @@ internal static class OptionUnits
             "k" or "kb" or "kib" => 1 << 10,
             "m" or "mb" or "mib" => 1 << 20,
             "g" or "gb" or "gib" => 1 << 30,
+            "t" or "tb" or "tib" => 1L << 40,
             _ => double.NaN,
         };
         return bytes >= minimum && bytes <= maxGiB << 30 ? (long)bytes : throw new UsageException(

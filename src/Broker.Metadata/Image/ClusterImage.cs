@@ -28,6 +28,8 @@ namespace Broker.Metadata;
 //   RemoteStorageClaimed  directly after the last claim
 //   QueueDeletionChanged  always
 //   TopicRestoreChanged   of a topic that is there
+//   TopicCharged          of an existing topic
+//   TeamSet, TeamRemoved  always
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -115,6 +117,14 @@ public sealed record ClusterImage
     public ImmutableDictionary<TopicId, TopicRestore> TopicRestores { get; init; } =
         ImmutableDictionary<TopicId, TopicRestore>.Empty;
 
+    /// <summary>By prefix, in ordinal order. The same object until a team changes.</summary>
+    public ImmutableSortedDictionary<string, Team> Teams { get; internal init; } =
+        ImmutableSortedDictionary.Create<string, Team>(StringComparer.Ordinal);
+
+    /// <summary>The user who created each topic or last added partitions, if known. For look-ups only.</summary>
+    public ImmutableDictionary<TopicId, string> ChargedPrincipals { get; internal init; } =
+        ImmutableDictionary<TopicId, string>.Empty;
+
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
@@ -137,6 +147,10 @@ public sealed record ClusterImage
         FindTopic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.Partitions.Count
             ? topic.Partitions[id.Index]
             : null;
+
+    /// <summary>The teams that contain a topic, which need not exist. The shortest prefix is first.</summary>
+    public IEnumerable<Team> TeamsOf(string topic) =>
+        Teams.IsEmpty ? [] : Teams.Values.Where(team => team.Contains(topic));
 
     public bool IsAlive(BrokerId broker) =>
         Brokers.TryGetValue(broker, out BrokerRegistration? found) && found.IsAlive;
@@ -261,6 +275,9 @@ public sealed record ClusterImage
             BrokerConfigsChanged changed => Configure(changed),
             TopicRestoreChanged changed => Restore(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
+            TopicCharged charged => Charge(charged),
+            TeamSet { Team: var team } => this with { Teams = Teams.SetItem(team.Prefix, team) },
+            TeamRemoved removed => this with { Teams = Teams.Remove(removed.Prefix) },
             QueueDeletionChanged { Deletion: { } begun } changed =>
                 this with { QueueDeletions = QueueDeletions.SetItem(changed.Queue, begun with { Index = index }) },
             QueueDeletionChanged ended => this with { QueueDeletions = QueueDeletions.Remove(ended.Queue) },
@@ -342,6 +359,12 @@ public sealed record ClusterImage
         return this with { SingleReplicaByDefault = SingleReplicaByDefault.SetItem(record.Topic, record.IsDefault) };
     }
 
+    private ClusterImage Charge(TopicCharged record)
+    {
+        Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
+        return this with { ChargedPrincipals = ChargedPrincipals.SetItem(record.Topic, record.Principal) };
+    }
+
     private ClusterImage AddPartitions(PartitionsAdded record, long index)
     {
         TopicImage? topic = FindTopic(record.Topic);
@@ -362,6 +385,7 @@ public sealed record ClusterImage
             NamesById = NamesById.Remove(record.Topic),
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             TopicRestores = TopicRestores.Remove(record.Topic),
+            ChargedPrincipals = ChargedPrincipals.Remove(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
         };
     }

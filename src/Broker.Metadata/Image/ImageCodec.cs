@@ -36,6 +36,9 @@ public static class ImageCodec
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
             QueueDeletions = image.QueueDeletions,
+            Teams = [.. image.Teams.Values],
+            ChargedTopics = [.. image.ChargedPrincipals.OrderBy(pair => pair.Key.Value)
+                .Select(pair => new TopicCharged(pair.Key, pair.Value))],
         };
         return MessagePackSerializer.Serialize(snapshot, MetadataEncoding.Options);
     }
@@ -82,6 +85,9 @@ public static class ImageCodec
             AdaptsCatchUp = snapshot.AdaptsCatchUp,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
+            Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),
+            ChargedPrincipals =
+                snapshot.ChargedTopics.ToImmutableDictionary(each => each.Topic, each => each.Principal),
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,
             GroupConfigs = snapshot.GroupConfigs?.WithComparers(StringComparer.Ordinal)
                 ?? ClusterImage.Empty.GroupConfigs,

@@ -50,4 +50,10 @@ public sealed record ImageSnapshot(
 
     [Key(18)]
     public bool AdaptsCatchUp { get; init; }
+
+    [Key(19)]
+    public ImmutableArray<Team> Teams { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(20)]
+    public ImmutableArray<TopicCharged> ChargedTopics { get; init => field = value.IsDefault ? [] : value; } = [];
 }

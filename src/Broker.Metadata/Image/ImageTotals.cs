@@ -39,14 +39,18 @@ public sealed record ImageTotals
     /// <summary>The topic names, compared as metric names are.</summary>
     internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
 
+    private ImmutableDictionary<string, int> PartitionsByTeam { get; init; } = ImmutableDictionary<string, int>.Empty;
+
     /// <summary>
     /// True only if no topic was created, deleted or given more partitions in between. False after a snapshot too.
     /// </summary>
     public bool HasSameTopicsAs(ImageTotals earlier) =>
         ReferenceEquals(Names, earlier.Names) && Partitions == earlier.Partitions;
 
+    internal int PartitionsOf(Team team) => PartitionsByTeam.GetValueOrDefault(team.Prefix);
+
     internal static ImageTotals Of(ClusterImage image) => image.GroupConfigs.Aggregate(
-        image.Topics.Values.Aggregate(Zero, (totals, topic) => totals.Add(topic, 1)),
+        image.Topics.Values.Aggregate(Zero, (totals, topic) => totals.Add(image, topic, 1)),
         (totals, group) => totals.Configure(group.Key, group.Value.Clear(), group.Value));
 
     /// <summary>The totals after a record. These must be the totals of <paramref name="before"/>.</summary>
@@ -54,9 +58,13 @@ public sealed record ImageTotals
     {
         return record switch
         {
-            TopicCreated created => Add(after.Topics[created.Name], 1),
-            TopicDeleted deleted => Add(before.FindTopic(deleted.Topic)!, -1),
-            PartitionsAdded added => Add(after.FindTopic(added.Topic)!.Partitions.Skip(added.First), 1),
+            TopicCreated created => Add(after, after.Topics[created.Name], 1),
+            TopicDeleted deleted => Add(before, before.FindTopic(deleted.Topic)!, -1),
+            PartitionsAdded added when after.FindTopic(added.Topic) is { } grown =>
+                Add(grown.Partitions.Skip(added.First), 1).AddTo(after.TeamsOf(grown.Name), added.Partitions.Length),
+            TeamSet { Team: var team } when !before.Teams.ContainsKey(team.Prefix) => AddTo(
+                [team], after.Topics.Values.Where(each => team.Contains(each.Name)).Sum(each => each.Partitions.Count)),
+            TeamRemoved removed => this with { PartitionsByTeam = PartitionsByTeam.Remove(removed.Prefix) },
             PartitionsReassigned moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
             ReassignmentsFinished moves => Replace(moves.Partitions.Select(each => (each.Topic, each.Partition))),
             TopicConfigsChanged changed when before.FindTopic(changed.Topic) is { Name: var name } topic =>
@@ -89,11 +97,20 @@ public sealed record ImageTotals
         };
     }
 
-    private ImageTotals Add(TopicImage topic, int sign) =>
-        Add(topic.Partitions, sign).AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs)) with
-        {
-            Names = sign > 0 ? Names.Add(topic.Name) : Names.Remove(topic.Name),
-        };
+    private ImageTotals Add(ClusterImage image, TopicImage topic, int sign)
+    {
+        ImageTotals sum = Add(topic.Partitions, sign).AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs))
+            .AddTo(image.TeamsOf(topic.Name), sign * topic.Partitions.Count);
+        return sum with { Names = sign > 0 ? Names.Add(topic.Name) : Names.Remove(topic.Name) };
+    }
+
+    private ImageTotals AddTo(IEnumerable<Team> teams, int partitions)
+    {
+        ImmutableDictionary<string, int> counts = PartitionsByTeam;
+        foreach (Team team in teams)
+            counts = counts.SetItem(team.Prefix, PartitionsOf(team) + partitions);
+        return counts == PartitionsByTeam ? this : this with { PartitionsByTeam = counts };
+    }
 
     private ImageTotals Add(IEnumerable<PartitionImage> partitions, int sign)
     {

@@ -103,7 +103,10 @@ public static class ReassignmentPlanner
                 + "first.");
         }
 
-        return CheckBrokers(image, partition, replicas);
+        // A topic that is older than its team's minimum can still be moved.
+        bool shrinks = replicas.Length < partition.Target.Length;
+        return (shrinks ? TeamPlanner.CheckReplicas(image, topic.Name, replicas.Length) : null)
+            ?? CheckBrokers(image, partition, replicas);
     }
 
     // Who is to get a replica has to be there for it, and a majority, or the group could not go over to them.

@@ -45,4 +45,7 @@ public enum RefusalReason
 
     /// <summary>The change would exceed a memory budget.</summary>
     BudgetFull,
+
+    /// <summary>The change would violate a limit of the topic's team.</summary>
+    TeamLimit,
 }

@@ -35,11 +35,23 @@ public static class TopicPlanner
             return refusal;
         }
 
+        int minFactor = TeamPlanner.MinReplicationFactor(image, wish.Name);
+        if (DefaultReplication.AppliesTo(wish) && minFactor > Math.Max(1, defaults.ReplicationFactor))
+        {
+            wish = wish with { ReplicationFactor = minFactor };
+        }
+
         var racks = LeaderRacks.Of(image, configs);
         refusal = wish.Assignments.IsDefaultOrEmpty
             ? Place(image, wish, defaults, doubted, racks, out ImmutableArray<ImmutableArray<BrokerId>> partitions)
             : TakeAssignments(image, wish, defaults, out partitions);
-        refusal ??= OrderedPartitions.Validate(image, partitions.Length, configs);
+        refusal ??= OrderedPartitions.Validate(image, partitions.Length, configs)
+            ?? TeamPlanner.CheckReplicas(image, wish.Name, partitions[0].Length);
+        if (wish.Purpose != TopicPurpose.PendingDeadLetters)
+        {
+            refusal ??= TeamPlanner.CheckPartitions(image, wish.Name, partitions.Length);
+        }
+
         return refusal is not null
             ? refusal
             : Plan.Of(new TopicCreated(wish.Id, wish.Name, partitions, configs));
@@ -92,6 +104,8 @@ public static class TopicPlanner
         Refusal? refusal = assignments.IsDefaultOrEmpty
             ? ReplicaPlacer.Place(image, topic, total - count, factor, doubted, out var added)
             : CheckAssignments(image, assignments, total - count, factor, out added);
+        refusal ??= TeamPlanner.CheckPartitions(image, name, total - count)
+            ?? TeamPlanner.CheckReplicas(image, name, factor);
         return refusal is not null ? refusal : Plan.Of(new PartitionsAdded(topic.Id, count, added));
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Broker.Model;
 
 namespace Broker.Metadata;
@@ -16,4 +17,13 @@ public sealed record TopicWish(
     int Partitions,
     int ReplicationFactor,
     ImmutableArray<PartitionAssignment> Assignments,
-    ImmutableArray<KeyValuePair<string, string?>> Configs);
+    ImmutableArray<KeyValuePair<string, string?>> Configs)
+{
+    /// <summary>The user to charge it to, from <see cref="FeatureLevel.Teams"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Principal { get; init; }
+
+    /// <summary>An older metadata leader ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TopicPurpose Purpose { get; init; }
+}

@@ -164,4 +164,10 @@ public static class FeatureLevel
 
     /// <summary>A cluster that is created at this level adds the rate of writes to its catch-up rate.</summary>
     public const int AdaptiveCatchUp = 11;
+
+    /// <summary>Team limits, the exchange of partition sizes, and the user to whom a topic is charged.</summary>
+    public const int Teams = 11;
+
+    /// <summary>Offline commands leave audit notes in the bucket.</summary>
+    public const int AuditNotes = 11;
 }

@@ -30,6 +30,9 @@ namespace Broker.Metadata;
 [Union(30, typeof(SingleReplicaCreated))]
 [Union(32, typeof(QueueDeletionChanged))]
 [Union(33, typeof(TopicRestoreChanged))]
+[Union(34, typeof(TeamSet))]
+[Union(35, typeof(TeamRemoved))]
+[Union(36, typeof(TopicCharged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

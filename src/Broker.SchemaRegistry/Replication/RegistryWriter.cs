@@ -1,3 +1,4 @@
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.State;
@@ -23,6 +24,9 @@ internal sealed class RegistryWriter(
     private bool _isRunning;
     private uint _attempts;
     private volatile string? _lastError;
+
+    /// <summary>Read only when the registry is full, to attribute subjects to principals.</summary>
+    public Func<IEnumerable<AclBinding>> Acls { get; init; } = () => [];
 
     /// <param name="plan">May run several times. Its token is cancelled at the timeout.</param>
     /// <exception cref="RegistryException">After a timeout, the change may still take effect.</exception>
@@ -106,6 +110,9 @@ internal sealed class RegistryWriter(
         var draft = new Draft(state, log.Cluster, log.Recoveries, time.GetUtcNow().ToUnixTimeSeconds(), maxBytes())
         {
             CheckNewer = log.CheckNewer,
+            Principals = new(
+                Acls().Where(acl => acl.ResourceName.StartsWith(AclBinding.SubjectPrefix, StringComparison.Ordinal)),
+                AclResourceType.Topic),
         };
         List<Action> completions = [];
         foreach (Write write in writes.Where(each => !each.IsOver).TakeWhile(_ => draft.Bytes < MaxBatchBytes))

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.SchemaRegistry.State;
 using Broker.Server.Budgets;
 
@@ -30,6 +31,9 @@ internal sealed class Draft
 
     /// <inheritdoc cref="Server.Routing.Schemas.ISchemaLog.CheckNewer"/>
     public Func<string, string?> CheckNewer { get; init; } = _ => null;
+
+    /// <summary>The subjects of one principal share their part of the reserve.</summary>
+    public PrefixPrincipals? Principals { get; init; }
 
     public bool IsEmpty => _changes.Count == 0;
 
@@ -82,11 +86,19 @@ internal sealed class Draft
             return false;
 
         string owner = FairShare.OwnerOf(subject);
-        long held = before.Subjects(owner.TrimEnd('*'), Deleted.Include)
-            .Where(each => FairShare.OwnerOf(each) == owner)
-            .SelectMany(each => before.VersionsOf(each, Deleted.Include))
+        string? principal = PrincipalOf(subject);
+        Dictionary<string, long> sizes = before.Subjects(principal is null ? owner.TrimEnd('*') : "", Deleted.Include)
+            .Where(each => principal is null ? FairShare.OwnerOf(each) == owner : PrincipalOf(each) == principal)
+            .AggregateBy(FairShare.OwnerOf, 0L, (sum, each) => sum + SizeOf(each)).ToDictionary();
+        sizes.Remove(owner, out long own);
+        long growth = State.Bytes - before.Bytes;
+        long held = FairShare.HeldByPrincipal(own + sizes.Values.Sum(), sizes.Values.DefaultIfEmpty().Max(), growth);
+        return FairShare.Allows(_maxBytes, before.Bytes, held, growth, isExisting: false);
+
+        string? PrincipalOf(string name) => Principals?.Of(AclBinding.SubjectPrefix + name);
+
+        long SizeOf(string name) => before.VersionsOf(name, Deleted.Include)
             .Sum(version => (long)version.Bytes + (before.Schemas.GetValueOrDefault(version.Id)?.Bytes ?? 0));
-        return FairShare.Allows(_maxBytes, before.Bytes, held, State.Bytes - before.Bytes, isExisting: false);
     }
 
     public void Add(Change change)

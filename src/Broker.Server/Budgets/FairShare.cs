@@ -11,6 +11,7 @@ internal static class FairShare
 
     private const int MaxOwnerLength = 249;
     private const int MaxFixedWordLength = 3;
+    private const int WeightBesideLargest = 16;
 
     /// <param name="held">The part of <paramref name="used"/> that belongs to the owner that grows.</param>
     /// <param name="isExisting">An existing entry may grow up to 125% of the limit, a new one up to 120%.</param>
@@ -20,6 +21,15 @@ internal static class FairShare
         return excess <= 0
             || (held + growth) / (isExisting ? 8 : 5) <= (limit / (isExisting ? 4 : 5)) - excess;
     }
+
+    /// <summary>
+    /// What counts as held by an owner that belongs to a principal: everything of that principal. Applications may
+    /// share a user, so if one other owner holds nearly all of that, the rest still get about 5% of the limit.
+    /// </summary>
+    /// <param name="total">What all of the principal's owners hold.</param>
+    /// <param name="largestOther">What the largest of them holds, apart from the one that grows.</param>
+    public static long HeldByPrincipal(long total, long largestOther, long growth) =>
+        Math.Min(total, WeightBesideLargest * (total - largestOther + growth));
 
     /// <summary>
     /// The owner of a name that clients choose. Generated names have one owner: the text up to the first number or

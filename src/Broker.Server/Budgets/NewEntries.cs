@@ -44,4 +44,8 @@ internal sealed class NewEntries(params StateBudget[] budgets)
 }
 
 /// <param name="Id">The client id, or the transactional id.</param>
-internal readonly record struct BudgetClient(string? Id, string? User = null, string? Address = null);
+internal readonly record struct BudgetClient(string? Id, string? User = null, string? Address = null)
+{
+    /// <summary>All clients of its user as one; null without authentication.</summary>
+    public BudgetClient? WholeUser() => User is null or "ANONYMOUS" ? null : new BudgetClient(null, User);
+}

@@ -34,6 +34,11 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     private readonly Lock _gate = new();
     private readonly OwnerSizes _owners = new();
+    private volatile PrefixPrincipals? _principals;
+
+    /// <summary>Null until a decision needs it, which is only at the limit.</summary>
+    private PrincipalSizes? _byPrincipal;
+
     private long _configured = NotConfigured;
     private long _used;
     private long _refusals;
@@ -76,6 +81,13 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     /// <param name="bytes">Null for the budget's share of the heap.</param>
     public void Configure(long? bytes) => Volatile.Write(ref _configured, bytes ?? NotConfigured);
 
+    /// <summary>From now on, the owners of one principal share their part of the reserve.</summary>
+    public void Attribute(PrefixPrincipals principals)
+    {
+        lock (_gate)
+            (_principals, _byPrincipal) = (principals, null);
+    }
+
     /// <summary>Takes the reports of the other brokers, which may have to store what this one admits.</summary>
     public void SetPeers(IEnumerable<BudgetReport> reports) =>
         _peers = [.. reports.Where(report => report.Level > BudgetLevel.Available)];
@@ -112,7 +124,10 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         if (owner is not null)
         {
             lock (_gate)
+            {
                 _owners.Add(owner, bytes);
+                _byPrincipal?.Add(owner, bytes);
+            }
         }
 
         long used = Interlocked.Add(ref _used, bytes);
@@ -154,6 +169,16 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
             });
         }
 
+        if (share == ClientShare.OfLargeUser)
+        {
+            // An owner of three quarters of the limit stops at 105%.
+            return Decide(new(owner, growth, isExisting, () => Math.Max(HeldWith(owner, growth), Limit / 4 * 3))
+            {
+                InPartition = inPartition,
+                IsOfLargeClient = true,
+            });
+        }
+
         // A full owner's existing entries stop at 111%. Small clients stop earlier, so that their groups can commit.
         isExisting |= share == ClientShare.Small && Used + growth - Limit <= Limit / 16;
         return Decide(RequestOf(owner, growth, isExisting, inPartition));
@@ -161,8 +186,10 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     /// <summary>Like <see cref="Admit"/>, for state that the caller has measured. Ignores the peers' reports.</summary>
     /// <param name="held">Measures the owner's part of <paramref name="used"/>. Called only if needed.</param>
-    public string? AdmitMeasured(string owner, long growth, bool isExisting, long used, Func<long> held) =>
-        growth > 0 ? Decide(new(owner, growth, isExisting, held) { Used = used }) : null;
+    /// <param name="principal">Only for the message.</param>
+    public string? AdmitMeasured(
+        string owner, long growth, bool isExisting, long used, Func<long> held, string? principal = null) =>
+        growth > 0 ? Decide(new(owner, growth, isExisting, held) { Used = used, Principal = principal }) : null;
 
     /// <summary>Counts admitted state until its operation completes, so that concurrent requests see it.</summary>
     public Task<T> HoldAsync<T>(string owner, long growth, Task<T> operation)
@@ -197,10 +224,21 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         && total?.HasSpace(growth, null) != false;
 
     private Request RequestOf(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition) =>
-        new(owner, growth, isExisting, () => HeldBy(owner)) { InPartition = inPartition };
+        new(owner, growth, isExisting, () => HeldWith(owner, growth)) { InPartition = inPartition };
 
-    private string? Decide(Request request) =>
-        FindObstacle(request) is var (budget, state) ? budget.Refuse(state, request) : null;
+    private long HeldWith(string owner, long growth)
+    {
+        lock (_gate)
+        {
+            return _principals is { } principals
+                ? (_byPrincipal ??= new(_owners, principals)).HeldWith(owner, growth)
+                : _owners.Of(owner);
+        }
+    }
+
+    private string? Decide(Request request) => FindObstacle(request) is var (budget, state)
+        ? budget.Refuse(state, request with { Principal = request.Principal ?? _principals?.Of(request.Owner) })
+        : null;
 
     private (StateBudget Budget, string State)? FindObstacle(Request request)
     {
@@ -227,14 +265,19 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     private string Refuse(string state, Request request)
     {
         // Clients choose the owner's name, and the message is logged.
-        string name = string.Concat(request.Owner.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'));
+        string name = Printable(request.Owner);
         string cause = request.IsOfLargeClient
             ? $"the client of '{name}' has added too many new names"
             : $"'{name}' has used its share";
+        if (!request.IsOfLargeClient && request.Principal is { } principal)
+            cause += $", which includes everything of {Printable(principal)}";
         string message = $"The memory budget for {definition.Contents} {state}, and {cause}. {Remedy}";
         Interlocked.Increment(ref _refusals);
         Refused?.Invoke(message);
         return message;
+
+        static string Printable(string text) =>
+            string.Concat(text.Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'));
     }
 
     private readonly record struct Request(string Owner, long Growth, bool IsExisting, Func<long> Held)
@@ -245,5 +288,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
         public (long Used, long Held)? InPartition { get; init; }
 
         public bool IsOfLargeClient { get; init; }
+
+        public string? Principal { get; init; }
     }
 }

@@ -1,3 +1,4 @@
+using Broker.Model.Acls;
 using Broker.Server.Configuration;
 
 namespace Broker.Server.Budgets;
@@ -5,6 +6,8 @@ namespace Broker.Server.Budgets;
 /// <summary>A broker's budgets for the state that clients create (docs/limits.md).</summary>
 internal sealed class StateBudgets
 {
+    private IEnumerable<AclBinding>? _acls;
+
     public StateBudgets(long heapBytes = long.MaxValue, IReadOnlyDictionary<string, long>? configured = null)
     {
         var total = new StateBudget(BudgetSettings.Budgets[0], heapBytes, null);
@@ -44,6 +47,30 @@ internal sealed class StateBudgets
     public NewNames NewGroups { get; }
 
     public NewNames NewTransactionalIds { get; }
+
+    public PrefixPrincipals TopicPrincipals { get; private set; } = new([], AclResourceType.Topic);
+
+    public PrefixPrincipals GroupPrincipals { get; private set; } = new([], AclResourceType.Group);
+
+    /// <summary>Attributes owners to principals. One caller at a time.</summary>
+    /// <param name="acls">Immutable, and the same object until they change.</param>
+    public void Attribute(IEnumerable<AclBinding> acls)
+    {
+        if (ReferenceEquals(acls, _acls))
+            return;
+
+        _acls = acls;
+        TopicPrincipals = Apply(AclResourceType.Topic, Producers, AbortedTransactions, ShareState);
+        GroupPrincipals = Apply(AclResourceType.Group, Groups, Members, SharePartitions);
+        Apply(AclResourceType.TransactionalId, TransactionalIds, OpenTransactions);
+
+        PrefixPrincipals Apply(AclResourceType type, params StateBudget[] budgets)
+        {
+            var principals = new PrefixPrincipals(acls, type);
+            Array.ForEach(budgets, budget => budget.Attribute(principals));
+            return principals;
+        }
+    }
 
     /// <param name="sizes">By name. A budget that is not listed gets its share of the heap.</param>
     public void Configure(IReadOnlyDictionary<string, long>? sizes)

@@ -141,6 +141,9 @@ internal sealed class ControllerService
         BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
         CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
         EndQueueDeletion end => QueueDecisions.End(image, end),
+        RequireNoNewRestore check => TopicDecisions.CheckRestores(image, check),
+        SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
+        RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),
         _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),
     };
 

@@ -27,22 +27,28 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     }
 
     /// <summary>Returns the plan, or a refusal if it exceeds a budget. Internal topics are always admitted.</summary>
-    public Plan Admit(ClusterImage image, Plan plan)
+    public Plan Admit(ClusterImage image, Plan plan, TopicPurpose purpose = TopicPurpose.Ordinary)
     {
+        string? caller = plan.Records.OfType<TopicCharged>().FirstOrDefault()?.Principal;
+        bool isRestore = purpose == TopicPurpose.Restore;
         foreach (MetadataRecord record in plan.Records)
         {
             string? refusal = record switch
             {
-                TopicCreated topic when !InternalTopics.IsInternal(topic.Name) =>
-                    AdmitPartitions(topic.Name, topic.Partitions, OfTopic(topic.Name, topic.Configs)),
+                TopicCreated topic when !InternalTopics.IsInternal(topic.Name) => AdmitPartitions(
+                    new(topic.Name, caller ?? (isRestore ? null : budgets.TopicPrincipals.Of(topic.Name))),
+                    topic.Partitions,
+                    OfTopic(topic.Name, topic.Configs)),
                 PartitionsAdded added when image.FindTopic(added.Topic) is { } topic =>
-                    AdmitPartitions(topic.Name, added.Partitions, 0),
+                    AdmitPartitions(HolderOf(image, topic, caller), added.Partitions, 0),
                 TopicConfigsChanged changed when image.FindTopic(changed.Topic) is { } topic => AdmitMetadata(
-                    topic.Name, OfTopic(topic.Name, changed.Configs) - OfTopic(topic.Name, topic.Configs), true),
+                    HolderOf(image, topic),
+                    OfTopic(topic.Name, changed.Configs) - OfTopic(topic.Name, topic.Configs),
+                    isExisting: true),
                 GroupConfigsChanged { Group: var group } changed => AdmitMetadata(
-                    group,
+                    HolderOfGroup(image, group),
                     OfGroup(group, changed.Configs) - OfGroup(group, image.ConfigsOfGroup(group)),
-                    image.GroupConfigs.ContainsKey(group)),
+                    image.GroupConfigs.ContainsKey(group) || IsRestoring(group)),
                 AccessChanged changed => AdmitAccess(image.Access, image.Access.Apply(changed)),
                 _ => null,
             };
@@ -52,17 +58,16 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
         return plan;
 
-        string? AdmitPartitions(string topic, ImmutableArray<ImmutableArray<BrokerId>> partitions, long topicBytes) =>
-            AdmitReplicas(image, topic, partitions.SelectMany(replicas => replicas))
-            ?? AdmitMetadata(topic, topicBytes + (partitions.Length * EntryBytes), false);
+        bool IsRestoring(string queue) =>
+            image.FindTopic(queue) is { } topic && image.TopicRestores.ContainsKey(topic.Id);
 
-        string? AdmitMetadata(string name, long growth, bool isExisting)
-        {
-            string owner = FairShare.OwnerOf(name);
-            return growth <= 0 ? null : budgets.Metadata.AdmitMeasured(
-                owner, growth, isExisting, image.Totals.Bytes,
-                () => ByOwner(MetadataOf(image)).GetValueOrDefault(owner));
-        }
+        string? AdmitPartitions(Holder topic, ImmutableArray<ImmutableArray<BrokerId>> partitions, long topicBytes) =>
+            AdmitReplicas(image, topic, partitions.SelectMany(replicas => replicas), isRestore)
+            ?? AdmitMetadata(topic, topicBytes + (partitions.Length * EntryBytes), isRestore);
+
+        string? AdmitMetadata(Holder holder, long growth, bool isExisting) => growth <= 0
+            ? null
+            : holder.Admit(budgets.Metadata, growth, isExisting, image.Totals.Bytes, MetadataOf(image));
     }
 
     private static Dictionary<string, long> ByOwner(IEnumerable<(string Name, long Bytes)> entries) => entries
@@ -81,9 +86,18 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         return bytes;
     }
 
-    private static IEnumerable<(string Name, long Bytes)> MetadataOf(ClusterImage image) => image.Topics.Values
-        .Select(topic => (topic.Name, OfTopic(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
-        .Concat(image.GroupConfigs.Select(group => (group.Key, OfGroup(group.Key, group.Value))));
+    private Holder HolderOf(ClusterImage image, TopicImage topic, string? caller = null) => new(
+        topic.Name,
+        caller ?? image.ChargedPrincipals.GetValueOrDefault(topic.Id) ?? budgets.TopicPrincipals.Of(topic.Name));
+
+    private Holder HolderOfGroup(ClusterImage image, string group) => image.FindTopic(group) is { } queue
+        ? HolderOf(image, queue)
+        : new(group, budgets.GroupPrincipals.Of(group));
+
+    private IEnumerable<(Holder Holder, long Bytes)> MetadataOf(ClusterImage image) => image.Topics.Values
+        .Select(topic =>
+            (HolderOf(image, topic), OfTopic(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
+        .Concat(image.GroupConfigs.Select(group => (HolderOfGroup(image, group.Key), OfGroup(group.Key, group.Value))));
 
     // An ACL is also in the authorizer's index. A credential includes a usual salt, so a new password adds nothing.
     private static IEnumerable<(string Name, long Bytes)> AccessOf(AccessRules access) =>
@@ -109,17 +123,43 @@ internal sealed class MetadataBudget(StateBudgets budgets)
             : null;
     }
 
-    private string? AdmitReplicas(ClusterImage image, string topic, IEnumerable<BrokerId> added)
+    private string? AdmitReplicas(ClusterImage image, Holder holder, IEnumerable<BrokerId> added, bool isExisting)
     {
-        string owner = FairShare.OwnerOf(topic);
         Dictionary<BrokerId, long> used = ReplicasOf(image.Totals.Placements);
-        var held = new Lazy<Dictionary<BrokerId, long>>(
-            () => ReplicasOf(image.Topics.Values.Where(each => FairShare.OwnerOf(each.Name) == owner)
-                .SelectMany(each => each.Partitions, (_, partition) => KeyValuePair.Create(partition.Replicas, 1))));
         return added.CountBy(broker => broker)
-            .Select(each => budgets.Replicas.AdmitMeasured(
-                owner, (long)each.Value * ReplicaBytes, isExisting: false, used.GetValueOrDefault(each.Key),
-                () => held.Value.GetValueOrDefault(each.Key)))
+            .Select(each => holder.Admit(
+                budgets.Replicas, (long)each.Value * ReplicaBytes, isExisting, used.GetValueOrDefault(each.Key),
+                image.Topics.Values.Select(topic => (HolderOf(image, topic), BytesOn(each.Key, topic)))))
             .FirstOrDefault(refusal => refusal is not null);
+
+        static long BytesOn(BrokerId broker, TopicImage topic) =>
+            topic.Partitions.LongCount(partition => partition.Replicas.Contains(broker)) * ReplicaBytes;
+    }
+
+    /// <summary>A topic or group, and the principal that it counts against, if any.</summary>
+    private sealed record Holder(string Name, string? Principal)
+    {
+        /// <param name="entries">Everything in the budget. Enumerated only at the limit.</param>
+        public string? Admit(
+            StateBudget budget, long growth, bool isExisting, long used,
+            IEnumerable<(Holder Holder, long Bytes)> entries)
+        {
+            string owner = FairShare.OwnerOf(Name);
+            return budget.AdmitMeasured(owner, growth, isExisting, used, Held, Principal);
+
+            long Held()
+            {
+                // A topic that another user extends is charged to that user as a whole.
+                Dictionary<string, long> held = ByOwner(
+                    from entry in entries
+                    where entry.Holder.Principal == Principal || entry.Holder.Name == Name
+                        || (entry.Holder.Principal is null && FairShare.OwnerOf(entry.Holder.Name) == owner)
+                    select (entry.Holder.Name, entry.Bytes));
+                held.Remove(owner, out long own);
+                return Principal is null
+                    ? own
+                    : FairShare.HeldByPrincipal(own + held.Values.Sum(), held.Values.DefaultIfEmpty().Max(), growth);
+            }
+        }
     }
 }

@@ -14,4 +14,8 @@ public sealed record PartitionsWish(string Topic, int Total, ImmutableArray<Immu
     /// <summary>Whether an ordered share group other than a queue's own may read the topic.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOrderedReaders { get; init; }
+
+    /// <summary>The user to charge the topic to, from feature level 11.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Principal { get; init; }
 }

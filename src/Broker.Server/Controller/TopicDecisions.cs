@@ -33,7 +33,8 @@ internal static class TopicDecisions
             if (!wish.Assignments.IsDefaultOrEmpty)
                 plan = PinPlanner.PinCreated(image, plan);
             plan = DefaultReplication.RecordOrigin(image, wish, plan);
-            draft.Take(budget.Admit(draft.Image, plan), wish.Name, next => next.FindTopic(wish.Name)!);
+            plan = budget.Admit(draft.Image, Charge(draft.Image, plan, wish.Principal), wish.Purpose);
+            draft.Take(plan, wish.Name, next => next.FindTopic(wish.Name)!);
         }
 
         return draft.Decide(request.ValidateOnly);
@@ -43,6 +44,19 @@ internal static class TopicDecisions
     public static Decision BeginRestore(Decision creation, BeginTopicRestore request) => creation.Records.Count == 0
         ? creation
         : creation with { Records = [.. creation.Records, new TopicRestoreChanged(request.Topic.Id, request.Restore)] };
+
+    /// <summary>Keeps restores that start at the same time from exceeding a team's byte limit together.</summary>
+    public static Decision CheckRestores(ClusterImage image, RequireNoNewRestore request)
+    {
+        bool isRetry = request.Own.Any(id => image.FindTopic(id) is not null);
+        bool hasMissed = !isRetry && image.TopicRestores.Keys.Select(image.FindTopic).Any(topic =>
+            topic!.Name.StartsWith(request.Team, StringComparison.Ordinal)
+            && topic.Partitions[0].CreatedAt > request.Index);
+        string message = $"Another restore of team '{request.Team}' has just started, and counts against its "
+            + "--max-bytes. Try again.";
+        return Decision.Of(
+            hasMissed ? Plan.Refuse(RefusalReason.TeamLimit, message) : Plan.Nothing, new(ControllerStatus.Done));
+    }
 
     public static Decision EndRestore(ClusterImage image, EndTopicRestore request) => new(
         image.TopicRestores.ContainsKey(request.Topic) ? [new TopicRestoreChanged(request.Topic, null)] : [],
@@ -82,6 +96,7 @@ internal static class TopicDecisions
                 draft.Image, wish.Topic, wish.Total, wish.Assignments, defaults, doubted);
             if (!wish.Assignments.IsDefaultOrEmpty)
                 plan = PinPlanner.PinCreated(image, plan);
+            plan = Charge(draft.Image, plan, wish.Principal);
             plan = OrderedPartitions.Keep(draft.Image, plan, wish.HasOrderedReaders);
             draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Topic)!);
         }
@@ -101,6 +116,14 @@ internal static class TopicDecisions
 
         return draft.Decide(request.ValidateOnly);
     }
+
+    private static Plan Charge(ClusterImage image, Plan plan, string? principal) => plan.Records switch
+    {
+        _ when principal is null || image.Level < FeatureLevel.Teams => plan,
+        [TopicCreated created, ..] => Plan.Of([.. plan.Records, new TopicCharged(created.Topic, principal)]),
+        [PartitionsAdded added, ..] => Plan.Of([.. plan.Records, new TopicCharged(added.Topic, principal)]),
+        _ => plan,
+    };
 
     private sealed class Draft(ClusterImage image)
     {

@@ -2,6 +2,7 @@ using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Restoring;
+using Broker.Protocol.Admin.Teams;
 using Broker.Server.Controller;
 using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
@@ -31,6 +32,7 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Release, stalls.ReleaseAsync);
         AddChecks(services, control, router, stalls);
         AddDrains(services, control);
+        AddTeams(services, control);
         services.Admin.Open();
     }
 
@@ -119,7 +121,7 @@ internal static class AdminTable
         IBackupCatalog? backups = extensions.Find<IBackups>()?.Catalog;
         TopicRestorer restorer = new(
             cluster, backups, changes, PrepareQueueAsync, services.TopicService, services.LiveOptions, services.Ids,
-            authorizer, reports, extensions.Find<ISchemaRegistry>(), services.Time);
+            authorizer, reports, control.Teams, extensions.Find<ISchemaRegistry>(), services.Time);
         RunningRestores running = new(
             cluster, control.Watch, backups, changes, new(router.Requests, router.Leaders), authorizer, services.Time);
         services.Admin.Add(RestoreOperations.Plan, restorer.PlanAsync);
@@ -146,6 +148,14 @@ internal static class AdminTable
         services.Admin.Add(DrainOperations.Start, drains.StartAsync);
         services.Admin.Add(DrainOperations.Cancel, drains.CancelAsync);
         services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
+    }
+
+    private static void AddTeams(NodeServices services, NodeControl control)
+    {
+        TeamAdmin teams = new(services.Cluster, control.Client, control.Teams, services.Authorizer, services.Audit);
+        services.Admin.Add(TeamOperations.List, teams.ListAsync);
+        services.Admin.Add(TeamOperations.Set, teams.SetAsync);
+        services.Admin.Add(TeamOperations.Remove, teams.RemoveAsync);
     }
 
     private static void AddChecks(NodeServices services, NodeControl control, Router router, StallAdmin stalls)

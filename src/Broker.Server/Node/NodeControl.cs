@@ -10,6 +10,7 @@ using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
 using Microsoft.Extensions.Logging;
@@ -49,6 +50,7 @@ internal sealed class NodeControl
         var decisions = new DecisionQueue(identity.Broker, log);
         Budgets = new StateBudgets(options.Resources.HeapBytes, options.BudgetBytes);
         Watch.Changed += () => Budgets.Configure(LiveOptions.At(Watch.Image).BudgetBytes);
+        Watch.Changed += () => Budgets.Attribute(Watch.Image.Access.Acls);
         Func<ClusterImage, BalancerOptions> balancing = image => LiveOptions.At(image).Balancer;
         var disks = new DiskLevels(image => balancing(image).DiskThresholdPercent);
         if (log is IMetadataVoters voters)
@@ -99,6 +101,7 @@ internal sealed class NodeControl
             Acknowledged = Reach.MetadataLeaderResponded,
             Lease = lease,
         };
+        Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
         Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
         Unreplicated.Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
@@ -111,6 +114,9 @@ internal sealed class NodeControl
     public LiveOptions LiveOptions { get; }
 
     public StateBudgets Budgets { get; }
+
+    /// <summary><see cref="NodeReplicas"/> starts and stops it.</summary>
+    public TeamUsage Teams { get; }
 
     public BlockedMoves BlockedMoves { get; } = new();
 

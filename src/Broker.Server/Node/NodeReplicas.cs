@@ -8,6 +8,7 @@ using Broker.Server.Controller;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Reconciliation;
@@ -32,6 +33,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     private readonly DiskReads _decompression;
     private readonly TimeProvider _time;
     private readonly BudgetMonitor _budgets;
+    private readonly TeamUsage _teams;
     private readonly NodeFailures _failures;
     private volatile bool _abandoned;
 
@@ -101,6 +103,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
         _budgets.Register(parts.Metrics.Meter, parts.Health);
         control.Watch.Changed += _budgets.MetadataChanged;
+        _teams = control.Teams;
+        control.Watch.Changed += _teams.MetadataChanged;
+        _teams.MetadataChanged();
+        new TeamMonitor(control.View, _teams).Register(parts.Metrics.Meter, parts.Health);
         PaceAs(control);
         CatchUpLimits.Register(parts.Health, _host);
         EnableFeaturesAtTheirLevels(control);
@@ -189,6 +195,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _budgets.Dispose();
+        _teams.Dispose();
         if (_abandoned)
             await _host.AbandonAsync();
         else
@@ -236,6 +243,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Limits = options.Resources,
             Budgets = control.Budgets,
             Image = () => control.View.Image,
+            TeamBytes = control.Teams.Bytes,
             MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
             IsLastSurvivor = control.View.IsLastSurvivor,

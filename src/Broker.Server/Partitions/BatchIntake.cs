@@ -147,10 +147,11 @@ internal sealed class BatchIntake(Partition partition, PartitionResources resour
             return IntakeNeed.None;
         }
 
+        AppendOptions classified = terms with { Kind = partition.Teams.KindOf(bytes, rules) };
         RecordBatchHeader header = BatchCheck.Stamp(bytes.Span, verdict, settings, now);
         outcome = codec is { } target
-            ? ProduceRecoded(batch, target, settings, rules, terms)
-            : partition.Enter(batch, header, terms);
+            ? ProduceRecoded(batch, target, settings, rules, classified)
+            : partition.Enter(batch, header, classified);
         return IntakeNeed.None;
     }
 

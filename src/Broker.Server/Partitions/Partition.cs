@@ -8,6 +8,7 @@ using Broker.Server.Partitions.Fencing;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Remote;
+using Broker.Server.Partitions.Teams;
 using Broker.Server.Partitions.Transactions;
 using Broker.Storage;
 
@@ -47,6 +48,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         _intake = new BatchIntake(this, resources);
         Gate = new TransactionGate(id, end => _ = EndTransactionAsync(end));
         Budget = new PartitionBudget(this, resources);
+        Teams = new TeamGate(this, resources);
         Fence = new WriteFence(id.Topic, resources.Image);
     }
 
@@ -132,6 +134,8 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     internal WriteFence Fence { get; }
 
     internal PartitionBudget Budget { get; }
+
+    internal TeamGate Teams { get; }
 
     internal bool IsAttached => _replica is not null;
 

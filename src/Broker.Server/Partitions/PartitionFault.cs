@@ -72,7 +72,7 @@ public enum PartitionFault : byte
     /// <summary>The partition has reached broker.backlog.max.bytes; nothing was written.</summary>
     BacklogFull,
 
-    /// <summary>The batch would add state to a memory budget that is full; nothing was written.</summary>
+    /// <summary>A memory budget is full, or the topic's team is at its limit; nothing was written.</summary>
     OverBudget,
 
     /// <summary>The records are in remote storage, which cannot be read now.</summary>

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Partitions.Teams;
 using Broker.Server.Partitions.Transactions;
 
 namespace Broker.Server.Partitions;
@@ -33,6 +34,8 @@ internal sealed record PartitionResources
     public Task<ISchemaValidator?> Schemas { get; init; } = Task.FromResult<ISchemaValidator?>(null);
 
     public StateBudgets Budgets { get; init; } = new();
+
+    public TeamBytes TeamBytes { get; init; } = new(() => ClusterImage.Empty);
 
     /// <summary>Whether the feature level lets a partition omit aborted transactions from its index.</summary>
     public Func<bool> MayOmitAborts { get; init; } = () => false;

@@ -5,6 +5,7 @@ using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Partitions.Fencing;
 using Broker.Server.Partitions.Producers;
+using Broker.Server.Partitions.Teams;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -32,6 +33,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private bool _leaderOnly;
     private bool _mayStartSequence;
     private bool _isOwnRedrive;
+    private WriteKind _kind;
     private BudgetClient _client;
     private TransactionToken _token;
     private Offset? _expectedOffset;
@@ -71,6 +73,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         _leaderOnly = terms.Acks != -1;
         _mayStartSequence = batch.MayStartSequence;
         _isOwnRedrive = batch.IsOwnRedrive;
+        _kind = batch.IsOwnRedrive && partition.Settings.IsQueue ? WriteKind.Broker : terms.Kind;
         _client = batch.Client;
         _token = terms.Token;
         _expectedOffset = terms.ExpectedOffset;
@@ -176,6 +179,12 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             return ProposalStep.Done;
         }
 
+        if (Target.Teams.Admit(Bytes, _kind) is { } atLimit)
+        {
+            _ = RejectAtLimitAsync(atLimit);
+            return ProposalStep.Done;
+        }
+
         _success = SuccessAt(point.NextOffset, _header.MaxTimestamp);
         return ProposalStep.Append(Seal(point));
     }
@@ -224,6 +233,12 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     private async Task RejectGapAsync(bool isProducerUnknown) =>
         End(await Target.Replica.ReadBarrierAsync(CancellationToken.None)
             ? new ProduceOutcome(PartitionFault.OutOfOrderSequence) { IsProducerUnknown = isProducerUnknown }
+            : new ProduceOutcome(PartitionFault.NotLeader));
+
+    // Likewise, the successor may have written this very batch, which must not be reported as refused.
+    private async Task RejectAtLimitAsync(string reason) =>
+        End(!_header.IsIdempotent || await Target.Replica.ReadBarrierAsync(CancellationToken.None)
+            ? new ProduceOutcome(PartitionFault.OverBudget) { Message = reason }
             : new ProduceOutcome(PartitionFault.NotLeader));
 
     private ProposalStep Refuse(PartitionFault fault)

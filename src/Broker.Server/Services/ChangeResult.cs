@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Controller;
 
@@ -9,6 +10,8 @@ internal readonly record struct ChangeResult(ErrorCode Code, string? Message)
 {
     /// <summary>The controller's result; null if the item was rejected before it got there.</summary>
     public TopicAnswer? Decision { get; init; }
+
+    public bool IsAtTeamLimit => Decision?.Refusal?.Reason == RefusalReason.TeamLimit;
 
     /// <summary>Submits the items that pass validation together, and returns one result per item, in order.</summary>
     public static async Task<ChangeResult[]> OfBatchAsync<T>(

@@ -33,10 +33,10 @@ internal sealed class MetadataService(
         CallContext call, IReadOnlyList<TopicRef>? wanted, bool autoCreate)
     {
         autoCreate &= wanted is not null && options.At(cluster.Image).Topics.AutoCreate;
-        HashSet<string?> denied = autoCreate ? await CreateMissingAsync(call, wanted!) : [];
+        Dictionary<string, ChangeResult> refused = autoCreate ? await CreateMissingAsync(call, wanted!) : [];
         IEnumerable<TopicImage> known = wanted?.Select(each => each.In(cluster.Image)).OfType<TopicImage>()
             ?? cluster.Image.Topics.Values;
-        await cluster.SettleAsync([.. known.Where(each => authorizer.CanSeeTopic(call, each.Name))], call.Cancellation);
+        await cluster.SettleAsync([.. known.Where(each => MayDescribe(call, each.Name))], call.Cancellation);
         if (wanted is null)
             return [.. List(call).Select(topic => new DescribedTopic(topic.Name, topic.Id, ErrorCode.None, topic))];
 
@@ -44,7 +44,8 @@ internal sealed class MetadataService(
         [
             .. wanted.Select(each => Describe(call, each)).Select(found => found.Topic switch
             {
-                null when denied.Contains(found.Name) => found with { Error = ErrorCode.TopicAuthorizationFailed },
+                null when refused.TryGetValue(found.Name ?? "", out ChangeResult result) =>
+                    found with { Error = result.Code, Message = result.Message },
                 { } topic when autoCreate && IsBeingCreated(topic) =>
                     found with { Error = ErrorCode.LeaderNotAvailable, Topic = null },
                 _ => found,
@@ -52,18 +53,24 @@ internal sealed class MetadataService(
         ];
     }
 
-    /// <returns>The names that the caller may not create.</returns>
-    private async Task<HashSet<string?>> CreateMissingAsync(CallContext call, IReadOnlyList<TopicRef> wanted)
+    private bool MayDescribe(in CallContext call, string topic) =>
+        authorizer.Allows(call, AclOperation.Describe, Resource.Topic(topic));
+
+    /// <returns>The topics that ACLs or a team's limit refuse, for which a client would wait in vain.</returns>
+    private async Task<Dictionary<string, ChangeResult>> CreateMissingAsync(
+        CallContext call, IReadOnlyList<TopicRef> wanted)
     {
         TopicWish[] missing =
         [
             .. from name in wanted.Select(each => each.Name).OfType<string>()
                where cluster.Image.FindTopic(name) is null && TopicNames.Check(name) is null
-               where authorizer.CanSeeTopic(call, name)
+               where MayDescribe(call, name)
                select new TopicWish(name, TopicId.Empty, -1, -1, [], []),
         ];
         ChangeResult[] results = await topics.CreateAsync(call with { Timeout = AutoCreateTimeout }, missing, false);
-        return [.. missing.Where((_, i) => results[i].Code == ErrorCode.TopicAuthorizationFailed).Select(t => t.Name)];
+        return missing.Select(topic => topic.Name).Zip(results)
+            .Where(each => each.Second.Code == ErrorCode.TopicAuthorizationFailed || each.Second.IsAtTeamLimit)
+            .DistinctBy(each => each.First).ToDictionary();
     }
 
     /// <summary>
@@ -88,4 +95,8 @@ internal sealed class MetadataService(
 }
 
 /// <param name="Topic">Null if there is an error.</param>
-internal readonly record struct DescribedTopic(string? Name, TopicId Id, ErrorCode Error, TopicImage? Topic);
+internal readonly record struct DescribedTopic(string? Name, TopicId Id, ErrorCode Error, TopicImage? Topic)
+{
+    /// <summary>Why it was not auto-created. Kafka's Metadata response has no field for this.</summary>
+    public string? Message { get; init; }
+}

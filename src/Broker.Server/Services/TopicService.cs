@@ -31,13 +31,36 @@ internal sealed class TopicService(
             topics,
             topic => CheckCreation(call, topic, twice.Contains(topic.Name)) ?? RefuseIfCutOff(),
             valid => controller.CreateTopicsAsync(
-                [.. valid.Select(topic => topic with { Id = ids.NewTopicId() })],
+                [.. valid.Select(topic => Charge(call, topic, cluster.Image) with { Id = ids.NewTopicId() })],
                 validateOnly,
                 call.Timeout,
                 AuditLog.Uncancelled));
         for (int i = 0; i < results.Length && !validateOnly; i++)
             audit.Changed(call, "CreateTopic", Resource.Topic(topics[i].Name), results[i].Code);
         return results;
+    }
+
+    /// <summary>The user whom the budgets charge. Null without authentication, and for a broker's own work.</summary>
+    public static string? ChargedPrincipal(in CallContext call, ClusterImage image) =>
+        image.Level < FeatureLevel.Teams || call.Principal == Principal.Anonymous
+        || call is { IsAuthorized: true, Address: "" }
+            ? null
+            : call.Principal.ToString();
+
+    /// <summary>Charges a new topic to the caller. A restore has made that decision itself.</summary>
+    public static TopicWish Charge(in CallContext call, TopicWish topic, ClusterImage image) =>
+        topic.Purpose == TopicPurpose.Restore ? topic : topic with { Principal = ChargedPrincipal(call, image) };
+
+    /// <summary>Throws if topics that are valid one by one exceed a team's limit together.</summary>
+    public async Task CheckTeamLimitsAsync(CallContext call, IReadOnlyList<TopicWish> topics)
+    {
+        if (topics.Count(topic => cluster.Image.TeamsOf(topic.Name).Any()) < 2)
+            return;
+        foreach (ChangeResult result in await CreateAsync(call, topics, validateOnly: true))
+        {
+            if (result.IsAtTeamLimit)
+                throw new AdminException(result.Code, result.Message);
+        }
     }
 
     /// <summary>The checks of a creation that need no metadata leader. Null if they pass.</summary>
@@ -49,6 +72,7 @@ internal sealed class TopicService(
         CallContext call, IReadOnlyList<PartitionsWish> topics, bool validateOnly)
     {
         HashSet<string> twice = DuplicateNames.In(topics.Select(each => each.Topic));
+        topics = [.. topics.Select(each => each with { Principal = ChargedPrincipal(call, cluster.Image) })];
         ChangeResult[] results = await ChangeResult.OfBatchAsync(
             topics,
             each => twice.Contains(each.Topic)
@@ -102,8 +126,12 @@ internal sealed class TopicService(
             return new(wanted, (ErrorCode.InvalidRequest, "Give either a name or an id."));
 
         TopicImage? topic = wanted.In(cluster.Image);
-        if ((wanted.Name ?? topic?.Name) is { } name && Denial(call, AclOperation.Delete, name) is { } denial)
+        if ((wanted.Name ?? topic?.Name) is { } name
+            && Denial(call, AclOperation.Delete, name, isNameKnown: wanted.Name is not null) is { } denial)
+        {
             return new(wanted, denial);
+        }
+
         if (RefuseIfCutOff() is { } refusal)
             return new(wanted, refusal);
         if (topic is not null)
@@ -114,10 +142,11 @@ internal sealed class TopicService(
     }
 
     /// <summary>Create or Delete on the cluster covers every topic.</summary>
-    public (ErrorCode Code, string? Message)? Denial(in CallContext call, AclOperation operation, string topic) =>
+    public (ErrorCode Code, string? Message)? Denial(
+        in CallContext call, AclOperation operation, string topic, bool isNameKnown = true) =>
         authorizer.Allows(call, operation, Resource.Cluster)
             ? null
-            : authorizer.Denial(call, operation, Resource.Topic(topic));
+            : authorizer.Denial(call, operation, Resource.Topic(topic), isNameKnown);
 
     private (ErrorCode Code, string? Message)? Rejection(TopicWish topic, bool isNamedTwice)
     {

@@ -31,6 +31,9 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterBrokerConfigs), "alter-broker-configs")]
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
 [JsonDerivedType(typeof(AlterAccess), "alter-access")]
+[JsonDerivedType(typeof(RequireNoNewRestore), "require-no-new-restore")]
+[JsonDerivedType(typeof(SetTeam), "set-team")]
+[JsonDerivedType(typeof(RemoveTeam), "remove-team")]
 [JsonDerivedType(typeof(UnregisterBroker), "unregister")]
 [JsonDerivedType(typeof(DescribeBalancer), "describe-balancer")]
 internal abstract record ControllerRequest
@@ -128,3 +131,11 @@ internal sealed record AlterTopicConfigs(ImmutableArray<TopicConfigWish> Wishes,
     : ControllerRequest;
 
 internal sealed record AlterAccess(AccessChanged Change) : ControllerRequest;
+
+/// <summary>Refuses its atomic change if the team has a running restore that the sender did not count.</summary>
+/// <param name="Index">Of the image on which the sender checked the team's bytes.</param>
+internal sealed record RequireNoNewRestore(string Team, long Index, ImmutableArray<TopicId> Own) : ControllerRequest;
+
+internal sealed record SetTeam(Team Team) : ControllerRequest;
+
+internal sealed record RemoveTeam(string Prefix) : ControllerRequest;

@@ -10,8 +10,8 @@ namespace Broker.Server.Handlers.Queues;
 
 /// <summary>
 /// The share sessions on this broker. A session remembers the partitions that a member fetches, and releases the
-/// member's records when it is closed or the connection that opened it ends. At a limit, an owner (see
-/// <c>FairShare</c>) that uses over half of it can have a session evicted. Thread-safe.
+/// member's records when it is closed, the connection that opened it ends, or its access is revoked. At a limit, an
+/// owner (see <c>FairShare</c>) that uses over half of it can have a session evicted. Thread-safe.
 /// </summary>
 /// <param name="maxPartitions">Across all sessions.</param>
 internal sealed class ShareSessions(
@@ -35,7 +35,7 @@ internal sealed class ShareSessions(
             return refusal;
         if (call.Listener == BrokerAddresses.TunnelListener)
         {
-            session = new Session((group!, member!), call.Principal, []) { IsTransient = true };
+            session = new Session((group!, member!), call, []) { IsTransient = true };
             return default;
         }
 
@@ -45,17 +45,18 @@ internal sealed class ShareSessions(
             Session? known = _sessions.GetValueOrDefault((group!, member!));
             if (epoch != InitialEpoch)
             {
-                if (known is null || known.Principal != call.Principal)
+                if (known is null || known.Caller.Principal != call.Principal)
                     return (ErrorCode.ShareSessionNotFound, null);
                 if (epoch != FinalEpoch && epoch != known.Epoch)
                     return (ErrorCode.InvalidShareSessionEpoch, $"The next epoch of the session is {known.Epoch}.");
                 known.Epoch = known.Epoch == int.MaxValue ? 1 : known.Epoch + 1;
+                known.Caller = call;
                 session = known;
                 return default;
             }
 
             if (known is null && _sessions.Count >= maxSessions()
-                && (evicted = Evict(FairShare.OwnerOf(group!), static _ => 1, maxSessions(), growth: 1)) is null)
+                && (evicted = Evict(group!, call, static _ => 1, maxSessions(), growth: 1)) is null)
             {
                 return (ErrorCode.ShareSessionLimitReached, "Raise group.share.max.share.sessions, or add brokers.");
             }
@@ -63,7 +64,8 @@ internal sealed class ShareSessions(
             // A member that replaces its session keeps its locks.
             if (known is not null)
                 Remove(known);
-            session = new Session((group!, member!), call.Principal, known?.Delivered ?? []);
+            session = new Session((group!, member!), call, known?.Delivered ?? []);
+            WatchAccess(session);
             _sessions[session.Key] = session;
         }
 
@@ -95,7 +97,8 @@ internal sealed class ShareSessions(
             session.Partitions.ExceptWith(forgotten);
             _partitions += session.Partitions.Count;
             while (_partitions > maxPartitions
-                && Evict(session.Owner, static each => each.Partitions.Count, maxPartitions, growth: 0) is { } other)
+                && Evict(session.Key.Group, session.Caller, static each => each.Partitions.Count, maxPartitions, 0)
+                    is { } other)
             {
                 (evicted ??= []).Add(other);
             }
@@ -135,6 +138,14 @@ internal sealed class ShareSessions(
     /// <summary>A stopping broker may have caused the disconnect, and is about to transfer the locks.</summary>
     private bool AwaitsTransfer(Session session) => session.MovesLocks && shutdown.IsInProgress;
 
+    private void WatchAccess(Session session) => session.AccessWatch = queues.WatchAccess(session.Caller, () =>
+    {
+        (CallContext Caller, PartitionId[] Partitions) held;
+        lock (_gate)
+            held = (session.Caller, IsOpen(session) ? [.. session.Delivered] : []);
+        queues.ReleaseRevoked(held.Caller, session.Key.Group, session.Key.Member, held.Partitions);
+    });
+
     private void OnDisconnect(Session session) => Close(session, releases: !AwaitsTransfer(session));
 
     private void Close(Session session, bool releases)
@@ -152,14 +163,20 @@ internal sealed class ShareSessions(
 
     private void Release(Session session) => queues.Release(session.Key.Group, session.Key.Member, session.Delivered);
 
+    /// <summary>Owners are the names of groups and, for a user with many groups, principals.</summary>
+    private Session? Evict(string group, in CallContext call, Func<Session, int> sizeOf, long limit, int growth) =>
+        EvictLargest(FairShare.OwnerOf(group), static each => each.Owner, sizeOf, limit, growth)
+        ?? EvictLargest(call.Principal.Name, static each => each.Caller.Principal.Name, sizeOf, limit, growth);
+
     /// <summary>
     /// Evicts a session of the largest owner, if that owner uses over twice as much as the growing one. An owner with
     /// at most half of the limit is exempt, or a client that keeps inventing group names could evict nearly all other
     /// sessions.
     /// </summary>
-    private Session? Evict(string owner, Func<Session, int> sizeOf, long limit, int growth)
+    private Session? EvictLargest(
+        string owner, Func<Session, string> ownerOf, Func<Session, int> sizeOf, long limit, int growth)
     {
-        ILookup<string, Session> byOwner = _sessions.Values.ToLookup(each => each.Owner);
+        ILookup<string, Session> byOwner = _sessions.Values.ToLookup(ownerOf);
         IGrouping<string, Session> largest = byOwner.MaxBy(sessions => sessions.Sum(sizeOf))!;
         if (largest.Sum(sizeOf) <= Math.Max(limit / 2, 2L * (byOwner[owner].Sum(sizeOf) + growth)))
             return null;
@@ -176,15 +193,19 @@ internal sealed class ShareSessions(
         _sessions.Remove(session.Key);
         _partitions -= session.Partitions.Count;
         session.Disconnect.Unregister();
+        session.AccessWatch?.Dispose();
     }
 
-    public sealed class Session((string, string) key, Principal principal, HashSet<PartitionId> delivered)
+    public sealed class Session((string, string) key, CallContext caller, HashSet<PartitionId> delivered)
     {
         public (string Group, string Member) Key => key;
 
         public string Owner => field ??= FairShare.OwnerOf(Key.Group);
 
-        public Principal Principal => principal;
+        /// <summary>That of the latest request: a client's roles can change when it re-authenticates.</summary>
+        public CallContext Caller { get; set; } = caller;
+
+        public IDisposable? AccessWatch { get; set; }
 
         /// <summary>Lasts one request and leaves its locks: below feature level 9, HTTP workers use tunnels.</summary>
         public bool IsTransient { get; init; }

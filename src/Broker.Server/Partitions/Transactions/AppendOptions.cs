@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Partitions.Teams;
 
 namespace Broker.Server.Partitions.Transactions;
 
@@ -10,4 +11,6 @@ internal readonly record struct AppendOptions(short Acks, long Deadline, Transac
 {
     /// <summary>If set, the batch is appended at this offset, or else refused with OffsetOutOfRange.</summary>
     public Offset? ExpectedOffset { get; init; }
+
+    public WriteKind Kind { get; init; }
 }

@@ -51,7 +51,7 @@ internal sealed class ImplicitQueues(
             .ToDictionary(each => each.Key, string? (each) => each.Value);
         (ErrorCode code, string? message) = (await topics.CreateAsync(
             CallContext.OfBroker(cluster.Self, CancellationToken.None),
-            [new TopicWish(name, default, 1, -1, [], [.. configs])],
+            [new TopicWish(name, default, 1, -1, [], [.. configs]) { Purpose = TopicPurpose.PendingDeadLetters }],
             validateOnly: false))[0];
         return cluster.Image.FindTopic(name) is null
             ? $"Dead-letter topic '{name}' cannot be created. {message ?? ErrorText.MessageFor(code)}"

@@ -4,9 +4,10 @@ import { empty } from "../ui/states.js";
 import { heading, tabs } from "../ui/widgets.js";
 import { aclList } from "./acls.js";
 import { quotaList } from "./quotas.js";
+import { teamList } from "./teams.js";
 import { userList } from "./users.js";
 
-const TABS = { users: "Users", acls: "ACLs", quotas: "Quotas" };
+const TABS = { users: "Users", acls: "ACLs", quotas: "Quotas", teams: "Teams" };
 
 /** @param {AbortSignal} lifetime @param {string} tab @param {string | undefined} search */
 function openTab(lifetime, tab, search) {
@@ -14,6 +15,7 @@ function openTab(lifetime, tab, search) {
         case "users": return userList(lifetime);
         case "acls": return aclList(lifetime, search);
         case "quotas": return quotaList(lifetime);
+        case "teams": return teamList(lifetime);
         default: return () => empty("Page not found");
     }
 }

@@ -1,5 +1,6 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Topic } from "./topic.js" */
+import { ownTeams } from "../access/teams.js";
 import { path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, compact, count } from "../core/format.js";
@@ -68,9 +69,11 @@ export function topicList(lifetime, whenEmpty) {
 export function topicListPage(lifetime) {
     const { list, view } = topicList(lifetime, empty("No topics yet", "Create a topic to start producing."));
     const restores = restoreList(lifetime);
+    const teams = ownTeams(lifetime);
     return () => [
         heading("Topics", [button("Restore from backup", restoreTopic, needsCreate()), createTopicButton()]),
         restores(),
+        teams(),
         h("div.row", {}, list.search("Search topics"), list.toggle("Internal topics", "internal")),
         view(),
     ];

@@ -31,8 +31,8 @@ internal sealed class QueueChanges(
 
     public ControllerRequest ClearConfigs(string group) => Alter(group, replacesAll: true, []);
 
-    public ControllerRequest Create(TopicWish topic) =>
-        new CreateTopics([topic with { Id = ids.NewTopicId() }], ValidateOnly: false);
+    public ControllerRequest Create(CallContext call, TopicWish topic) => new CreateTopics(
+        [TopicService.Charge(call, topic, cluster.Image) with { Id = ids.NewTopicId() }], ValidateOnly: false);
 
     /// <summary>Waits until this broker's image has every change that was committed before the call.</summary>
     public async Task CatchUpAsync(CallContext call)

@@ -148,8 +148,11 @@ internal sealed class QueueCreator(
 
         // Below the feature level the steps are separate. The queue's topic is last, so a retry completes them.
         List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
-        if (!exists)
-            steps.Add(topic is null ? changes.Create(WithSizeLimit(spec)) : QueueChanges.Configure(topic, ofTopic));
+        if (topic is null)
+            steps.Add(changes.Create(call, WithSizeLimit(spec)));
+        else if (!exists)
+            steps.Add(QueueChanges.Configure(topic, ofTopic));
+        await topics.CheckTeamLimitsAsync(call, [.. steps.OfType<CreateTopics>().SelectMany(step => step.Wishes)]);
         if (!request.IsTemporary)
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
@@ -222,7 +225,7 @@ internal sealed class QueueCreator(
         {
             var spec = new TopicWish(deadLetters, default, 1, replicas, [], [.. defaults]);
             await ValidateAsync(call, spec);
-            steps.Add(changes.Create(spec));
+            steps.Add(changes.Create(call, spec));
         }
         else if (existing is not null && IsAutoCreated(existing, group))
         {

@@ -8,6 +8,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services.Admin.Queues;
@@ -27,6 +28,7 @@ internal sealed class TopicRestorer(
     RandomIds ids,
     Authorizer authorizer,
     BrokerReports reports,
+    TeamUsage teams,
     ISchemaRegistry? registry,
     TimeProvider time)
 {
@@ -56,8 +58,6 @@ internal sealed class TopicRestorer(
 
     private async Task<Draft> DraftAsync(CallContext call, TopicRestoreRequest request, bool holds)
     {
-        // A backup has records that were deleted on purpose, so Read on the topic is not enough.
-        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
         Authorize(call, request);
         if (request is { Time: not null, Point: not null })
             throw new AdminException(ErrorCode.InvalidRequest, "Give either a time or a point.");
@@ -84,9 +84,17 @@ internal sealed class TopicRestorer(
                     ErrorCode.ResourceNotFound,
                     $"No such backup point has a topic {AuditLog.Quote(request.Topic)}. Check the name, and the "
                     + "retained points with 'broker backup list'."));
+            if (request.Time > time.GetUtcNow().AddSeconds(5))
+            {
+                draft.Notes.Add(
+                    $"{request.Time:u} is in the future (it is now {time.GetUtcNow():u}), so this is the topic's "
+                    + "latest point. A time without a zone is UTC; for a local time, add its offset, such as +01:00.");
+            }
+
             if (draft.Point.IsUnproven)
                 draft.Notes.Add("Partitions had no leader, so this point may hold only a part of a transaction.");
             await AddAsync(call, draft, request, either.Token);
+            await CheckTeamsAsync(call, draft, either.Token);
             await CheckSpaceAsync(draft, either.Token);
             foreach (BeginTopicRestore step in holds ? draft.Steps.OfType<BeginTopicRestore>() : [])
                 await catalog.HoldAsync(step.Restore.Point, step.Topic.Id, either.Token);
@@ -119,6 +127,15 @@ internal sealed class TopicRestorer(
         var backup = catalog!.ReadSchemasAsync(draft.Point.Number, call.Cancellation);
         draft.Notes.AddRange(
             await subjects.RestoreAsync(call with { Timeout = call.Timeout / 2 }, draft.Copies, backup, validateOnly));
+    }
+
+    private async Task CheckTeamsAsync(CallContext call, Draft draft, CancellationToken token)
+    {
+        await topics.CheckTeamLimitsAsync(call, draft.Specs);
+        ClusterImage image = cluster.Image;
+        ImmutableArray<TopicId> own = [.. draft.Specs.Select(spec => spec.Id)];
+        foreach (Team team in await RestoreLimits.CheckBytesAsync(draft.Topics, image, teams, catalog!, token))
+            draft.Steps.Insert(0, new RequireNoNewRestore(team.Prefix, image.Index, own));
     }
 
     private async Task CheckSpaceAsync(Draft draft, CancellationToken token)
@@ -177,9 +194,36 @@ internal sealed class TopicRestorer(
         }
     }
 
-    private void Authorize(CallContext call, TopicRestoreRequest request) => AdminException.ThrowIfFailed(
-        authorizer.Denial(call, AclOperation.Read, Resource.Topic(request.Topic))
-        ?? topics.Denial(call, AclOperation.Create, request.NewName ?? request.Topic));
+    private bool IsAdministrator(CallContext call) => authorizer.Allows(call, AclOperation.Alter, Resource.Cluster);
+
+    // A backup has records that were deleted on purpose, so Read on the topic is not enough.
+    private void Authorize(CallContext call, TopicRestoreRequest request)
+    {
+        (string source, string name) = (request.Topic, request.NewName ?? request.Topic);
+        if (!IsAdministrator(call) && cluster.Image.TeamsOf(source).Any(own => own.AllowRestore && own.Contains(name)))
+        {
+            // Create on both names distinguishes a member of the team from a reader of its topics.
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Create, Resource.Topic(source))
+                ?? authorizer.Denial(call, AclOperation.Create, Resource.Topic(name)));
+        }
+        else if (authorizer.Denial(call, AclOperation.Alter, Resource.Cluster) is { } denial)
+        {
+            throw new AdminException(
+                denial.Code,
+                $"{denial.Message} Without it, {AuditLog.Quote(source)} and its restored copy must both belong to a "
+                + "team that may restore: see 'broker team set --allow-restore'.");
+        }
+
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Topic(source))
+            ?? topics.Denial(call, AclOperation.Create, name));
+    }
+
+    // An administrator's restore is charged to nobody, so it succeeds whichever user has filled a budget.
+    private TopicWish AsRestored(CallContext call, TopicWish spec) => spec with
+    {
+        Purpose = TopicPurpose.Restore,
+        Principal = IsAdministrator(call) ? null : TopicService.ChargedPrincipal(call, cluster.Image),
+    };
 
     private async Task AddAsync(CallContext call, Draft draft, TopicRestoreRequest request, CancellationToken token)
     {
@@ -191,9 +235,11 @@ internal sealed class TopicRestorer(
                 : $"Topic '{name}' exists, and a restore never overwrites one. Choose a new name, or delete it first.");
         }
 
-        int factor = request.ReplicationFactor ?? source.Partitions.Max(partition => partition.Target.Length);
+        int factor = request.ReplicationFactor ?? Math.Max(
+            source.Partitions.Max(partition => partition.Target.Length),
+            TeamPlanner.MinReplicationFactor(cluster.Image, name));
         Dictionary<string, string?> configs = ConfigsOf(draft, source, name, request);
-        var spec = new TopicWish(name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. configs]);
+        var spec = AsRestored(call, new(name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. configs]));
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
         AdminException.ThrowIfFailed(code, message);
 
@@ -203,7 +249,11 @@ internal sealed class TopicRestorer(
                 .Select(each => each.Key).Order(StringComparer.Ordinal)]
             : [];
         foreach (string group in groups)
-            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(group)));
+        {
+            AdminException.ThrowIfFailed(
+                authorizer.Denial(call, AclOperation.Read, Resource.Group(group), isNameKnown: false));
+        }
+
         if (groups.Length > 0)
             draft.Notes.Add($"The restore of {name} ends only while its consumer groups have no members.");
         foreach ((PartitionId id, DateTimeOffset cut) in draft.Point.Carried.Where(each => each.Key.Topic == source.Id))
@@ -220,7 +270,8 @@ internal sealed class TopicRestorer(
         if (!effective.IsTiered || effective.IsCopyDisabled)
             draft.OnDisk.Add((sizes, factor));
         draft.Copies.Add(new(source.Name, name, effective));
-        draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
+        if (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster))
+            draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
         if (source.Settings.IsQueue)
             await AddQueueAsync(call, draft, request, name, token);
     }
@@ -243,7 +294,8 @@ internal sealed class TopicRestorer(
         if (letters != "" && isConfigured)
         {
             AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Write, Resource.Topic(letters)));
-            if (!authorizer.Allows(call, AclOperation.Read, Resource.Topic(name)))
+            bool isOwn = letters == QueueConfigs.DeadLetterTopicOf(name);
+            if (!isOwn && !authorizer.Allows(call, AclOperation.Read, Resource.Topic(name)))
                 draft.Notes.Add($"The dead letters of {name} stay pending until {call.Principal} has Read on it.");
         }
 
@@ -291,10 +343,10 @@ internal sealed class TopicRestorer(
         }
 
         var configs = QueueCreator.InOrder(QueueConfigs.DeadLetterDefaults);
-        var spec = new TopicWish(name, default, 1, draft.Topics[^1].ReplicationFactor, [], [.. configs]);
+        var spec = AsRestored(call, new(name, default, 1, draft.Topics[^1].ReplicationFactor, [], [.. configs]));
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
         if (code == ErrorCode.None)
-            draft.Steps.Add(changes.Create(spec));
+            draft.Steps.Add(changes.Create(call, spec));
         draft.Notes.Add(code == ErrorCode.None
             ? $"The dead-letter topic {name} is created empty."
             : $"Dead letters stay pending until you create {name}. {message ?? ErrorText.MessageFor(code)}");
@@ -335,6 +387,12 @@ internal sealed class TopicRestorer(
         public List<string> Queues { get; } = [];
 
         public List<string> Notes { get; } = [];
+
+        public TopicWish[] Specs =>
+        [
+            .. Steps.OfType<BeginTopicRestore>().Select(step => step.Topic),
+            .. Steps.OfType<CreateTopics>().SelectMany(step => step.Wishes),
+        ];
 
         public TopicRestorePlan Plan => new(Point.Number, Point.Time, Topics, Notes);
     }

@@ -1,0 +1,32 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Teams;
+
+/// <summary><c>broker team remove</c></summary>
+internal sealed class RemoveTeamCommand : ClientCommand
+{
+    private readonly Argument<string> _prefix = TeamCommand.Prefix();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public RemoveTeamCommand()
+        : base("remove", "Remove all limits of a team, and keep its topics")
+    {
+        Arguments.Add(_prefix);
+        Options.Add(_format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string prefix = parsed.GetRequiredValue(_prefix);
+        bool existed = await client.Teams.RemoveAsync(prefix, token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["prefix"] = prefix, ["removed"] = existed });
+        else if (existed)
+            Console.WriteLine($"Removed the limits of team '{prefix}'.");
+        else
+            Console.WriteLine($"No team has the prefix '{prefix}'; see 'broker team list'.");
+    }
+}

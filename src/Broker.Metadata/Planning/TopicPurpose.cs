@@ -1,0 +1,13 @@
+namespace Broker.Metadata;
+
+/// <summary>Why a topic is created, where that changes how limits apply.</summary>
+public enum TopicPurpose
+{
+    Ordinary,
+
+    /// <summary>It may use the part of a budget's reserve that other new topics cannot.</summary>
+    Restore,
+
+    /// <summary>The broker creates it for pending dead letters, which a team's partition limit must not stall.</summary>
+    PendingDeadLetters,
+}

@@ -1,0 +1,11 @@
+using MessagePack;
+
+namespace Broker.Metadata;
+
+/// <summary>Creates a team, or replaces its limits.</summary>
+[MessagePackObject]
+public sealed record TeamSet([property: Key(0)] Team Team) : MetadataRecord
+{
+    [IgnoreMember]
+    public override int RequiredLevel => FeatureLevel.Teams;
+}

@@ -1,0 +1,48 @@
+using Broker.Model.Acls;
+
+namespace Broker.Server.Budgets;
+
+/// <summary>
+/// Attributes names of one resource type to the principal that a prefixed ACL lets create state under them. All brokers
+/// reach the same result, so nothing has to be stored with the state (decision 0101). Thread-safe.
+/// </summary>
+internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResourceType type)
+{
+    private readonly Lazy<(Dictionary<string, string> ByPrefix, int[] Lengths)> _index = new(() => Build(acls, type));
+
+    /// <summary>The principal of the longest matching prefix, or null.</summary>
+    public string? Of(string name)
+    {
+        (Dictionary<string, string> byPrefix, int[] lengths) = _index.Value;
+        var lookup = byPrefix.GetAlternateLookup<ReadOnlySpan<char>>();
+        foreach (int length in lengths)
+        {
+            if (length <= name.Length && lookup.TryGetValue(name.AsSpan(0, length), out string? principal))
+                return principal;
+        }
+
+        return null;
+    }
+
+    private static (Dictionary<string, string>, int[]) Build(IEnumerable<AclBinding> acls, AclResourceType type)
+    {
+        AclOperation use = type == AclResourceType.Group ? AclOperation.Read : AclOperation.Write;
+        var grants =
+            from acl in acls
+            where acl is { PatternType: AclPatternType.Prefixed, Permission: AclPermission.Allow }
+            where acl.ResourceType == type && acl.Principal != "User:*"
+            where acl.Operation == use || acl.Operation is AclOperation.All or AclOperation.Create
+            group acl.ResourceName by acl.Principal;
+
+        // A user with access to many prefixes, such as a deployment tool, must not merge their teams.
+        Dictionary<string, string> byPrefix = new(StringComparer.Ordinal);
+        foreach (IGrouping<string, string> prefixes in
+            grants.OrderBy(each => each.Distinct().Count()).ThenBy(each => each.Key, StringComparer.Ordinal))
+        {
+            foreach (string prefix in prefixes)
+                byPrefix.TryAdd(prefix, prefixes.Key);
+        }
+
+        return (byPrefix, [.. byPrefix.Keys.Select(prefix => prefix.Length).Distinct().OrderDescending()]);
+    }
+}
