@@ -14,7 +14,7 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
     public const sbyte GroupResource = 32;
 
     private static readonly string[] TemporaryCauses =
-        ["Free disk space", "queue is being deleted", TopicView.LengthConfig];
+        ["Free disk space", "queue is being deleted", TopicView.LengthConfig, Operations.LimitTeam.Remedy];
 
     /// <summary>The broker that served the last view, and receives the requests that any broker takes.</summary>
     public BrokerId Entry { get; set; }
@@ -36,7 +36,7 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
         if (code == ErrorCode.GroupMaxSizeReached)
             throw new RetryException($"{code} ({message})");
 
-        // A full disk, a deletion that a fault has interrupted, or the length limit of a step. All must end.
+        // A full disk, a deletion that a fault has interrupted, or the limit of a step. All must end.
         if (Array.Exists(TemporaryCauses, cause => message?.Contains(cause, StringComparison.Ordinal) == true))
             throw new RetryException($"{code} ({message})");
         if (code != ErrorCode.None)

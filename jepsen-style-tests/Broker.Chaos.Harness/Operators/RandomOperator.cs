@@ -69,6 +69,7 @@ internal sealed class RandomOperator
             await Operations.DeleteGroup.DeleteAsync(_context.Calls, group);
         }
 
+        await Operations.LimitTeam.LiftAsync(_context.Calls, _prefix);
         await _context.Transport.DeleteSubjectsAsync(_prefix);
         return view;
     }));
@@ -211,11 +212,14 @@ internal sealed class RandomOperator
     {
         IOperatorTransport transport = _context.Transport;
         long start = transport.Time.GetTimestamp();
+        bool isAtTeamLimit = false;
         for (int pauseMs = 50; ; pauseMs = Math.Min(2 * pauseMs, 1000))
         {
             _context.Calls.Entry = transport.Brokers[_random.Next(transport.Brokers.Count)];
             try
             {
+                if (isAtTeamLimit)
+                    await Operations.LimitTeam.LiftAsync(_context.Calls, _prefix);
                 return await attempt();
             }
             catch (RefusalException refusal)
@@ -224,6 +228,7 @@ internal sealed class RandomOperator
             }
             catch (RetryException retry)
             {
+                isAtTeamLimit = retry.Message.Contains(Operations.LimitTeam.Remedy, StringComparison.Ordinal);
                 transport.Log($"{_prefix} retrying {what}: {retry.Message}");
                 if (transport.Time.GetElapsedTime(start) > Timeout)
                     throw new ViolationException("Stuck", $"{what} did not finish in {Timeout}: {retry.Message}");

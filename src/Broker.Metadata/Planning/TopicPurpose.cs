@@ -8,6 +8,6 @@ public enum TopicPurpose
     /// <summary>It may use the part of a budget's reserve that other new topics cannot.</summary>
     Restore,
 
-    /// <summary>The broker creates it for pending dead letters, which a team's partition limit must not stall.</summary>
+    /// <summary>The broker creates it for pending dead letters, which a partition limit must not stall.</summary>
     PendingDeadLetters,
 }

@@ -50,9 +50,11 @@ public sealed class MonitoringTests : IDisposable
                 Configs = new() { ["min.insync.replicas"] = "1" },
             }]);
         await RunClientsAsync(cluster);
+        await cluster.RunAsync("team", "set", "orders", "--max-partitions", "100", "--max-bytes", "1GiB");
 
         await CheckValuesAsync(prometheus, admin);
         await CheckQueueAsync(prometheus, cluster);
+        await prometheus.UntilAsync("broker_team_stored_bytes / broker_team_stored_limit_bytes > 0");
         await CheckQueriesAsync(prometheus);
         await CheckDocumentationAsync(prometheus);
         await CheckLogsAsync(cluster);

@@ -16,6 +16,9 @@ public sealed class RecordCodecTests
         [
             new ClusterCreated(Cluster.Id, 1),
             new ReplicationDefaultSet(3),
+            new TeamSet(new("red.", 1, 2, null, AllowRestore: true)),
+            new TeamRemoved("red."),
+            new TopicCharged(Cluster.Topic(1), "User:red"),
             new SingleReplicaCreated(Cluster.Topic(1), true),
             new TopicRestoreChanged(Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true)),
             new QueueDeletionChanged("jobs", new(Cluster.Topic(1), new(1), new(Guid.NewGuid()))),

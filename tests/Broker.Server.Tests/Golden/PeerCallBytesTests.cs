@@ -10,6 +10,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Health;
 using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
 using Broker.Server.Node;
 using Broker.Server.Partitions;
 using Broker.Server.Routing.Calls;
@@ -64,6 +65,7 @@ public sealed class PeerCallBytesTests
         Writes(ReplicaLookups.LogStartCall, Partition, (new LogIndex(1), new Offset(2)));
         Writes(BudgetMonitor.LevelsCall, [new(BudgetLevel.Full), new(BudgetLevel.Exhausted)], default);
         Writes(BudgetMonitor.OwnersCall, [new(BudgetLevel.Full, 2, 3, owners)], default);
+        Writes(TeamUsage.Call, new(Uuid, 1, Measures: true), new(Uuid, 1, [new(Partition, 2, 3)]));
         Writes(ClockSync.Call, default, new(DateTimeOffset.UnixEpoch, null));
     }
 

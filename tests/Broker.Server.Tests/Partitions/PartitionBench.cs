@@ -47,6 +47,8 @@ internal sealed class PartitionBench : IDisposable
     /// <summary>Too few replicas can be reached for a leader.</summary>
     public bool HasLostMajority { get; set; }
 
+    public ClusterImage Image { get; set; } = ClusterImage.Empty;
+
     private TopicSettings Settings { get; }
 
     /// <summary>Another process has the partition now; it begins with what the checkpoint says.</summary>
@@ -133,6 +135,7 @@ internal sealed class PartitionBench : IDisposable
             Limits = _limits ?? ResourceLimits.Unlimited,
             HasLostMajority = _ => HasLostMajority,
             Verifier = _verifier,
+            Image = () => Image,
             Time = Time,
         },
         _ => { });
