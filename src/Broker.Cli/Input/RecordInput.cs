@@ -16,6 +16,9 @@ internal sealed class RecordInput(
 {
     public const string StandardInput = "-";
 
+    private const string CarriageReturnWarning =
+        "a carriage return alone does not end a record; if it should, save the input with LF or CR LF line endings";
+
     /// <summary>
     /// Ctrl-C also kills the process that writes to a pipe, and the end of its output can arrive before the signal.
     /// This much waiting keeps a truncated record from being sent.
@@ -56,6 +59,8 @@ internal sealed class RecordInput(
             bool isRaw = format == InputFormat.Raw;
             await foreach (ReadOnlyMemory<byte> line in LineReader.ReadAsync(input, isRaw, delay, token))
             {
+                if (format == InputFormat.Lines && Position.Line == 1 && line.Span.Contains((byte)'\r'))
+                    await Console.Error.WriteLineAsync($"warning: {Position}: {CarriageReturnWarning}");
                 foreach (InputRecord record in Parse(line))
                     yield return await FinishAsync(record, token);
                 Position = Position with { Line = Position.Line + 1 };
@@ -63,11 +68,28 @@ internal sealed class RecordInput(
         }
     }
 
+    // Also the end-of-file mark of DOS tools, and the byte order mark of a concatenated file.
+    private static bool IsBlank(ReadOnlySpan<byte> line)
+    {
+        while (!line.IsEmpty)
+        {
+            Rune.DecodeFromUtf8(line, out Rune first, out int length);
+            if (!Rune.IsWhiteSpace(first) && first.Value is not (0x1A or 0xFEFF))
+                return false;
+            line = line[length..];
+        }
+
+        return true;
+    }
+
     private InputRecord[] Parse(ReadOnlyMemory<byte> line)
     {
         bool needsJson = format == InputFormat.Json
             || (template.Value is not null && !EmptyValueIsNull && NullMarker is not []);
-        return needsJson && !line.Span.ContainsAnyExcept(" \t\r"u8) ? []
+
+        // A blank line is skipped wherever it cannot be a record. Without keys, it is an empty value.
+        bool lacksKey = KeySeparator.Length > 0 && line.Span.IndexOf(KeySeparator) < 0;
+        return (needsJson || lacksKey) && IsBlank(line.Span) ? []
             : format == InputFormat.Json ? JsonRecord.Parse(line, template)
             : [Split(line)];
     }

@@ -23,6 +23,24 @@ public sealed class ProduceCommandTests(CliFixture cli)
         Assert.Equal(json.Replace(source, copy), await ConsumeAsync(copy, "json"));
     }
 
+    [Theory]
+    [InlineData("\na:1\r\n\r\n \t\n\u00c2\u00a0\nb:2\n\n\u001a", ":", "1\n2\n")]
+    [InlineData("a\t1\n\n\t\nb\t2\n", "\t", "1\n\n2\n")]
+    [InlineData("1\n\n2\n", null, "1\n\n2\n")]
+    public async Task A_blank_line_is_skipped_unless_it_is_a_record(string input, string? separator, string values)
+    {
+        string topic = await cli.NewTopicAsync();
+        string[] keys = separator is null ? [] : ["-k", separator];
+        (await cli.PipeAsync(input, ["produce", topic, .. keys])).Success();
+
+        Assert.Equal(values, await ConsumeAsync(topic, "value"));
+    }
+
+    [Fact]
+    public async Task Lines_that_end_in_carriage_returns_cause_a_warning() => Assert.Matches(
+        "line 1: a carriage return.*\n1 records",
+        (await cli.PipeAsync("a\rb\r", "produce", await cli.NewTopicAsync())).Error);
+
     [Fact]
     public async Task An_invalid_line_reports_its_number_and_the_count_written()
     {
