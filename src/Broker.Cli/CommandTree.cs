@@ -11,7 +11,9 @@ using Broker.Cli.Commands.Perf;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
+using Broker.Cli.Commands.Setup;
 using Broker.Cli.Commands.Subjects;
+using Broker.Cli.Commands.Teams;
 using Broker.Cli.Commands.Topics;
 using Broker.Cli.Commands.Transactions;
 
@@ -51,6 +53,8 @@ internal static class CommandTree
             new ListRestoresCommand(),
             new AcceptStateLossCommand(),
         },
+        new ExportCommand(),
+        new ApplyCommand(),
         new ProduceCommand(),
         new ConsumeCommand(),
         new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")
@@ -108,6 +112,7 @@ internal static class CommandTree
             new ChangeQuotasCommand(sets: true),
             new ChangeQuotasCommand(sets: false),
         },
+        new TeamCommand(),
         new Command("debug", "Collect diagnostics") { new DebugBundleCommand() },
         new Command("log", "Inspect the data directories of stopped brokers")
         {

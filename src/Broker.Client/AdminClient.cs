@@ -421,7 +421,7 @@ public sealed class AdminClient : IAdminClient
     /// done. Once sent and unanswered it is not repeated: the answer to a repetition would not tell what the first
     /// one did.
     /// </summary>
-    private async Task<TResponse> SendToControllerAsync<TResponse>(
+    internal async Task<TResponse> SendToControllerAsync<TResponse>(
         IRequestFor<TResponse> request,
         Func<TResponse, ErrorCode> codeOf,
         CancellationToken token,

@@ -115,7 +115,7 @@ internal static class ProjectTable
         ["Broker.Streams"] = [],
         ["Broker.Cli"] =
         [
-            "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting",
+            "System.CommandLine", "Spectre.Console", "HdrHistogram", "Microsoft.Extensions.Hosting", "YamlDotNet",
             "OpenTelemetry.Extensions.Hosting", "OpenTelemetry.Exporter.Prometheus.AspNetCore",
         ],
         ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],

@@ -37,6 +37,9 @@ internal abstract class ClientCommand : Command
     /// <summary>0, unless what was found is to be told to scripts.</summary>
     protected int ExitCode { get; set; }
 
+    /// <summary>The options of the client that <see cref="RunAsync"/> got.</summary>
+    protected ClientOptions Connection => _connection!;
+
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 

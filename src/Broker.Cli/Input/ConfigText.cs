@@ -6,11 +6,17 @@ namespace Broker.Cli.Input;
 /// <summary>Reads a configuration file.</summary>
 internal static class ConfigText
 {
-    // Java writes properties in Latin-1. A byte order mark overrides either encoding.
-    public static string Read(string path)
+    public static string Read(string path) => Decode(File.ReadAllBytes(path));
+
+    // Java writes properties in Latin-1. A byte order mark overrides the guess.
+    public static string Decode(byte[] bytes)
     {
-        byte[] bytes = File.ReadAllBytes(path);
-        Encoding encoding = Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1;
+        Encoding encoding = bytes switch
+        {
+            [not 0, 0, not 0, 0, ..] => Encoding.Unicode,
+            [0, not 0, 0, not 0, ..] => Encoding.BigEndianUnicode,
+            _ => Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1,
+        };
         using var reader = new StreamReader(new MemoryStream(bytes), encoding);
         return reader.ReadToEnd();
     }

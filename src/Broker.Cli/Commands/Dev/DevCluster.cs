@@ -17,6 +17,9 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
 
     private volatile TestBroker? _serving;
 
+    /// <summary>Applied before the cluster is shown or reported as ready.</summary>
+    public DevSetup? Setup { get; init; }
+
     /// <summary>Whether a client, peer or HTTP listener binds this port.</summary>
     public bool Uses(int other) => other == (httpPort ?? (port + HttpPortOffset))
         || other - port is (>= 0 and < Brokers) or (>= PeerPortOffset and < PeerPortOffset + Brokers);
@@ -44,6 +47,8 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             },
         };
         await using TestCluster cluster = await TestCluster.StartAsync(options, stop);
+        if (Setup is not null)
+            await Setup.ApplyAsync(cluster, stop);
         using IDisposable? otlp = OtlpExport.Start(cluster[1].Options, loggers);
         await using var load = new DevLoad(cluster.ClientOptions);
         await using HttpServer http = await ServeHttpAsync(cluster, new DevControls(cluster, load), stop);

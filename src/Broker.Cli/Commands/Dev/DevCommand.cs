@@ -35,6 +35,11 @@ internal sealed class DevCommand : Command
         Description = "The data directory; by default a temporary one that is deleted on exit",
     };
 
+    private readonly Option<string?> _setup = new("--apply", "--file", "-f")
+    {
+        Description = "Create the topics, queues and other resources of this setup file; see `broker apply`",
+    };
+
     private readonly Option<bool> _verbose = new("--verbose") { Description = "Also log informational messages" };
 
     public DevCommand()
@@ -45,6 +50,7 @@ internal sealed class DevCommand : Command
         Options.Add(_amqpPort);
         Options.Add(_registryPort);
         Options.Add(_data);
+        Options.Add(_setup);
         Options.Add(_verbose);
         SetAction((parsed, stop) => RunAsync(parsed, stop));
     }
@@ -57,7 +63,10 @@ internal sealed class DevCommand : Command
         if (File.Exists(directory))
             throw new IOException($"{directory} is a file; --data needs a directory.");
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
-        var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level);
+        var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
+        {
+            Setup = parsed.GetValue(_setup) is { } path ? new DevSetup(path) : null,
+        };
         var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try
         {

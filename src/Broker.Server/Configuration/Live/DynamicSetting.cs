@@ -29,6 +29,13 @@ public sealed class DynamicSetting
     /// <summary>Returns the options with this value applied, or null if the value is invalid.</summary>
     public BrokerOptions? Set(BrokerOptions options, string value) => _with(options, value);
 
+    /// <summary>Returns the value as a broker stores it, or null if it is invalid.</summary>
+    public string? Normalize(string value)
+    {
+        value = ConfigValues.Normalize(Definition.Type, KafkaValues.Translate(Key, value.Trim()));
+        return Definition.Read(value) is null ? null : value;
+    }
+
     /// <summary>The same setting, which can be changed only from a feature level on.</summary>
     internal DynamicSetting From(int level) =>
         new(Definition, _with) { IsOfCluster = IsOfCluster, RequiredLevel = level };

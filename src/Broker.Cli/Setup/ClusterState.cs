@@ -1,0 +1,175 @@
+using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Client.Groups;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+
+namespace Broker.Cli.Setup;
+
+/// <summary>
+/// What several kinds need to know about a cluster, read once on first use. It uses only Kafka's APIs. Topics and
+/// groups outside the scope are read too, because dead letters can cross it.
+/// </summary>
+/// <param name="file">Null for an export.</param>
+internal sealed class ClusterState(BrokerClient client, SetupFile? file, CancellationToken token)
+{
+    public const int BatchSize = 200;
+
+    /// <summary>The requests in flight, for APIs without batches.</summary>
+    public const int Concurrency = 16;
+
+    private Task<DescribeClusterResponse>? _description;
+    private Task<Dictionary<string, TopicState>>? _topics;
+    private Task<Dictionary<string, ConfigSet>>? _groups;
+
+    public BrokerClient Client => client;
+
+    public CancellationToken Token => token;
+
+    public ConfigRequests Configs { get; } = new(client, token);
+
+    /// <summary>What could not be read completely.</summary>
+    public List<string> Gaps { get; } = [];
+
+    /// <summary>Whether the cluster lacks the feature, or the caller the permission.</summary>
+    public static bool IsUnavailable(RequestException e) =>
+        e.Code is ErrorCode.ClusterAuthorizationFailed or ErrorCode.SecurityDisabled or ErrorCode.UnsupportedVersion;
+
+    /// <param name="operations">Kafka's bit field of authorized operations, which is negative if unknown.</param>
+    public static bool Allows(int operations, AclOperation operation) =>
+        operations < 0 || (operations & (1 << (int)operation)) != 0;
+
+    /// <summary>All that the file declares, also outside the scope.</summary>
+    public Dictionary<string, Resource> Declared(ResourceKind kind) =>
+        file?.Sections.GetValueOrDefault(kind)?.Resources ?? [];
+
+    public async Task<bool> AllowsAsync(AclOperation operation) =>
+        Allows((await DescribeAsync()).ClusterAuthorizedOperations, operation);
+
+    /// <summary>The running brokers, with the controller first.</summary>
+    public async Task<BrokerDescription[]> BrokersAsync()
+    {
+        DescribeClusterResponse cluster = await DescribeAsync();
+        return
+        [
+            .. cluster.Brokers.OrderBy(each => each.BrokerId != cluster.ControllerId)
+                .Select(each => new BrokerDescription(each.BrokerId, new(each.Host, each.Port), each.Rack)),
+        ];
+    }
+
+    public Task<Dictionary<string, TopicState>> TopicsAsync() => _topics ??= ReadTopicsAsync();
+
+    /// <summary>The groups that have configs, belong to a queue, or are declared.</summary>
+    public Task<Dictionary<string, ConfigSet>> GroupsAsync() => _groups ??= ReadGroupsAsync();
+
+    /// <summary>Runs a request for each change that has not failed, several at a time.</summary>
+    public Task ForEachAsync(IEnumerable<Change> changes, Func<Change, Task> request) => Parallel.ForEachAsync(
+        changes.Where(change => change.Error is null),
+        new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = token },
+        (change, _) => new(change.TryAsync(() => request(change))));
+
+    /// <summary>Refuses the changes unless the caller has this permission on the cluster.</summary>
+    public async Task RequireAsync(AclOperation operation, IEnumerable<Change> changes)
+    {
+        foreach (Change change in await AllowsAsync(operation) ? [] : changes)
+            change.Error ??= $"this change needs {operation} on the cluster";
+    }
+
+    private Task<DescribeClusterResponse> DescribeAsync() => _description ??=
+        client.SendToControllerAsync(new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true }, token);
+
+    private async Task<Dictionary<string, TopicState>> ReadTopicsAsync()
+    {
+        // Metadata lists a moving partition's old and new replicas together, and a move can start or end meanwhile.
+        IReadOnlyList<ReassignmentDescription>? before = await ListMovesAsync();
+        MetadataResponse metadata = await client.SendToControllerAsync(
+            new MetadataRequest { Topics = null, IncludeTopicAuthorizedOperations = true }, token);
+        ILookup<(string, int), int> targets = (await ListMovesAsync() ?? []).Concat(before ?? [])
+            .ToLookup(move => (move.Topic, move.Partition), move => move.Replicas.Count - move.Removing.Count);
+        var listed = metadata.Topics.Where(topic => !topic.IsInternal && !TopicState.IsOfBroker(topic.Name!)).ToArray();
+        var configs = await Configs.DescribeAsync(ConfigResourceType.Topic, listed.Select(topic => topic.Name!));
+        Dictionary<string, TopicState> topics = [];
+        foreach (var topic in listed.Where(each => configs.ContainsKey(each.Name!)))
+        {
+            string name = topic.Name!;
+            if (topic.Partitions.Count == 0)
+                throw new RequestException(topic.ErrorCode, $"topic '{name}' is not ready", "try again");
+            int[] factors = [.. topic.Partitions
+                .Select(each => targets[(name, each.PartitionIndex)].FirstOrDefault(each.ReplicaNodes.Count))
+                .Distinct().Order()];
+            topics[name] = new(name, topic.Partitions.Count, before is null ? factors[..1] : factors, configs[name])
+            {
+                Operations = topic.TopicAuthorizedOperations,
+                Brokers = [.. topic.Partitions.SelectMany(each => each.ReplicaNodes).Distinct()],
+            };
+        }
+
+        return topics;
+    }
+
+    private async Task<IReadOnlyList<ReassignmentDescription>?> ListMovesAsync()
+    {
+        try
+        {
+            return await AllowsAsync(AclOperation.Describe) ? await client.Admin.ListReassignmentsAsync(token) : null;
+        }
+        catch (RequestException e) when (IsUnavailable(e))
+        {
+            return null;
+        }
+    }
+
+    private async Task<Dictionary<string, ConfigSet>> ReadGroupsAsync()
+    {
+        string[] needed =
+        [
+            .. (await TopicsAsync()).Values.Where(topic => topic.Configs.IsQueue).Select(topic => topic.Name),
+            .. Declared(ResourceKinds.Queues).Keys, .. Declared(ResourceKinds.Groups).Keys,
+        ];
+        IEnumerable<string> listed =
+            (await ListGroupsAsync()).Where(name => name != "" && !TopicState.IsOfBroker(name));
+        try
+        {
+            return await Configs.DescribeAsync(ConfigResourceType.Group, needed.Union(listed));
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.InvalidRequest && needed is [])
+        {
+            // Kafka has group configs from 4.0.
+            return [];
+        }
+    }
+
+    private async Task<IEnumerable<string>> ListGroupsAsync()
+    {
+        // Without version 1 of ListConfigResources, which Kafka has from 4.1, only groups that exist can be found.
+        ApiVersionsResponse apis = await client.SendToControllerAsync(
+            new ApiVersionsRequest { ClientSoftwareName = "broker-cli", ClientSoftwareVersion = "1" }, token);
+        if (apis.ApiKeys.Any(api => api is { ApiKey: (short)ApiKey.ListConfigResources, MaxVersion: >= 1 })
+            && await AllowsAsync(AclOperation.DescribeConfigs))
+        {
+            return await client.Configs.ListResourcesAsync(ConfigResourceType.Group, token);
+        }
+
+        GroupSurvey survey = await client.Groups.ListAsync(token);
+        Gaps.Add("groups that have configs but were never used cannot be listed by this user or cluster");
+        Gaps.AddRange(survey.Silent.Select(each => $"groups of broker {each.Key} may be missing: {each.Value}"));
+        return survey.Groups.Select(group => group.Id);
+    }
+}
+
+/// <param name="Factors">The distinct replication factors of its partitions, in ascending order.</param>
+internal sealed record TopicState(string Name, int Partitions, int[] Factors, ConfigSet Configs)
+{
+    public int Operations { get; init; }
+
+    public BrokerId[] Brokers { get; init; } = [];
+
+    /// <summary>Whether it is an internal topic or a temporary queue.</summary>
+    public static bool IsOfBroker(string name) =>
+        InternalTopics.IsInternal(name) || name.StartsWith("temp-queue.", StringComparison.Ordinal);
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using Broker.Cli.Setup.Files;
+using Broker.Metadata;
+
+namespace Broker.Cli.Setup.Configs;
+
+/// <summary>Decides whether a config change discards data, from the effective values before and after it.</summary>
+internal sealed class DataLoss(Func<string, string?> before, Func<string, string?> after)
+{
+    /// <summary>What the change of this config discards; null for nothing.</summary>
+    public string? Of(string key) => before(key) == after(key) ? null : key switch
+    {
+        TopicConfigTable.RetentionMs or "log.retention.ms" when Shrinks(key) && HasPolicy("delete") =>
+            $"records older than {Time(key)} are deleted",
+        TopicConfigTable.RetentionBytes or "log.retention.bytes" when Shrinks(key) && HasPolicy("delete") =>
+            $"records beyond {Units.Bytes.Format(Limit(after(key)))} per partition are deleted",
+        TopicConfigTable.CleanupPolicy or "log.cleanup.policy" when Gains(key, "compact") =>
+            "compaction keeps only the latest record of each key",
+        TopicConfigTable.CleanupPolicy or "log.cleanup.policy" when Gains(key, "delete") =>
+            "retention deletes old records, even the latest of a key",
+        TopicConfigTable.DeleteRetentionMs or "log.cleaner.delete.retention.ms"
+            when Shrinks(key) && HasPolicy("compact") => $"tombstones are deleted after {Time(key)}",
+        TopicConfigTable.MinCompactionLagMs or TopicConfigTable.MaxCompactionLagMs
+            or "log.cleaner.min.compaction.lag.ms" or "log.cleaner.max.compaction.lag.ms"
+            when Shrinks(key) && HasPolicy("compact") => "superseded records are compacted sooner",
+        "remote.storage.enable" when before(key) == "true" => "the records in remote storage are deleted",
+        ShareConfigTable.RecordTtlMs when Limit(after(key), min: 1) < Limit(before(key), min: 1) =>
+            $"jobs that have waited for {Time(key)} {Fate}",
+        QueueConfigs.MaxBacklogRecords when Shrinks(key) && DropsOldest => Overflow,
+        QueueConfigs.Overflow when DropsOldest => Overflow,
+        QueueConfigs.UnusedExpiryMs when Shrinks(key) =>
+            $"the queue, its jobs and its dead letters are deleted after {Time(key)} without a consumer",
+        ShareConfigTable.DeadLetterTopic when !HasDeadLetters => "failed and expired jobs are dropped",
+        ShareConfigTable.DeadLetterCopy when after(key) == "false" => "dead letters no longer contain their jobs",
+        ShareConfigTable.DeliveryCountLimit when Shrinks(key) && !HasDeadLetters =>
+            $"jobs are dropped after {after(key)} deliveries",
+        ShareConfigTable.AutoOffsetReset when before(key) != "latest" && after(key) != "earliest" =>
+            "the group skips existing records in partitions that it has not read yet",
+        "log.retention.extension.ms" when Shrinks(key) =>
+            "records and offsets that only the extension kept are deleted",
+        "offsets.retention.minutes" when Shrinks(key) => "the offsets of inactive groups are deleted sooner",
+        "producer.id.expiration.ms" or "transactional.id.expiration.ms" when Shrinks(key) =>
+            "the state of idle producers is deleted sooner",
+        "backup.retained.hours" or "backup.retained.days" when KeepsFewerPoints(key) =>
+            "older backup points are deleted",
+        _ => null,
+    };
+
+    private bool HasDeadLetters => after(ShareConfigTable.DeadLetterTopic) is { Length: > 0 };
+
+    private bool DropsOldest => after(QueueConfigs.Overflow) == QueueConfigs.DropOldest
+        && Limit(after(QueueConfigs.MaxBacklogRecords)) < long.MaxValue;
+
+    private string Fate => HasDeadLetters ? "become dead letters" : "are dropped";
+
+    private string Overflow => $"the oldest jobs beyond {after(QueueConfigs.MaxBacklogRecords)} per partition {Fate}";
+
+    /// <summary>A value below <paramref name="min"/> means no limit.</summary>
+    private static long Limit(string? text, long min = 0) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out long value) && value >= min ? value : long.MaxValue;
+
+    private bool Shrinks(string key) => Limit(after(key)) < Limit(before(key));
+
+    private bool Gains(string key, string policy) =>
+        after(key)?.Contains(policy) == true && before(key)?.Contains(policy) != true;
+
+    // A broker's default applies to topics of either policy.
+    private bool HasPolicy(string policy) => after(TopicConfigTable.CleanupPolicy)?.Contains(policy) ?? true;
+
+    // -1 is a default that depends on the cluster's age: 24 hours and 7 days, or none.
+    private bool KeepsFewerPoints(string key) => (after(key) == "-1" ? 0 : Limit(after(key)))
+        < (before(key) != "-1" ? Limit(before(key)) : key == "backup.retained.days" ? 7 : 24);
+
+    private string Time(string key) => Units.Milliseconds.Format(Limit(after(key)));
+}

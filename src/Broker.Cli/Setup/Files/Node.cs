@@ -1,0 +1,22 @@
+namespace Broker.Cli.Setup.Files;
+
+/// <summary>A YAML or JSON value: text, a list, a mapping, or null if it is none of them.</summary>
+internal sealed record Node(int Line)
+{
+    public const int MaxDepth = 32;
+
+    public string? Text { get; init; }
+
+    public List<Node>? Items { get; init; }
+
+    public List<Member>? Members { get; init; }
+
+    public bool IsNull => this is { Text: null, Items: null, Members: null };
+}
+
+internal sealed record Member(string Key, int Line, Node Value);
+
+internal sealed class SyntaxException(long line, string message) : Exception(message)
+{
+    public int Line { get; } = (int)line;
+}

@@ -1,0 +1,113 @@
+using System.Text.RegularExpressions;
+using Broker.Cli.Input;
+
+namespace Broker.Cli.Setup.Files;
+
+/// <summary>The resources that a YAML or JSON file declares, validated as far as possible without a cluster.</summary>
+internal sealed partial class SetupFile
+{
+    public const int Version = 1;
+    public const int MaxBytes = 32 << 20;
+
+    private SetupFile(string path) => Path = path;
+
+    public string Path { get; }
+
+    /// <summary>Only the sections that the file has.</summary>
+    public Dictionary<ResourceKind, Section> Sections { get; } = [];
+
+    /// <param name="path">A file, or - for standard input.</param>
+    public static SetupFile Load(string path)
+    {
+        if (path != "-" && !File.Exists(path))
+            throw new UsageException($"{path}: no such file; `broker export` prints one to start from");
+        using Stream input = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
+        return Parse(
+            path == "-" ? "standard input" : path,
+            ReadText(input, MaxBytes) ?? throw new UsageException($"{path} exceeds {MaxBytes >> 20} MiB; split it"));
+    }
+
+    /// <summary>Null if the input is longer than the limit.</summary>
+    public static string? ReadText(Stream input, int maxBytes)
+    {
+        byte[] buffer = GC.AllocateUninitializedArray<byte>(maxBytes + 1);
+        int length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
+        return length > maxBytes ? null : ConfigText.Decode(buffer[..length]);
+    }
+
+    public static SetupFile Parse(string path, string text)
+    {
+        (SetupFile file, Problems problems) = (new(path), new(path));
+        try
+        {
+            text = text.Replace("\r\n", "\n").Replace('\r', '\n').Replace("\n\uFEFF", "\n").Trim('\uFEFF', '\u001A');
+            foreach (Node document in ParseDocuments(path, CodeFence().Replace(text, "")))
+                file.Read(document, problems);
+        }
+        catch (SyntaxException e)
+        {
+            problems.Add(e.Line, e.Message);
+        }
+
+        if (file.Sections.Count == 0 && problems.Count == 0)
+            problems.Add(1, "the file declares nothing; add a section such as 'topics'");
+        problems.ThrowIfAny();
+        return file;
+    }
+
+    private static List<Node> ParseDocuments(string path, string text)
+    {
+        // The YAML parser would take it for the end of the file.
+        if (text.IndexOf('\0') is >= 0 and int zero)
+            throw new SyntaxException(text.AsSpan(0, zero).Count('\n') + 1, "this is not text; save the file as UTF-8");
+        ReadOnlySpan<char> start = text.AsSpan().TrimStart();
+        if (start is not ['{' or '/', ..])
+            return YamlSyntax.Parse(text);
+        try
+        {
+            return new JsonSyntax(text).Parse();
+        }
+        catch (SyntaxException) when (start[0] == '{' && !path.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
+        {
+            return YamlSyntax.Parse(text);
+        }
+    }
+
+    /// <summary>Comes along when a file is copied from Markdown.</summary>
+    [GeneratedRegex(@"^```\w*$", RegexOptions.Multiline)]
+    private static partial Regex CodeFence();
+
+    private void Read(Node document, Problems problems)
+    {
+        EntryReader reader = new(problems);
+        foreach (Member member in reader.MembersOf(document, "the file"))
+        {
+            if (Array.Find(ResourceKinds.All, each => each.Section == member.Key) is { } kind)
+                ReadSection(kind, member, reader, problems);
+            else if (member.Key == "version" && Units.None.Parse(member.Value.Text ?? "") != Version)
+                problems.Add(member.Line, $"version must be {Version}; a later one needs a newer `broker`");
+            else if (member.Key is not ("version" or "$schema" or ['x', '-', ..]))
+                reader.ReportUnknown(member, "the file", [.. ResourceKinds.All.Select(each => each.Section)]);
+        }
+    }
+
+    private void ReadSection(ResourceKind kind, Member section, EntryReader reader, Problems problems)
+    {
+        Sections.TryAdd(kind, new(section.Line, []));
+        Dictionary<string, Resource> declared = Sections[kind].Resources;
+        if (!kind.IsSingle && section.Value is { IsNull: false, Items: null })
+            problems.Add(section.Line, $"{kind.Section} must be a list; start each entry with '- '");
+        foreach (Node node in kind.IsSingle ? [section.Value] : section.Value.Items ?? [])
+        {
+            foreach (Resource each in reader.Read(kind, node) is { } entry ? kind.Declare(entry, problems) : [])
+            {
+                if (declared.TryGetValue(each.Name, out Resource? first))
+                    problems.Add(each.Line, $"{kind.Label(each.Name)} is already declared on line {first.Line}");
+                else
+                    declared.Add(each.Name, each);
+            }
+        }
+    }
+}
+
+internal sealed record Section(int Line, Dictionary<string, Resource> Resources);

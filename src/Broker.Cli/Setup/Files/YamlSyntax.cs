@@ -1,0 +1,142 @@
+using System.Text.RegularExpressions;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace Broker.Cli.Setup.Files;
+
+/// <summary>
+/// Parses YAML with anchors and merge keys. It reads the parser's events, because the library's document model limits
+/// neither nesting nor the expansion of aliases.
+/// </summary>
+internal sealed partial class YamlSyntax
+{
+    /// <summary>Characters and values together, with every alias expanded.</summary>
+    private const long MaxSize = SetupFile.MaxBytes;
+
+    private readonly Parser _parser;
+    private readonly Dictionary<AnchorName, (Node Node, long Size)> _anchors = [];
+    private long _size;
+
+    private YamlSyntax(string text) => _parser = new(new StringReader(text));
+
+    /// <exception cref="SyntaxException">The text is not YAML.</exception>
+    public static List<Node> Parse(string text)
+    {
+        // YAML forbids tabs as indentation. A wrong width cannot change the meaning: each key is valid at one depth.
+        SyntaxException? furthest = null;
+        foreach (string spaced in ((int[])[4, 2, 8]).Select(width => WithSpaces(text, width)).Distinct())
+        {
+            try
+            {
+                return new YamlSyntax(spaced).ReadDocuments();
+            }
+            catch (SyntaxException e)
+            {
+                furthest = furthest?.Line >= e.Line ? furthest : e;
+            }
+        }
+
+        throw furthest!;
+    }
+
+    private static string WithSpaces(string text, int width) => Indentation().Replace(text, match =>
+        match.Value.Replace('\u00A0', ' ').Split('\t')
+            .Aggregate((left, right) => left.PadRight((left.Length / width + 1) * width) + right));
+
+    [GeneratedRegex(@"^[ \t\u00A0]{0,64}(-[ \t\u00A0]{1,8})?([\w.]+:\u00A0)?", RegexOptions.Multiline)]
+    private static partial Regex Indentation();
+
+    private List<Node> ReadDocuments()
+    {
+        try
+        {
+            List<Node> documents = [];
+            _parser.Consume<StreamStart>();
+            while (_parser.TryConsume<DocumentStart>(out _))
+            {
+                documents.Add(Read(depth: 1));
+                _parser.Consume<DocumentEnd>();
+            }
+
+            return documents;
+        }
+        catch (Exception e) when (e is YamlException or InvalidOperationException or ArgumentException)
+        {
+            throw new SyntaxException(
+                Math.Max((e as YamlException)?.Start.Line ?? 1, _parser.Current?.End.Line ?? 1),
+                "invalid YAML; check the indentation, brackets and quotes, and quote text that has * : # { or [");
+        }
+    }
+
+    private Node Read(int depth)
+    {
+        if (_parser.TryConsume<AnchorAlias>(out var alias))
+        {
+            if (!_anchors.TryGetValue(alias.Value, out var anchor))
+                throw Error(alias, "this alias has no anchor above it; quote text that starts with *");
+            return (_size += anchor.Size) <= MaxSize
+                ? anchor.Node with { Line = (int)alias.Start.Line }
+                : throw Error(alias, $"aliases expand the file to more than {MaxSize >> 20} MiB; use fewer");
+        }
+
+        NodeEvent start = _parser.Consume<NodeEvent>();
+        if (depth > Node.MaxDepth)
+            throw Error(start, $"values are nested more than {Node.MaxDepth} deep");
+        if (!start.Tag.IsEmpty && start.Tag.Value.Replace("tag:yaml.org,2002:", "")
+            is not ("str" or "int" or "float" or "bool" or "map" or "seq" or "merge"))
+        {
+            throw Error(start, "YAML tags are not supported; quote text that starts with !");
+        }
+
+        (long before, int line) = (_size, (int)start.Start.Line);
+        Node node = start switch
+        {
+            Scalar { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" } => new(line),
+            Scalar { Style: ScalarStyle.Plain, Value: ['“' or '”' or '„' or '‘' or '’', ..] } =>
+                throw Error(start, "this text is in typographic quotes; use \" or '"),
+            Scalar scalar => new(line) { Text = scalar.Value },
+            SequenceStart => new(line) { Items = ReadItems(depth + 1) },
+            _ => new(line) { Members = ReadMembers(depth + 1) },
+        };
+        _size += 1 + (node.Text?.Length ?? 0);
+        if (!start.Anchor.IsEmpty)
+            _anchors[start.Anchor] = (node, _size - before);
+        return node;
+
+        static SyntaxException Error(ParsingEvent at, string message) => new(at.Start.Line, message);
+    }
+
+    private List<Node> ReadItems(int depth)
+    {
+        List<Node> items = [];
+        while (!_parser.TryConsume<SequenceEnd>(out _))
+            items.Add(Read(depth));
+        return items;
+    }
+
+    private List<Member> ReadMembers(int depth)
+    {
+        List<Member> members = [], merged = [];
+        while (!_parser.TryConsume<MappingEnd>(out _))
+        {
+            (Node key, Node value) = (Read(depth), Read(depth));
+            if (key.Text != "<<")
+            {
+                string name = key.Text ?? throw new SyntaxException(key.Line, "a key must be text");
+                members.Add(new(name, key.Line, value));
+                continue;
+            }
+
+            HashSet<string> earlier = [.. merged.Select(member => member.Key)];
+            foreach (Node source in value.Items ?? [value])
+            {
+                List<Member> added = source.Members ?? throw new SyntaxException(key.Line, "<< needs a mapping");
+                merged.AddRange(added.Where(member => !earlier.Contains(member.Key)));
+                earlier.UnionWith(added.Select(member => member.Key));
+            }
+        }
+
+        HashSet<string> own = [.. members.Select(member => member.Key)];
+        return [.. members, .. merged.Where(member => !own.Contains(member.Key))];
+    }
+}

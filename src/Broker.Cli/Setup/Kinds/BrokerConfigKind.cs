@@ -1,0 +1,76 @@
+using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Model;
+using Broker.Server.Configuration.Live;
+
+namespace Broker.Cli.Setup.Kinds;
+
+/// <summary>Dynamic broker configs: the cluster-wide ones, or those of single brokers.</summary>
+internal sealed class BrokerConfigKind(bool ofAllBrokers)
+    : ResourceKind(ofAllBrokers ? "cluster" : "brokers", ofAllBrokers ? "cluster configs" : "configs of broker")
+{
+    private const string Id = "id";
+
+    public override Field[] Fields { get; } =
+        ofAllBrokers ? [] : [new(Id, FieldType.Count(0), "The broker's id.", FieldRole.Name)];
+
+    public override ConfigCatalog Configs => ConfigCatalog.Dynamic;
+
+    public override bool IsSingle => Fields is [];
+
+    public override bool IsClusterWide => true;
+
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
+        IsSingle ? [await ReadDefaultsAsync(cluster)] : await ReadBrokersAsync(cluster);
+
+    public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
+    {
+        foreach (Change change in changes.Where(each => each.Current is null))
+            change.Error = "no running broker has this id; start it, or remove the entry";
+        await plan.Cluster.Configs.AlterAsync(ConfigResourceType.Broker, changes, _ => true, validateOnly: true);
+        Comparison.SplitRestrictions(changes, each => each.Loss is not null);
+    }
+
+    public override Task ApplyAsync(SetupPlan plan, Change[] changes) =>
+        plan.Cluster.Configs.AlterAsync(ConfigResourceType.Broker, changes, _ => true, validateOnly: false);
+
+    private async Task<Resource> ReadDefaultsAsync(ClusterState cluster)
+    {
+        ConfigSet shared = (await cluster.Configs.DescribeAsync(ConfigResourceType.Broker, [""]))[""];
+        ConfigSet configured = (await cluster.Configs.DescribeAsync((await cluster.BrokersAsync())[0])).Static;
+        Resource defaults = shared.AddTo(new(""), Configs);
+        foreach ((string name, string value) in configured.Inherited)
+            defaults.Inherited[name] = value;
+
+        // Topics that rely on these would silently keep less in a cluster with other settings.
+        defaults.Remarks.AddRange(
+            from each in configured.Own
+            where each.Key.Split('.') is ["log", "retention" or "cleanup", _] && each.Value is not null
+            select $"the static setting {each.Key}={each.Value} is not exported, but topics inherit it");
+        return defaults;
+    }
+
+    private async Task<List<Resource>> ReadBrokersAsync(ClusterState cluster)
+    {
+        List<Resource> found = [];
+        BrokerDescription[] running = await cluster.BrokersAsync();
+        foreach (BrokerDescription broker in running)
+        {
+            Resource own = (await cluster.Configs.DescribeAsync(broker)).Dynamic.AddTo(new($"{broker.Id}"), Configs);
+            foreach (string key in own.Values.Keys.Where(each => DynamicSettings.Find(each)!.IsOfCluster).ToArray())
+            {
+                own[key] = null;
+                own.Remarks.Add($"config {key} is not exported: Broker sets it only for the whole cluster");
+            }
+
+            found.Add(own with { IsImplicit = own.Values.Keys.All(ConfigCatalog.IsOperational) });
+            own[Id] = own.Name;
+        }
+
+        IEnumerable<BrokerId> stopped = (await cluster.TopicsAsync()).Values.SelectMany(topic => topic.Brokers)
+            .Except(running.Select(broker => broker.Id));
+        return [.. found, .. stopped.Select(id => new Resource($"{id}") { Denial = "the broker is not running" })];
+    }
+}

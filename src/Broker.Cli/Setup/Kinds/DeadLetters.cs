@@ -1,0 +1,70 @@
+using Broker.Cli.Setup.Configs;
+using Broker.Metadata;
+
+namespace Broker.Cli.Setup.Kinds;
+
+/// <summary>The dead-letter topics that queues and groups imply, without an entry of their own.</summary>
+internal static class DeadLetters
+{
+    public const string Config = ShareConfigTable.DeadLetterTopic;
+
+    public static string Of(ResourceKind kind, Resource declared) =>
+        declared[Config] ?? (kind == ResourceKinds.Queues ? QueueConfigs.DeadLetterTopicOf(declared.Name) : "");
+
+    public static string Of(ConfigSet group) =>
+        group.Own.GetValueOrDefault(Config) ?? group.Inherited.GetValueOrDefault(Config, "");
+
+    /// <summary>The name of the queue whose default dead-letter topic this would be; empty for none.</summary>
+    public static string QueueOf(string topic) =>
+        DeadLetterTopics.IsDefaultName(topic) ? topic[..^QueueConfigs.DeadLetterSuffix.Length] : "";
+
+    /// <summary>A dead-letter topic as the broker creates it.</summary>
+    public static Resource NewTopic(string name, string? replicationFactor) =>
+        WithDefaults(new(name) { [TopicKind.Partitions] = "1", [TopicKind.ReplicationFactor] = replicationFactor });
+
+    public static Resource WithDefaults(Resource topic)
+    {
+        topic = topic.Copy();
+        foreach ((string key, string value) in QueueConfigs.DeadLetterDefaults)
+            topic[key] ??= value;
+        return topic;
+    }
+
+    /// <summary>Creates the topics that queues and groups lack, and saves those that they need from pruning.</summary>
+    public static async Task ReconcileAsync(SetupPlan plan, List<Change> topicChanges)
+    {
+        ResourceKind[] kinds = [ResourceKinds.Queues, ResourceKinds.Groups];
+        if (!kinds.SelectMany(plan.Wanted).Any() && !topicChanges.Exists(change => change.Wanted is null))
+            return;
+        Dictionary<string, TopicState> topics = await plan.Cluster.TopicsAsync();
+        Dictionary<string, ConfigSet> groups = await plan.Cluster.GroupsAsync();
+        Dictionary<string, string> targets = groups.ToDictionary(each => each.Key, each => Of(each.Value));
+        foreach (TopicState queue in topics.Values.Where(t => t.Configs.IsQueue && groups[t.Name].Denial is not null))
+            targets[queue.Name] = QueueConfigs.DeadLetterTopicOf(queue.Name);
+
+        // A deleted queue takes its default topic with it.
+        foreach (Change deleted in kinds.SelectMany(plan.ChangesOf).Where(change => change.Wanted is null))
+            targets[deleted.Name] = Of(deleted.Kind, new(deleted.Name));
+
+        HashSet<string> known =
+            [.. topics.Keys, .. topicChanges.Concat(plan.ChangesOf(ResourceKinds.Queues)).Select(each => each.Name)];
+        foreach ((ResourceKind kind, Resource owner) in kinds.SelectMany(plan.Wanted, (kind, owner) => (kind, owner)))
+        {
+            string target = targets[owner.Name] = Of(kind, owner);
+            bool comesWithQueue = kind == ResourceKinds.Queues && !topics.ContainsKey(owner.Name)
+                && QueueOf(target) == owner.Name;
+            if (target == "" || comesWithQueue || !known.Add(target))
+                continue;
+            Resource topic = NewTopic(target, owner[TopicKind.ReplicationFactor]) with { Line = owner.Line };
+            topicChanges.Add(Comparison.Of(ResourceKinds.Topics, null, topic));
+            if (!plan.Options.Scope.Includes(target))
+                topicChanges[^1].Error = "this dead-letter topic is outside the prefix; create it first";
+        }
+
+        HashSet<string> needed = [.. targets.Values];
+        Predicate<Change> deletesNeeded = change => change.Wanted is null && needed.Contains(change.Name);
+        topicChanges.RemoveAll(deletesNeeded);
+        foreach (Change queue in plan.ChangesOf(ResourceKinds.Queues).FindAll(deletesNeeded))
+            queue.Error = "it takes the dead letters of another queue or group; declare it, or change that first";
+    }
+}

@@ -1,0 +1,188 @@
+using System.Collections.Immutable;
+using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Client.Queues;
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+
+namespace Broker.Cli.Setup.Kinds;
+
+/// <summary>A queue's values are the configs of both its topic and its share group.</summary>
+internal sealed class QueueKind() : ResourceKind("queues", "queue")
+{
+    private const string MessageBytes = TopicConfigTable.MaxMessageBytes;
+
+    private static readonly ImmutableDictionary<string, string> Presets = QueueConfigs.TopicDefaults
+        .AddRange(QueueConfigs.NewGroupConfigs)
+        .Add(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory)
+        .Add(MessageBytes, $"{5 << 20}");
+
+    public override Field[] Fields { get; } =
+    [
+        .. TopicKind.Layout,
+        Policy("maxBytes", QueueConfigs.MaxBacklogBytes, FieldType.Size(-1)),
+        Policy("maxLength", QueueConfigs.MaxBacklogRecords, FieldType.Count(-1, long.MaxValue / 4)),
+        Policy("overflow", QueueConfigs.Overflow, FieldType.Choice(QueuePolicies.Reject, QueuePolicies.DropOldest)),
+        Policy("ttl", ShareConfigTable.RecordTtlMs, FieldType.Duration(never: "0")),
+        Policy("unusedExpiry", QueueConfigs.UnusedExpiryMs, FieldType.Duration(never: "-1")),
+        Policy("consumerTimeout", ShareConfigTable.ConsumerTimeoutMs, FieldType.Duration(never: "0")),
+        Policy("singleActiveConsumer", ShareConfigTable.SingleActiveConsumer, FieldType.Flag),
+        Policy("retryOvertaking", ShareConfigTable.RetryOvertaking, FieldType.Flag),
+        Policy("deadLetterTopic", DeadLetters.Config, ConfigCatalog.Queue.Find(DeadLetters.Config)!.Type),
+    ];
+
+    public override ConfigCatalog Configs => ConfigCatalog.Queue;
+
+    // One batch, so that a queue can send its dead letters to any other new queue.
+    public override int BatchSize => int.MaxValue;
+
+    public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
+    {
+        if (entry[DeadLetters.Config] == entry.Name)
+            problems.Add(entry.Lines[DeadLetters.Config], "a queue cannot take its own dead letters; name a topic");
+        return TopicKind.RefuseReserved(entry, problems);
+    }
+
+    public override IEnumerable<Resource> ToEntries(Resource[] resources)
+    {
+        foreach (Resource queue in resources)
+        {
+            foreach ((string key, string preset) in queue.Presets)
+            {
+                // The broker presets the size limit only while the cluster has Kafka's default.
+                bool isImplied = key != MessageBytes || queue.Inherited[key] == TopicConfigTable.Find(key)!.Default;
+                queue[key] = isImplied && queue.Effective(key) == preset ? null : queue.Effective(key);
+            }
+        }
+
+        return resources;
+    }
+
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster)
+    {
+        List<Resource> found = [];
+        foreach (TopicState topic in (await cluster.TopicsAsync()).Values)
+        {
+            Resource? declared = cluster.Declared(this).GetValueOrDefault(topic.Name);
+            if (topic.Configs.IsQueue || (topic.Configs.Denial is not null && declared is not null))
+                found.Add(await WithGroupAsync(cluster, TopicKind.Describe(topic, declared)));
+        }
+
+        return found;
+    }
+
+    public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
+    {
+        if (changes is [])
+            return;
+        Dictionary<string, TopicState> topics = await plan.Cluster.TopicsAsync();
+        List<(Change, Resource)> created = [];
+        HashSet<string> provided = await ProvidedTopicsAsync(plan);
+        foreach (Change change in changes.Where(each => each.Current is null))
+        {
+            if (topics.ContainsKey(change.Name))
+                change.Error = $"it is a topic; convert it with `broker queue create {change.Name} --convert-topic`";
+
+            // The group may have configs from before the queue, which creating it would keep.
+            Resource group = await WithGroupAsync(plan.Cluster, new(change.Name));
+            change.Error ??= group.Denial;
+            change.Differences.AddRange([.. Comparison.Of(this, group, change.Wanted).Differences
+                .Where(each => !change.Differs(each.Key)).Select(each => each with { Loss = null })]);
+
+            Resource topic = change.Subject.Copy();
+            topic[QueueConfigs.IsQueue] = "true";
+            topic[TopicKind.Partitions] ??= topic.Number(QueueConfigs.MaxBacklogRecords) >= 0 ? "1" : null;
+            created.Add((change, topic));
+            if (FirstDeadLetterTopic(change, provided) is var letters && !provided.Contains(letters))
+                created.Add((change, DeadLetters.NewTopic(letters, topic[TopicKind.ReplicationFactor])));
+        }
+
+        TopicRequests requests = new(plan, validateOnly: true);
+        await plan.Cluster.ForEachAsync(changes.Where(each => each.Wanted is null), c => ReviewDeletionAsync(plan, c));
+        await requests.CreateAsync(created);
+        await requests.UpdateAsync(changes);
+        await requests.DeleteAsync(changes);
+        await GroupKind.ConfigureAsync(plan, changes, validateOnly: true);
+    }
+
+    public override async Task ApplyAsync(SetupPlan plan, Change[] changes)
+    {
+        (ClusterState cluster, HashSet<string> provided) = (plan.Cluster, await ProvidedTopicsAsync(plan));
+        Change[] created = [.. changes.Where(change => change.Current is null)];
+        Change[] redirected =
+            [.. created.Where(each => FirstDeadLetterTopic(each, provided) != DeadLetters.Of(this, each.Subject))];
+        await cluster.ForEachAsync(
+            created, change => CreateAsync(cluster, change, FirstDeadLetterTopic(change, provided)));
+
+        // Groups come first, so that a new length limit finds the new dead-letter topic.
+        await GroupKind.ConfigureAsync(
+            plan,
+            changes.Where(c => c.Current is not null || c.Differences.Exists(d => d.From is not null))
+                .Union(redirected),
+            validateOnly: false);
+        await new TopicRequests(plan, validateOnly: false).UpdateAsync(changes);
+        await cluster.ForEachAsync(
+            redirected.Where(change => !provided.Contains(FirstDeadLetterTopic(change, provided))),
+            change => cluster.Client.Admin.DeleteTopicAsync(FirstDeadLetterTopic(change, provided), cluster.Token));
+        await cluster.ForEachAsync(
+            changes.Where(change => change.Wanted is null),
+            change => cluster.Client.Queues.DeleteAsync(change.Name, force: true, cluster.Token));
+    }
+
+    private static Field Policy(string name, string config, FieldType type) =>
+        new(name, type, ConfigCatalog.Queue.Find(config)!.Description) { Key = config };
+
+    private static async Task<Resource> WithGroupAsync(ClusterState cluster, Resource queue) =>
+        (await cluster.GroupsAsync())[queue.Name].AddTo(queue, ConfigCatalog.Queue) with
+        {
+            Presets = Presets.Add(DeadLetters.Config, QueueConfigs.DeadLetterTopicOf(queue.Name)),
+        };
+
+    /// <summary>The topics that exist by the time that queues are created.</summary>
+    private static async Task<HashSet<string>> ProvidedTopicsAsync(SetupPlan plan) =>
+        [.. (await plan.Cluster.TopicsAsync()).Keys, .. plan.ChangesOf(ResourceKinds.Topics).Select(each => each.Name)];
+
+    /// <summary>
+    /// The broker creates no queue without a dead-letter topic. One that has none, or names another new queue, starts
+    /// with the default topic and is then redirected.
+    /// </summary>
+    private static string FirstDeadLetterTopic(Change change, HashSet<string> provided) =>
+        change.Subject[DeadLetters.Config] is { } named && provided.Contains(named)
+            ? named
+            : QueueConfigs.DeadLetterTopicOf(change.Name);
+
+    private static Task<bool> CreateAsync(ClusterState cluster, Change change, string deadLetters)
+    {
+        Resource queue = change.Subject;
+        Dictionary<string, string?> configs = queue.Values.Keys.Except(TopicKind.Layout.Select(field => field.Key))
+            .ToDictionary(key => key, key => queue[key]);
+        configs[DeadLetters.Config] = deadLetters;
+        QueueSettings settings = new()
+        {
+            Partitions = (int?)queue.Number(TopicKind.Partitions),
+            ReplicationFactor = (short?)queue.Number(TopicKind.ReplicationFactor),
+            Configs = configs,
+        };
+        return cluster.Client.Queues.CreateAsync(queue.Name, settings, cluster.Token);
+    }
+
+    private static async Task ReviewDeletionAsync(SetupPlan plan, Change change)
+    {
+        change.Differences.Clear();
+        change.Loss = "its jobs and its dead letters are deleted";
+        string letters = QueueConfigs.DeadLetterTopicOf(change.Name);
+        if (plan.Cluster.Declared(ResourceKinds.Topics).TryGetValue(letters, out Resource? kept))
+            change.Error = $"pruning it would delete '{letters}', which line {kept.Line} declares; keep or remove both";
+        try
+        {
+            if ((await plan.Cluster.Client.Queues.DescribeAsync(change.Name, plan.Cluster.Token)).Members.Count > 0)
+                change.Blocker = "it has consumers; stop them before pruning it";
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.GroupIdNotFound)
+        {
+            // It has never had a consumer.
+        }
+    }
+}

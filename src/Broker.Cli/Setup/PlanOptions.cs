@@ -1,0 +1,17 @@
+namespace Broker.Cli.Setup;
+
+internal sealed record PlanOptions
+{
+    public SetupScope Scope { get; init; } = SetupScope.Everything;
+
+    /// <summary>Whether to delete the resources that the file's sections do not list.</summary>
+    public bool Prune { get; init; }
+
+    /// <summary>The existing users whose passwords to set, or *.</summary>
+    public string[] Rotate { get; init; } = [];
+
+    /// <summary>The caller's user name; null if a token or certificate decides it.</summary>
+    public string? Caller { get; init; }
+
+    public Func<string, string?> Variables { get; init; } = Environment.GetEnvironmentVariable;
+}

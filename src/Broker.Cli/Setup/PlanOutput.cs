@@ -1,0 +1,80 @@
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Cli.Setup.Files;
+
+namespace Broker.Cli.Setup;
+
+/// <summary>A plan as text and as JSON.</summary>
+internal static class PlanOutput
+{
+    public static IEnumerable<string> Lines(SetupPlan plan) =>
+        [.. plan.Changes.SelectMany(Lines), .. plan.Notes.Select(note => $"note: {note}"), Summary(plan.Changes)];
+
+    public static IEnumerable<string> Failures(SetupPlan plan) =>
+    [
+        .. plan.Changes.Where(change => change.Error is not null).Select(change => plan.Locate(change, change.Error!)),
+        $"applied {plan.Changes.Count(change => change.IsApplied)} of {plan.Changes.Length} changes; "
+            + "fix the cause, and apply the file again to continue",
+    ];
+
+    public static JsonObject ToJson(SetupPlan plan) => new()
+    {
+        ["drift"] = plan.Changes.Any(change => !change.IsApplied),
+        ["discardsData"] = plan.Changes.Any(change => change.Losses.Any()),
+        ["changes"] = plan.Changes.Select(change => new JsonObject
+        {
+            ["action"] = change.Action.ToString().ToLowerInvariant(),
+            ["section"] = change.Kind.Section,
+            ["name"] = change.Name,
+            ["line"] = change.Wanted?.Line,
+            ["values"] = change.Differences.Select(each => new JsonObject
+            {
+                ["key"] = each.Key,
+                ["from"] = each.From,
+                ["to"] = each.To,
+            }).ToJson(),
+            ["discardsData"] = change.Losses.Any(),
+            ["discards"] = change.Losses.ToJson(),
+            ["warnings"] = change.Warnings.ToJson(),
+            ["blocked"] = change.Blocker,
+            ["applied"] = change.IsApplied,
+            ["error"] = change.Error,
+        }).ToJson(),
+        ["notes"] = plan.Notes.ToJson(),
+    };
+
+    private static IEnumerable<string> Lines(Change change)
+    {
+        yield return $"{"+~-"[(int)change.Action]} {change}";
+        foreach ((string key, string? from, string? to) in change.Differences)
+        {
+            Field? field = change.Kind.FindField(key);
+            yield return $"    {field?.Name ?? key}: {(change.Current is null ? "" : $"{Show(from)} -> ")}{Show(to)}";
+
+            string Show(string? value) => value switch
+            {
+                null => "(default)",
+                "" => "\"\"",
+                _ => field?.Type.Write(value).ToString() ?? value,
+            };
+        }
+
+        foreach (string loss in change.Losses)
+            yield return $"    DISCARDS DATA: {loss}";
+        foreach (string warning in change.Warnings)
+            yield return $"    warning: {warning}";
+        if (change.Blocker is { } blocker)
+            yield return $"    blocked: {blocker}";
+    }
+
+    private static string Summary(Change[] changes)
+    {
+        if (changes is [])
+            return "No changes: the cluster matches the file.";
+        int losses = changes.Count(change => change.Losses.Any());
+        return $"Plan: {Count(ChangeAction.Create)} to create, {Count(ChangeAction.Update)} to change, "
+            + $"{Count(ChangeAction.Delete)} to delete.{(losses > 0 ? $" {losses} of them will discard data." : "")}";
+
+        int Count(ChangeAction action) => changes.Count(change => change.Action == action);
+    }
+}

@@ -1,0 +1,19 @@
+using Broker.Cli.Setup.Kinds;
+
+namespace Broker.Cli.Setup;
+
+internal static class ResourceKinds
+{
+    public static readonly ResourceKind Cluster = new BrokerConfigKind(ofAllBrokers: true);
+    public static readonly ResourceKind Brokers = new BrokerConfigKind(ofAllBrokers: false);
+    public static readonly ResourceKind Topics = new TopicKind();
+    public static readonly ResourceKind Queues = new QueueKind();
+    public static readonly ResourceKind Groups = new GroupKind();
+    public static readonly ResourceKind Teams = new TeamKind();
+    public static readonly ResourceKind Quotas = new QuotaKind();
+    public static readonly ResourceKind Users = new UserKind();
+    public static readonly ResourceKind Acls = new AclKind();
+
+    /// <summary>A kind follows those that it refers to. Deletions run in the opposite order.</summary>
+    public static readonly ResourceKind[] All = [Cluster, Brokers, Topics, Queues, Groups, Teams, Quotas, Users, Acls];
+}

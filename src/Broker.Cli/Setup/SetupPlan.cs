@@ -1,0 +1,176 @@
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Metadata;
+using Broker.Protocol;
+
+namespace Broker.Cli.Setup;
+
+/// <summary>The validated changes that make a cluster match a setup file.</summary>
+internal sealed class SetupPlan
+{
+    private readonly Problems _problems;
+    private readonly Dictionary<ResourceKind, List<Change>> _changes = [];
+
+    private SetupPlan(ClusterState cluster, SetupFile file, PlanOptions options) =>
+        (Cluster, File, Options, _problems) = (cluster, file, options, new(file.Path));
+
+    public ClusterState Cluster { get; }
+
+    public SetupFile File { get; }
+
+    public PlanOptions Options { get; }
+
+    public List<string> Notes { get; } = [];
+
+    /// <summary>In the order in which they are applied.</summary>
+    public Change[] Changes { get; private set; } = [];
+
+    /// <summary>Changes nothing. Throws with all mistakes and refusals, each with its line.</summary>
+    public static async Task<SetupPlan> CreateAsync(
+        BrokerClient client, SetupFile file, PlanOptions options, CancellationToken token)
+    {
+        SetupPlan plan = new(new(client, file, token), file, options);
+        plan.CheckScope();
+        await plan.Cluster.BrokersAsync();
+        foreach (ResourceKind kind in options.Scope.Kinds.Where(file.Sections.ContainsKey))
+            await plan.CompareAsync(kind);
+        plan._problems.ThrowIfAny();
+        foreach (ResourceKind kind in ResourceKinds.All)
+            await kind.ValidateAsync(plan, plan.ChangesOf(kind));
+        plan.Complete();
+        return plan;
+    }
+
+    public List<Change> ChangesOf(ResourceKind kind) =>
+        _changes.TryGetValue(kind, out List<Change>? changes) ? changes : _changes[kind] = [];
+
+    /// <summary>What the file declares within the scope.</summary>
+    public IEnumerable<Resource> Wanted(ResourceKind kind) => !Options.Scope.Kinds.Contains(kind) ? []
+        : Cluster.Declared(kind).Values.Where(each => Options.Scope.Includes(kind.ScopeName(each)));
+
+    public string Locate(Change change, string text) => _problems.Locate(change.Line, $"{change}: {text}");
+
+    /// <summary>Stops after the first batch with a failure, because later changes may depend on it.</summary>
+    /// <returns>Whether all changes were applied.</returns>
+    public async Task<bool> ApplyAsync()
+    {
+        Refuse(change => change.Blocker);
+        foreach (Change[] batch in Changes.GroupBy(change => (change.Stage, change.Kind))
+            .SelectMany(step => step.Chunk(step.Key.Kind.BatchSize)))
+        {
+            try
+            {
+                await batch[0].Kind.ApplyAsync(this, batch);
+            }
+            catch (Exception e) when (e is RequestException or IOException)
+            {
+                Array.ForEach(batch, change => change.Error ??= $"the outcome is unknown: {e.Message}");
+            }
+
+            Array.ForEach(batch, change => change.IsApplied = change.Error is null);
+            if (!batch.All(change => change.IsApplied))
+                return false;
+        }
+
+        return true;
+    }
+
+    private void CheckScope()
+    {
+        int declared = File.Sections.Values.Sum(section => section.Resources.Count);
+        int skipped = declared - ResourceKinds.All.Sum(kind => Wanted(kind).Count());
+        if (skipped > 0)
+            Notes.Add($"skipped {skipped} of the file's {declared} resources, which are outside the selected scope");
+        string absent = string.Join(", ", Options.Scope.Kinds.Except(File.Sections.Keys).Select(kind => kind.Section));
+        if (Options.Prune && absent != "")
+            Notes.Add($"not pruned, because the file has no such section: {absent}");
+        foreach (string user in Options.Rotate.Except(["*", .. Wanted(ResourceKinds.Users).Select(each => each.Name)]))
+            _problems.Add(0, $"cannot rotate the password of '{user}': the selected part of the file has no such user");
+    }
+
+    private async Task CompareAsync(ResourceKind kind)
+    {
+        Resource[] wanted = [.. Wanted(kind)];
+        if ((wanted is [] && !Options.Prune) || await ReadAsync(kind, isNeeded: wanted is not []) is not { } existing)
+            return;
+        foreach (Resource resource in wanted)
+        {
+            existing.Remove(resource.Name, out Resource? current);
+            Change change = Comparison.Of(kind, current, resource, NewDefault);
+            if (current?.Denial is { } denial)
+                _problems.Add(resource.Line, $"{kind.Label(resource.Name)} cannot be compared: {denial}");
+            else if (current is null || change.Differences.Count > 0)
+                ChangesOf(kind).Add(change);
+        }
+
+        foreach (Resource extra in existing.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
+        {
+            if (!Options.Prune || extra.IsImplicit || !Options.Scope.Includes(kind.ScopeName(extra)))
+                continue;
+            if (extra.Denial is { } denial)
+                Notes.Add($"{kind.Label(extra.Name)} is not pruned: {denial}");
+            else
+                ChangesOf(kind).Add(Comparison.Of(kind, extra, null, NewDefault));
+        }
+    }
+
+    private async Task<Dictionary<string, Resource>?> ReadAsync(ResourceKind kind, bool isNeeded)
+    {
+        try
+        {
+            return (await kind.ReadAsync(Cluster)).ToDictionary(each => each.Name);
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            if (isNeeded)
+                _problems.Add(File.Sections[kind].Line, $"{e.Message}. To skip this section, use --only.");
+            else if (e.Code == ErrorCode.ClusterAuthorizationFailed)
+                Notes.Add($"section '{kind.Section}' is not pruned: {e.Message}");
+            return null;
+        }
+    }
+
+    // The defaults of the topic configs that can discard data are all named in one of these ways.
+    private string? NewDefault(string key) => (
+        from change in ChangesOf(ResourceKinds.Cluster)
+        from each in change.Differences
+        where each.Key == key || each.Key == $"log.{key}" || each.Key == $"log.cleaner.{key}"
+        select each.To ?? change.Current!.Inherited.GetValueOrDefault(each.Key)).FirstOrDefault();
+
+    private void Complete()
+    {
+        // Deletions go against the order of the kinds. So do restrictions: a broker may opt out of a cluster default.
+        Changes =
+        [
+            .. _changes.Values.SelectMany(changes => changes).OrderBy(change => change.Stage).ThenBy(change =>
+                Array.IndexOf(ResourceKinds.All, change.Kind)
+                    * (change.Stage is Stage.Deletions or Stage.Restrictions ? -1 : 1)),
+        ];
+
+        // The default changes last, so until then the old one would clean the topic.
+        const string Policy = TopicConfigTable.CleanupPolicy;
+        foreach (Change change in NewDefault(Policy) is null ? [] : ChangesOf(ResourceKinds.Topics))
+        {
+            if (change.Differs(Policy) && change.Subject[Policy] is null)
+                change.Error ??= $"its {Policy} cannot be reset while the default changes; keep it until the next run";
+        }
+
+        Refuse(change => change.Error);
+        foreach (Change change in Options.Prune ? [] : Changes)
+        {
+            if (change.Differences.Find(each => each.Loss is not null && change.Subject[each.Key] is null) is { } reset)
+                change.Blocker = $"the file omits {reset.Key}, and resetting it discards data; set it, or add --prune";
+        }
+    }
+
+    private void Refuse(Func<Change, string?> reasonOf)
+    {
+        foreach (Change change in Changes)
+        {
+            if (reasonOf(change) is { } reason)
+                _problems.Add(change.Line, $"{change}: {reason}");
+        }
+
+        _problems.ThrowIfAny();
+    }
+}

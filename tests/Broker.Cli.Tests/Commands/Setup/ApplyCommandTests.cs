@@ -1,0 +1,48 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Broker.Cli.Tests.Contracts;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Setup;
+
+[Trait("Tier", "Default")]
+public sealed class ApplyCommandTests(CliFixture cli)
+{
+    [Fact]
+    public async Task The_examples_of_the_manual_work()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, TestContext.Current.CancellationToken);
+        ILookup<string, string> blocks = Regex.Matches(Checkout.Read("docs/setup-files.md"), @"(?s)```(\w+)\n(.*?)```")
+            .ToLookup(block => block.Groups[1].Value, block => block.Groups[2].Value);
+        string file = blocks["yaml"].First();
+        foreach (Match command in Regex.Matches(blocks["sh"].Single(), "broker ([^#\n]+)"))
+            (await RunAsync(command.Groups[1].Value.Trim().Replace("cluster.yaml", "-"), file)).Success();
+        (await RunAsync("apply - --yes", blocks["yaml"].Last())).Success();
+
+        string shorter = file.Replace("30d", "1d");
+        Assert.StartsWith(blocks["text"].Single(), (await RunAsync("apply -", shorter)).Success());
+        CliResult drift = await RunAsync("apply - --check --format json", shorter);
+        Assert.Equal(3, drift.Code);
+        Assert.True((bool)JsonNode.Parse(drift.Output)!["discardsData"]!);
+        (await RunAsync("apply - --check --prune", (await RunAsync("export", "")).Success())).Success();
+
+        Task<CliResult> RunAsync(string line, string input) =>
+            cli.PipeAsync(line.Contains("apply") ? input : "", [.. line.Split(' '), "-b", cluster.BootstrapServers]);
+    }
+
+    [Theory]
+    [InlineData("apply missing.yaml", "no such file")]
+    [InlineData("dev --apply missing.yaml", "no such file")]
+    [InlineData("apply - --yes --check", "either")]
+    [InlineData("apply - --prune --prefix ", "--prefix")]
+    [InlineData("apply - --prefix --prune", "--prefix")]
+    [InlineData("export --only topic", "topics")]
+    public async Task A_mistake_names_its_remedy(string command, string remedy)
+    {
+        CliResult result = await cli.RunAsync(command.Split(' '));
+
+        Assert.Equal(2, result.Code);
+        Assert.Contains(remedy, result.Error);
+    }
+}
