@@ -29,6 +29,20 @@ security:
 
 # Broker settings, such as log.retention.hours: 72. They override the chart's. Keys may be dotted or nested.
 config: {}
+  # Keeps a token or certificate named admin from being the SCRAM user admin. It renames their principals, so in an
+  # existing cluster, update the ACLs first.
+  # principal.prefix.enable: true
+
+# Topics, queues, users, ACLs and more. A job runs broker apply after each install and upgrade.
+setup:
+  # The text of a setup file: --set-file setup.file=cluster.yaml.
+  file: ""
+  # A secret with the users' passwords. Each key is both a variable and a file in passwords/, beside the setup file.
+  secret: ""
+  # Also deletes the resources that the file's sections do not list, with their data.
+  prune: false
+  # Also sets the passwords of existing users.
+  rotatePasswords: false
 
 # Credentials for the object store that config's remote.storage.url names.
 remoteStorage:

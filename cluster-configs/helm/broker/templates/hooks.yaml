@@ -45,6 +45,18 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }}
 subjects:
   - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
 {{- end }}
+{{- /* Not after a rollback: an older file could shorten retention or prune newer topics. */}}
+{{- if (.Values.setup).file }}
+{{- $jobs = append $jobs (dict "events" "post-install,post-upgrade" "scripts" (list "login" "setup") "setup" .Values.setup) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-setup
+  labels: {{- include "broker.labels" . | nindent 4 }}
+binaryData:
+  setup.yaml: {{ b64enc .Values.setup.file | quote }}
+{{- end }}
 {{- range $weight, $job := $jobs }}
 ---
 apiVersion: batch/v1
@@ -75,7 +87,14 @@ spec:
         - name: {{ last $job.scripts }}
           {{- include "broker.container" $ | nindent 10 }}
           {{- include "broker.script" (prepend $job.scripts $) | nindent 10 }}
+          {{- with ($job.setup).secret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
           env:
+            {{- with $job.setup }}
+            - { name: SETUP_PRUNE, value: {{ .prune | default false | quote }} }
+            - { name: SETUP_ROTATE, value: {{ .rotatePasswords | default false | quote }} }
+            {{- end }}
             - name: REPLICAS
               value: {{ quote $.Values.replicas }}
             - name: STATEFULSET
@@ -97,7 +116,19 @@ spec:
           volumeMounts:
             - { name: login, mountPath: /etc/broker, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            {{- with $job.setup }}
+            - { name: setup, mountPath: /etc/broker-setup/setup.yaml, subPath: setup.yaml, readOnly: true }
+            {{- if .secret }}
+            - { name: passwords, mountPath: /etc/broker-setup/passwords, readOnly: true }
+            {{- end }}
+            {{- end }}
       volumes:
+        {{- with $job.setup }}
+        - { name: setup, configMap: { name: {{ $.Release.Name }}-setup } }
+        {{- with .secret }}
+        - { name: passwords, secret: { secretName: {{ quote . }}, defaultMode: 0440 } }
+        {{- end }}
+        {{- end }}
         - { name: tmp, emptyDir: {} }
         - name: login
           projected:
