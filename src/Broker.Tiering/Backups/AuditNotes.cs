@@ -30,7 +30,7 @@ internal sealed class AuditNotes(BackupArchive archive)
         try
         {
             if (await archive.FindReadableAsync(cancellation) is not { } latest
-                || latest.DecodeImage().Level < FeatureLevel.Newest
+                || latest.DecodeImage().Level < FeatureLevel.AuditNotes
                 || (await archive.Store.ListAllAsync(Prefix, cancellation)).OrThrow().Count >= MaxNotes)
             {
                 return false;

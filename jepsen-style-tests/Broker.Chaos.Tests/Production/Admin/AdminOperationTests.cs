@@ -19,6 +19,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         SchemaScenarios.SchemasAsync, AccessScenarios.UsersAsync, AccessScenarios.AclsAsync,
         AccessScenarios.QuotasAsync, AccessScenarios.BrokerConfigsAsync, QueuePolicyScenarios.QueuePoliciesAsync,
         QueuePolicyScenarios.ExclusiveConsumerAsync, QueuePolicyScenarios.SingleActiveConsumerAsync,
+        TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =
