@@ -84,6 +84,72 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
             names.Select(name => admin.Acls.CreateAsync([new("User:alice", operation, type, name)], Token)));
     }
 
+    [Theory]
+    [InlineData("temporary-queue")]
+    [InlineData("temporary-topic")]
+    public async Task Other_users_can_only_send_to_a_temporary_destination(string kind)
+    {
+        using var loggers = new LoggerFactory();
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(Options("SASL_PLAINTEXT", loggers), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        (Session blue, Session red) = (await LogInAsync(admin, "blue"), await LogInAsync(admin, "red"));
+        await using BrokerClient kafka = BrokerClient.Create(
+            cluster.ClientOptions with { Sasl = new() { Username = "red", Password = "secret" } });
+        var attached = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var replies = new ReceiverLink(
+            blue, "in", new Source { Dynamic = true, Capabilities = [kind] },
+            (_, attach) => attached.SetResult(((Source)attach.Source).Address));
+        string name = await attached.Task.WaitAsync(Limit, Token);
+
+        await new SenderLink(red, "out", name).SendAsync(new Message("a"), Limit);
+        await using Producer producer = kafka.CreateProducer();
+        await producer.SendAsync(new ProducerRecord { Topic = name }, Token);
+
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new ReceiverLink(red, "in", name)));
+        Assert.DoesNotContain(await kafka.Admin.ListTopicsAsync(Token), topic => topic.Name == name);
+        var denial = await Assert.ThrowsAsync<RequestException>(() => kafka.Queues.PurgeAsync(name, token: Token));
+        Assert.Contains("belongs to the user who created it", denial.Message);
+        await Assert.ThrowsAsync<RequestException>(() => kafka.Admin.DeleteTopicAsync(name, Token));
+        Assert.Equal("a", (await replies.ReceiveAsync(Limit)).Body);
+        Assert.NotNull(await replies.ReceiveAsync(Limit));
+
+        await admin.Acls.CreateAsync(
+            [new("User:red", AclOperation.Alter, AclResourceType.Cluster, AclBinding.ClusterName)], Token);
+        await (kind == "temporary-queue"
+            ? kafka.Queues.DeleteAsync(name, force: true, Token)
+            : kafka.Admin.DeleteTopicAsync(name, Token));
+    }
+
+    [Fact]
+    public async Task A_revocation_detaches_idle_links_and_returns_their_messages()
+    {
+        using var loggers = new LoggerFactory();
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(Options("SASL_PLAINTEXT", loggers), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.Queues.CreateAsync("jobs", token: Token);
+        await cluster.CreateTopicAsync("news", 1, Token);
+        (Session blue, Session red) = (await LogInAsync(admin, "blue"), await LogInAsync(admin, "red"));
+        var sender = new SenderLink(red, "out", "jobs");
+        await sender.SendAsync(new Message("a"), Limit);
+        var holder = new ReceiverLink(red, "in", "jobs");
+        holder.SetCredit(1, autoRestore: false);
+        Assert.NotNull(await holder.ReceiveAsync(Limit));
+        var next = new ReceiverLink(blue, "in", "jobs");
+        Link[] links =
+        [
+            sender, holder, new ReceiverLink(red, "tail", "news"),
+            new ReceiverLink(red, "browse", new Source { Address = "jobs", DistributionMode = "copy" }, null),
+            new ReceiverLink(red, "durable", new Source { Address = "news", Durable = 2 }, null),
+        ];
+        await AmqpCluster.UntilAsync(() => Task.FromResult(links.All(link => link.LinkState == LinkState.Attached)));
+        Task<string[]> ended = Task.WhenAll(links.Select(ConditionOf));
+
+        await admin.Acls.DeleteAsync([new() { Principal = "User:red", ResourceType = AclResourceType.Topic }], Token);
+
+        Assert.All(await ended, condition => Assert.Equal(AmqpFault.UnauthorizedAccess, condition));
+        Assert.Equal("a", (await next.ReceiveAsync(Limit)).Body);
+    }
+
     [Fact]
     public async Task A_controlled_shutdown_closes_connections_and_marks_their_messages_as_repeats()
     {
@@ -154,6 +220,15 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         var closed = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         endpoint.AddClosedCallback((_, error) => closed.TrySetResult($"{error?.Condition}"));
         return closed.Task.WaitAsync(Limit * 3, Token);
+    }
+
+    /// <summary>As a new user, with all permissions on all topics and groups.</summary>
+    private async Task<Session> LogInAsync(BrokerClient admin, string user)
+    {
+        await admin.Users.SetPasswordAsync(user, "secret", token: Token);
+        AclBinding topics = new($"User:{user}", AclOperation.All, AclResourceType.Topic, "*");
+        await admin.Acls.CreateAsync([topics, topics with { ResourceType = AclResourceType.Group }], Token);
+        return new(await Connection.Factory.CreateAsync(new($"amqp://{user}:secret@127.0.0.1:{_port}")));
     }
 
     private TestClusterOptions Options(string protocol, ILoggerFactory loggers) => new()

@@ -1,5 +1,6 @@
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Health;
 using Broker.Client.Queues;
 using Broker.Metadata;
 using Broker.Model.Acls;
@@ -46,6 +47,49 @@ public sealed class DeadLetterAccessTests
             ConfigResourceType.Broker, "", new Configs { ["budget.metadata.bytes"] = bytes }, token);
     }
 
+    [Fact(Timeout = 180_000)]
+    public async Task When_a_creator_leaves_only_a_shared_dead_letter_topic_needs_a_new_owner()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, token);
+        await using BrokerClient admin = await cluster.ConnectAsync(token);
+        await admin.Users.SetPasswordAsync("alice", "secret", token: token);
+        AclBinding topics = new("User:alice", AclOperation.All, AclResourceType.Topic, "*");
+        await admin.Acls.CreateAsync([topics, topics with { ResourceType = AclResourceType.Group }], token);
+        await using BrokerClient alice = BrokerClient.Create(
+            cluster.ClientOptions with { Sasl = new() { Username = "alice", Password = "secret" } });
+        Configs shared = new() { [ShareConfigTable.DeadLetterTopic] = "dead" };
+        await alice.Queues.CreateAsync("own", token: token);
+        await alice.Queues.CreateAsync("other", new() { Configs = shared }, token);
+        Assert.False(Assert.Single(await admin.Acls.ListDependenciesAsync("User:alice", token)).IsDenied);
+
+        await admin.Acls.DeleteAsync([new() { Principal = "User:alice" }], token);
+        await using Producer producer = admin.CreateProducer();
+        foreach (string queue in (string[])["own", "other"])
+        {
+            await producer.SendAsync(new ProducerRecord { Topic = queue }, token);
+            await using var worker = admin.CreateQueueConsumer(new() { GroupId = queue });
+            worker.Subscribe(queue);
+            await (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), token))[0].RejectAsync(token);
+        }
+
+        await UntilWrittenAsync("own");
+        Assert.True(await admin.Acls.ListDependenciesAsync(token: token) is [{ Group: "other", IsDenied: true }]);
+        Assert.Contains($"configure other -c {ShareConfigTable.DeadLetterTopic}=dead", await RemedyAsync());
+        await admin.Queues.ConfigureAsync("other", shared, token);
+        await UntilWrittenAsync("other");
+        Assert.Null(await RemedyAsync());
+
+        async Task<string?> RemedyAsync() => (await ClusterHealthCheck.RunAsync(admin, token)).Warnings
+            .SingleOrDefault(each => each.Condition == "dead_letters_denied")?.Remedy;
+
+        async Task UntilWrittenAsync(string queue)
+        {
+            while ((await admin.Queues.DescribeUsageAsync(queue, token))?.DeadLetters is null or 0)
+                await Task.Delay(20, token);
+        }
+    }
+
     [Fact(Timeout = 90_000)]
     public async Task Dead_letters_wait_until_the_user_who_configured_them_may_read_the_source()
     {
@@ -88,6 +132,8 @@ public sealed class DeadLetterAccessTests
             await Task.Delay(20, token);
         }
 
+        var dependency = Assert.Single(await admin.Acls.ListDependenciesAsync(token: token));
+        Assert.EndsWith("User:alice, who lacks Read on Topic:jobs", dependency.Description);
         await GrantAsync(AclOperation.Read, AclResourceType.Topic, "jobs");
         var letter = (await worker.ReceiveAsync(1, TimeSpan.FromMinutes(1), token))[0];
         Assert.Equal("dead", letter.Partition.Topic);

@@ -59,6 +59,7 @@ public sealed class AdminAuthorizationTests
         new("ListTopicRestores", "{'Topic':'orders.dlq'}", [OnTopic(Describe, DeadLetters)]),
         new("DescribeQueueUsage", "{'Group':'orders'}", [OnGroup(Describe)]),
         new("ReleaseJobs", "{'Group':'orders','HeldMs':1000}", [OnGroup(Read)], Audits: "ReleaseJobs"),
+        new("ListAccessDependencies", "{}", [OnCluster(Describe)]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

@@ -1,4 +1,5 @@
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Admin.Health;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
@@ -16,6 +17,7 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         await calls.RunAsync(HealthOperations.Check, new());
         await calls.RunAsync(HealthOperations.DescribeLinks, new());
         await calls.RunAsync(HealthOperations.DescribeDiagnostics, new(calls.Entry));
+        await calls.RunAsync(AccessOperations.ListDependencies, new());
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));
 
         // The operator has no AMQP receivers, so there is nothing to release.

@@ -1,4 +1,5 @@
 using Broker.Client.Administration;
+using Broker.Protocol.Admin.Access;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Chaos.Tests.Production.Admin.AdminScenario;
@@ -37,6 +38,9 @@ internal static class AccessScenarios
         Assert.Equal(1, await CountAsync());
         await run.CliAsync($"acl remove {options}", Cluster(Alter));
         Assert.Equal(0, await CountAsync());
+        var found = await run.RunAsync(AccessOperations.ListDependencies, new(principal), Cluster(Describe));
+        Assert.Empty(found.Dependencies);
+        await run.HttpAsync("GET acls/dependencies", null, Cluster(Describe));
 
         async Task<int> CountAsync() => (await run.SdkAsync(sdk => sdk.Acls.ListAsync(null, Token), Cluster(Describe)))
             .Count(acl => acl.Principal == principal);

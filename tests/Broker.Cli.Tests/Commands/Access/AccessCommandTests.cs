@@ -30,6 +30,11 @@ public sealed class AccessCommandTests(CliFixture cli)
         Assert.Contains("Role:typo", removed.Error);
         Assert.Contains("not authorized", (await RunAsync("produce orders", "b\n")).Error);
 
+        (await RunAsync("queue create jobs -c errors.deadletterqueue.topic.name=dead")).Success();
+        CliResult denied = await RunAsync("acl add --principal User:ANONYMOUS --deny --producer --topic dead");
+        Assert.Equal(0, denied.Code);
+        Assert.Contains("the dead letters of 'jobs' cannot be written", denied.Error);
+
         Task<CliResult> RunAsync(string command, string input = "") =>
             cli.PipeAsync(input, [.. command.Split(' '), "-b", cluster.BootstrapServers]);
     }

@@ -192,6 +192,23 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
         Assert.True(broker.Audit.Lines.Count(line => line.EndsWith("\"short\" mechanism=\"SCRAM-SHA-256\"")) >= 2);
     }
 
+    [Fact(Timeout = 120_000)]
+    public async Task A_long_poll_ends_when_its_session_expires()
+    {
+        await broker.Cluster.CreateTopicAsync("idle", 1, Token);
+        var fetch = new FetchRequest { MaxWaitMs = int.MaxValue, MinBytes = 1, MaxBytes = 1000, SessionEpoch = -1 };
+        fetch.Topics.Add().Topic = "idle";
+        fetch.Topics[0].Partitions.Add().PartitionMaxBytes = 1000;
+
+        // On a busy machine, the session can expire before the request arrives.
+        for (byte[]? response = null; response is null;)
+        {
+            using var raw = new RawClient(broker.AddressOf("short"));
+            await LogInAsync(raw, "PLAIN", AdminLogin);
+            response = await raw.SendAsync(fetch, 11);
+        }
+    }
+
     [Fact]
     public async Task Reauthentication_cannot_change_the_user()
     {
