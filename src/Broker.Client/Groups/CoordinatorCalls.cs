@@ -54,9 +54,9 @@ internal sealed class CoordinatorCalls(ClientOptions options, ConnectionPool poo
         BrokerId node = coordinator.NodeId;
         if (coordinator.ErrorCode != ErrorCode.None)
         {
-            string? why = coordinator.ErrorMessage is { } message
-                ? $"the group coordinator is not available: {message}"
-                : null;
+            string? why = coordinator is { ErrorCode: not ErrorCode.GroupAuthorizationFailed, ErrorMessage: { } text }
+                ? $"the group coordinator is not available: {text}"
+                : coordinator.ErrorMessage;
             return new CoordinatorAnswer<TResponse>(coordinator.ErrorCode, why, node, null);
         }
 

@@ -93,7 +93,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         RecordConverter? decoder =
             parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, topic, token) : null;
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
-        int partitions = (await client.Admin.DescribeTopicAsync(topic, token)).Partitions.Count;
+        int partitions = await CountPartitionsAsync(client, topic, token);
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)
             await client.Queues.ConfigureAsync(group, new Dictionary<string, string?> { [OffsetReset] = from }, token);
         else
@@ -123,6 +123,20 @@ internal sealed class ConsumeQueueCommand : ClientCommand
             var all = (await client.Queues.ListOffsetsAsync(group, cancel)).Where(p => p.Partition.Topic == topic);
             long?[] backlogs = [.. all.Select(each => each.Backlog)];
             return backlogs.Length >= partitions && backlogs.All(backlog => backlog == 0);
+        }
+    }
+
+    private static async Task<int> CountPartitionsAsync(BrokerClient client, string topic, CancellationToken token)
+    {
+        try
+        {
+            return (await client.Admin.DescribeTopicAsync(topic, token)).Partitions.Count;
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            // Metadata responses have no error message.
+            throw new RequestException(
+                e.Code, $"topic '{topic}' can't be read", $"this user needs Read and Describe on Topic:{topic}", e);
         }
     }
 
