@@ -50,9 +50,11 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             if (TopicNames.Check(name) is { } invalid)
                 return new RouteError(ErrorCode.InvalidTopicException, invalid.Message);
             if (autoCreate && await router.Metadata.DescribeAsync(access.Caller, [name], autoCreate: true)
-                is [{ Error: ErrorCode.TopicAuthorizationFailed } denied])
+                is [{ Error: ErrorCode.TopicAuthorizationFailed or ErrorCode.PolicyViolation } denied])
             {
-                return new RouteError(denied.Error, $"{access.Caller.Principal} lacks Create on Topic:{name}.");
+                return new RouteError(denied.Error, denied.Error == ErrorCode.PolicyViolation
+                    ? denied.Message!
+                    : $"{access.Caller.Principal} lacks Create on Topic:{name}.");
             }
 
             if (Image.FindTopic(name) is null)
