@@ -178,6 +178,22 @@ public sealed class SetupPlanTests
     }
 
     [Fact]
+    public async Task New_topics_get_the_minimum_replication_factor_of_a_new_team()
+    {
+        TestClusterOptions options = new() { Settings = { ["default.replication.factor"] = "1" } };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync("""
+            teams: [{prefix: a., minReplicationFactor: 3}]
+            topics: [{name: a.t}]
+            queues: [{name: a.q}]
+            """);
+
+        var team = Assert.Single(await client.Teams.ListAsync(Token));
+        Assert.Equal((3, 0), (team.Topics, team.TopicsBelowMinReplicationFactor));
+    }
+
+    [Fact]
     public async Task Passwords_change_on_request_and_a_lockout_is_announced()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);

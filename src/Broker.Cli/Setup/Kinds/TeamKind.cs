@@ -31,6 +31,9 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
     public static bool RaisesLimitOf(SetupPlan plan, string topic) => plan.ChangesOf(ResourceKinds.Teams)
         .Exists(team => team.Current is not null && Owns(team.Name, topic) && !team.Differences.All(Restricts));
 
+    public static long MinimumFactorOf(SetupPlan plan, string topic) => plan.Wanted(ResourceKinds.Teams)
+        .Where(team => Owns(team.Name, topic)).Max(team => team.Number(MinReplicationFactor)) ?? 1;
+
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
     {
         entry[AllowRestore] = entry[AllowRestore] == "true" ? "true" : null;

@@ -40,6 +40,8 @@ internal sealed class TopicRequests(SetupPlan plan, bool validateOnly)
                 (Change change, Resource topic) = batch.First(each => each.Topic.Name == result.Name);
                 Record(change, result.ErrorCode, result.ErrorMessage);
                 change.NewPartitions[topic.Name] = (int?)topic.Number(Partitions) ?? Math.Max(1, result.NumPartitions);
+                if (validateOnly && change.Subject[ReplicationFactor] is null)
+                    UseTeamMinimum(change, result.ReplicationFactor);
             }
         }
     }
@@ -112,6 +114,16 @@ internal sealed class TopicRequests(SetupPlan plan, bool validateOnly)
         {
             change.Warnings.Add("producers are refused while the backlog exceeds the new limit");
         }
+    }
+
+    // The broker does this too, but the plan sets a new minimum only after it has created the topics.
+    private void UseTeamMinimum(Change change, int defaultFactor)
+    {
+        long minimum = TeamKind.MinimumFactorOf(plan, change.Name);
+        if (defaultFactor < 0 || minimum <= defaultFactor)
+            return;
+        change.Subject[ReplicationFactor] = $"{minimum}";
+        change.Differences.Add(new(ReplicationFactor, null, $"{minimum}"));
     }
 
     // Delete on the cluster allows that, but brokers do not report it. It usually comes with Create.
