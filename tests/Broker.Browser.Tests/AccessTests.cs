@@ -95,6 +95,28 @@ public sealed class AccessTests(ConsoleFixture fixture) : ConsoleTest(fixture)
     }
 
     [Fact]
+    public async Task Team_limits_are_added_edited_and_removed()
+    {
+        await OpenAsync("/access/teams");
+        await Button("Add team").ClickAsync();
+        await Field("Topic name prefix").FillAsync("crew.");
+        await Field("Partitions").FillAsync("20");
+        await Button("Save").ClickAsync();
+        await Expect(Rows).ToContainTextAsync(["0 of 20"]);
+
+        await Button("Edit crew.").ClickAsync();
+        await Field("Stored bytes").FillAsync("0");
+        await Button("Save").ClickAsync();
+        await Expect(Rows).ToContainTextAsync(["At limit"]);
+        await ScreenshotAsync("teams");
+        await Expect(Rows).ToContainTextAsync(["0 of 20"]);
+
+        await Button("Remove crew.").ClickAsync();
+        await Button("Remove").ClickAsync();
+        await Expect(Main).ToContainTextAsync("No teams");
+    }
+
+    [Fact]
     public async Task Quotas_are_added_edited_and_removed_without_an_authorizer()
     {
         await using var client = BrokerClient.Create(Fixture.ClientOptions);

@@ -33,6 +33,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["releaseJobs"] = "{}",
         ["changeBalancer"] = "{'paused':true}",
         ["purge"] = "{}",
+        ["setTeam"] = "{}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
     };
 

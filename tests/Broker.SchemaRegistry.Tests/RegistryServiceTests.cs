@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.SchemaRegistry.Rules;
 using Broker.SchemaRegistry.State;
 using Broker.SchemaRegistry.Tests.Support;
@@ -175,6 +176,29 @@ public sealed class RegistryServiceTests : IDisposable
         Assert.Equal(1, await _bench.RegisterAsync("t", Second));
         Assert.Equal(int.MaxValue, await _bench.RegisterAsync("u", First));
         Assert.Contains("highest", (await RefusedAsync(NotPermitted, () => _bench.RegisterAsync("s", Second))).Message);
+    }
+
+    [Fact]
+    public void One_user_with_many_subjects_leaves_the_reserve_to_others()
+    {
+        const long MaxBytes = 100_000;
+        AclBinding acl = new("User:red", AclOperation.Write, AclResourceType.Topic, "subject:red.");
+        var draft = new Draft(RegistryState.Empty, new ClusterId(Guid.NewGuid()), 0, 0, MaxBytes)
+        {
+            Principals = new([acl with { PatternType = AclPatternType.Prefixed }], AclResourceType.Topic),
+        };
+
+        Assert.Throws<RegistryException>(() =>
+        {
+            for (int i = 0; i < 1000; i++)
+                Register("red." + string.Concat($"{i}".Select(digit => (char)(digit - '0' + 'k'))));
+        });
+
+        Assert.InRange(draft.State.Bytes, MaxBytes * 0.95, MaxBytes * 1.01);
+        Register("blue.first");
+
+        void Register(string subject) => draft.Run(_ => Registration.Register(
+            draft, new Candidate(draft.State, subject, Record(subject, "a:string")), new SchemaParser(0), Token));
     }
 
     [Fact]
