@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 
 namespace Broker.Metadata;
@@ -30,6 +31,7 @@ namespace Broker.Metadata;
 //   TopicRestoreChanged   of a topic that is there
 //   TopicCharged          of an existing topic
 //   TeamSet, TeamRemoved  always
+//   TopologyRecord        see TopologyPlanner.FindConflict
 
 /// <summary>
 /// Everything that the cluster has agreed on, up to one index of the metadata log. Immutable: it may be read and kept
@@ -125,6 +127,8 @@ public sealed record ClusterImage
     public ImmutableDictionary<TopicId, string> ChargedPrincipals { get; internal init; } =
         ImmutableDictionary<TopicId, string>.Empty;
 
+    public ExchangeTopology Topology { get; internal init; } = ExchangeTopology.Empty;
+
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
@@ -142,6 +146,13 @@ public sealed record ClusterImage
 
     public TopicImage? FindTopic(TopicId id) =>
         NamesById.TryGetValue(id, out string? name) ? Topics[name] : null;
+
+    /// <summary>The declared queue, or else the native one whose name is this one after the host's prefix.</summary>
+    public QueueDeclaration? FindQueue(string host, string name) => Topology.FindDeclared(host, name)
+        ?? (Topology.Hosts.TryGetValue(host, out string? prefix)
+            && FindTopic(prefix + name) is { Settings.IsQueue: true } topic && Topology.FindQueue(topic.Id) is null
+                ? new QueueDeclaration(host, name) { Id = topic.Id, Topic = topic.Name, IsNative = true }
+                : null);
 
     public PartitionImage? FindPartition(PartitionId id) =>
         FindTopic(id.Topic) is { } topic && (uint)id.Index < (uint)topic.Partitions.Count
@@ -221,6 +232,8 @@ public sealed record ClusterImage
         foreach (MetadataRecord record in records)
         {
             ClusterImage next = image.Apply(record, index);
+            if (next.Brokers != image.Brokers)
+                next = next.WithoutLostQueues();
             (totals, image) = (totals.Apply(record, image, next), next);
         }
 
@@ -276,6 +289,7 @@ public sealed record ClusterImage
             TopicRestoreChanged changed => Restore(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             TopicCharged charged => Charge(charged),
+            TopologyRecord change => Declare(change),
             TeamSet { Team: var team } => this with { Teams = Teams.SetItem(team.Prefix, team) },
             TeamRemoved removed => this with { Teams = Teams.Remove(removed.Prefix) },
             QueueDeletionChanged { Deletion: { } begun } changed =>
@@ -359,6 +373,20 @@ public sealed record ClusterImage
         return this with { SingleReplicaByDefault = SingleReplicaByDefault.SetItem(record.Topic, record.IsDefault) };
     }
 
+    private ClusterImage Declare(TopologyRecord record)
+    {
+        Refusal? conflict = TopologyPlanner.FindConflict(this, record);
+        Require(conflict is null, record, conflict?.Message ?? "");
+        return this with { Topology = Topology.Apply(record) };
+    }
+
+    /// <summary>A transient queue ends when its broker is fenced or restarts.</summary>
+    private ClusterImage WithoutLostQueues() => this with
+    {
+        Topology = Topology.RemoveTransient(
+            each => !IsAlive(each.Owner) || Brokers[each.Owner].Process != each.Process),
+    };
+
     private ClusterImage Charge(TopicCharged record)
     {
         Require(NamesById.ContainsKey(record.Topic), record, $"topic id {record.Topic} is unknown");
@@ -386,6 +414,7 @@ public sealed record ClusterImage
             SingleReplicaByDefault = SingleReplicaByDefault.Remove(record.Topic),
             TopicRestores = TopicRestores.Remove(record.Topic),
             ChargedPrincipals = ChargedPrincipals.Remove(record.Topic),
+            Topology = Topology.RemoveTarget(record.Topic),
             DeletedTopics = RecentlyDeleted().Add(record.Topic, index),
         };
     }
@@ -401,7 +430,10 @@ public sealed record ClusterImage
     {
         TopicImage? topic = FindTopic(record.Topic);
         Require(topic is not null, record, $"topic id {record.Topic} is unknown");
-        return WithTopic(topic!.With(record.Configs));
+        TopicImage changed = topic!.With(record.Configs);
+        return topic.Settings.IsQueue && !changed.Settings.IsQueue
+            ? WithTopic(changed) with { Topology = Topology.RemoveTarget(topic.Id, keepsTopic: true) }
+            : WithTopic(changed);
     }
 
     private ClusterImage Configure(BrokerConfigsChanged record)

@@ -36,6 +36,7 @@ public static class ImageCodec
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
             QueueDeletions = image.QueueDeletions,
+            Topology = [.. image.Topology.ToRecords()],
             Teams = [.. image.Teams.Values],
             ChargedTopics = [.. image.ChargedPrincipals.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicCharged(pair.Key, pair.Value))],
@@ -57,7 +58,8 @@ public static class ImageCodec
                     + $"{FeatureLevel.Newest}; upgrade this broker.");
         }
         catch (Exception e)
-            when (e is MessagePackSerializationException or EndOfStreamException or ArgumentException)
+            when (e is MessagePackSerializationException or EndOfStreamException or ArgumentException
+                or KeyNotFoundException)
         {
             throw new MetadataRecordException("A metadata snapshot is corrupt.", e);
         }
@@ -85,6 +87,7 @@ public static class ImageCodec
             AdaptsCatchUp = snapshot.AdaptsCatchUp,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
+            Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),
             Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),
             ChargedPrincipals =
                 snapshot.ChargedTopics.ToImmutableDictionary(each => each.Topic, each => each.Principal),

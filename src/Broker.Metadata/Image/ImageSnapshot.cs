@@ -56,4 +56,7 @@ public sealed record ImageSnapshot(
 
     [Key(20)]
     public ImmutableArray<TopicCharged> ChargedTopics { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(21)]
+    public ImmutableArray<MetadataRecord> Topology { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -170,4 +170,7 @@ public static class FeatureLevel
 
     /// <summary>Offline commands leave audit notes in the bucket.</summary>
     public const int AuditNotes = 11;
+
+    /// <summary>Virtual hosts, exchanges, declared queues and bindings, and with them AMQP 0-9-1.</summary>
+    public const int Exchanges = 11;
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Broker.Metadata.Fields;
 using Broker.Model;
 using MessagePack;
 using MessagePack.Formatters;
@@ -19,6 +20,7 @@ internal static class MetadataEncoding
         new IdentityFormatter<ProcessIncarnation>(id => id.Value, value => new ProcessIncarnation(value)),
         new AddressFormatter(),
         new AccessFormatter(),
+        new FieldTableFormatter(),
     ];
 
     /// <summary>Has no dynamic fallback, so a missing formatter fails in every build, not only under AOT.</summary>

@@ -1,3 +1,4 @@
+using Broker.Metadata.Exchanges;
 using MessagePack;
 
 namespace Broker.Metadata;
@@ -33,6 +34,11 @@ namespace Broker.Metadata;
 [Union(34, typeof(TeamSet))]
 [Union(35, typeof(TeamRemoved))]
 [Union(36, typeof(TopicCharged))]
+[Union(37, typeof(VirtualHostDeclaration))]
+[Union(38, typeof(ExchangeDeclaration))]
+[Union(39, typeof(QueueDeclaration))]
+[Union(40, typeof(BindingDeclaration))]
+[Union(41, typeof(DeclarationRemoved))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

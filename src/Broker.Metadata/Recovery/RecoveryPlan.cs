@@ -54,6 +54,7 @@ public sealed record RecoveryPlan(
             ClusterId = cluster,
             Level = Math.Max(old.Level, FeatureLevel.Reassignments),
             Topics = topics.ToImmutable(),
+            Topology = old.Topology.RemoveTransient(_ => true),
             NextProducerId = old.NextProducerId + ProducerIdGap,
 
             // As after a disk replacement, replicas abstain until their group has taken them in. Otherwise lagging

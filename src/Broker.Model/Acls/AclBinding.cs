@@ -20,6 +20,12 @@ public sealed record AclBinding(
     /// </summary>
     public const string SubjectPrefix = "subject:";
 
+    /// <summary>
+    /// A topic ACL whose name starts with this applies to exchanges instead, as in <c>exchange:orders</c> or
+    /// <c>exchange:*</c>. The name of an exchange outside the default virtual host starts with that host's prefix.
+    /// </summary>
+    public const string ExchangePrefix = "exchange:";
+
     /// <summary>Whether <see cref="ResourceName"/> is a name or a prefix.</summary>
     public AclPatternType PatternType { get; init; } = AclPatternType.Literal;
 

@@ -20,7 +20,8 @@ internal static class BudgetSettings
         new("share_partitions", 3, 32, "share groups in partitions", "Delete unused queues"),
         new("share_state", 1, 8, "the delivery state of queues", "Finish or delete the records of large queues"),
         new("replicas", 7, 16, "partition replicas", "Delete unused topics, add brokers"),
-        new("metadata", 3, 32, "topics, their configs and group configs", "Delete unused topics or group configs"),
+        new("metadata", 3, 32, "topics, their configs, group configs, exchanges and bindings",
+            "Delete unused topics, group configs or bindings"),
         new("access", 1, 32, "ACLs, users and quotas", "Use prefixes, roles and default quotas"),
     ];
 

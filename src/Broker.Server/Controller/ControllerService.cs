@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
@@ -120,6 +121,7 @@ internal sealed class ControllerService
     private static DecisionKind KindOf(ControllerRequest request) => request switch
     {
         CreateTopics or CreatePartitions or AlterTopicConfigs or AlterGroupConfigs => DecisionKind.Update,
+        ChangeTopology => DecisionKind.Update,
 
         // Not BeginQueueDeletion: the index of its entry identifies the deletion.
         DeleteTopics or CommitQueueDeletion or EndQueueDeletion => DecisionKind.Deletion,
@@ -142,6 +144,8 @@ internal sealed class ControllerService
         CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
         EndQueueDeletion end => QueueDecisions.End(image, end),
         RequireNoNewRestore check => TopicDecisions.CheckRestores(image, check),
+        ChangeTopology change => Decision.Of(
+            _budget.Admit(image, TopologyPlanner.Change(image, change.Decode())), new(ControllerStatus.Done)),
         SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
         RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),
         _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),

@@ -45,6 +45,22 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
         async Task SendAsync(BrokerId peer) => await peers.SendAsync(peer, Call, index, Duration, cancellation);
     }
 
+    /// <summary>Like <see cref="AwaitPeersAsync"/>, but outlasts the lease of an unreachable live peer.</summary>
+    public async Task SupersedeAsync(long index, Predicate<BrokerId> isAlive, CancellationToken cancellation)
+    {
+        long began = time.GetTimestamp();
+        await Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != self).Select(SendAsync)]);
+
+        async Task SendAsync(BrokerId peer)
+        {
+            if (!(await peers.SendAsync(peer, Call, index, Duration, cancellation)).IsOk
+                && Duration - time.GetElapsedTime(began) is { Ticks: > 0 } left)
+            {
+                await watch.UntilAsync(_ => !isAlive(peer), left, cancellation);
+            }
+        }
+    }
+
     public async ValueTask<NoBody> RespondAsync(long index, CancellationToken cancellation)
     {
         await watch.UntilAppliedAsync(index, Duration, cancellation);

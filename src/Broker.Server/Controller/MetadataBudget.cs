@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Budgets;
 using static Broker.Metadata.ImageSizes;
@@ -22,7 +23,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     public void Measure(ClusterImage image, BrokerId self)
     {
         budgets.Replicas.Add(null, ReplicasOf(image.Totals.Placements).GetValueOrDefault(self) - budgets.Replicas.Used);
-        budgets.Metadata.Add(null, image.Totals.Bytes - budgets.Metadata.Used);
+        budgets.Metadata.Add(null, BytesOf(image) - budgets.Metadata.Used);
         budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
     }
 
@@ -49,6 +50,10 @@ internal sealed class MetadataBudget(StateBudgets budgets)
                     HolderOfGroup(image, group),
                     OfGroup(group, changed.Configs) - OfGroup(group, image.ConfigsOfGroup(group)),
                     image.GroupConfigs.ContainsKey(group) || IsRestoring(group)),
+                TopologyRecord and not DeclarationRemoved => AdmitMetadata(
+                    HolderOf(record),
+                    ExchangeTopology.SizeOf(record),
+                    isExisting: record is QueueDeclaration { IsTransient: false }),
                 AccessChanged changed => AdmitAccess(image.Access, image.Access.Apply(changed)),
                 _ => null,
             };
@@ -67,7 +72,26 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
         string? AdmitMetadata(Holder holder, long growth, bool isExisting) => growth <= 0
             ? null
-            : holder.Admit(budgets.Metadata, growth, isExisting, image.Totals.Bytes, MetadataOf(image));
+            : holder.Admit(budgets.Metadata, growth, isExisting, BytesOf(image), MetadataOf(image));
+    }
+
+    private static long BytesOf(ClusterImage image) => image.Totals.Bytes + image.Topology.Bytes;
+
+    private static Holder HolderOf(MetadataRecord declaration) => declaration switch
+    {
+        QueueDeclaration queue when TopologyNames.IsReserved(queue.Name) =>
+            new(TopologyNames.PrefixOf(queue.VirtualHost) + TopologyNames.GeneratedPrefix, queue.Principal),
+        QueueDeclaration queue => new(queue.Topic, queue.Principal),
+        ExchangeDeclaration each => new(TopologyNames.PrefixOf(each.VirtualHost) + each.Name, each.Principal),
+        BindingDeclaration each => new(TopologyNames.PrefixOf(each.VirtualHost) + each.Source, each.Principal),
+        _ => new("vhosts", null),
+    };
+
+    // An iterator, so that the declarations are listed only at the limit.
+    private static IEnumerable<(Holder Holder, long Bytes)> DeclarationsOf(ClusterImage image)
+    {
+        foreach (TopologyRecord record in image.Topology.ToRecords())
+            yield return (HolderOf(record), ExchangeTopology.SizeOf(record));
     }
 
     private static Dictionary<string, long> ByOwner(IEnumerable<(string Name, long Bytes)> entries) => entries
@@ -97,6 +121,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     private IEnumerable<(Holder Holder, long Bytes)> MetadataOf(ClusterImage image) => image.Topics.Values
         .Select(topic =>
             (HolderOf(image, topic), OfTopic(topic.Name, topic.Configs) + (topic.Partitions.Count * EntryBytes)))
+        .Concat(DeclarationsOf(image))
         .Concat(image.GroupConfigs.Select(group => (HolderOfGroup(image, group.Key), OfGroup(group.Key, group.Value))));
 
     // An ACL is also in the authorizer's index. A credential includes a usual salt, so a new password adds nothing.

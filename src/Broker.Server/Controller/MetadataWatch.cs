@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 
 namespace Broker.Server.Controller;
@@ -130,7 +131,7 @@ internal sealed class MetadataWatch(IMetadataLog log, TimeProvider time) : IMeta
     private static bool KeepsPreferences(MetadataRecord record) => record
         is TopicCreated or SingleReplicaCreated or PartitionsAdded or TopicDeleted or LeadershipReported
         or GroupConfigsChanged or QueueDeletionChanged or ProducerIdsAllocated or AccessChanged or TopicCharged
-        or TeamSet or TeamRemoved;
+        or TeamSet or TeamRemoved or TopologyRecord;
 
     private void Publish(ClusterImage image, IReadOnlyList<MetadataRecord>? records)
     {

@@ -1,5 +1,6 @@
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Draining;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
@@ -13,15 +14,17 @@ using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Admin;
 using Broker.Server.Services.Admin.Checks;
+using Broker.Server.Services.Admin.Exchanges;
 using Broker.Server.Services.Admin.Queues;
 using Broker.Server.Services.Admin.Restoring;
+using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Node;
 
 /// <summary>The list of all admin operations. One that is not listed here is not served.</summary>
 internal static class AdminTable
 {
-    public static void Start(
+    public static TopologyService Start(
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
         NodeParts parts, BrokerReports reports, NodeWork work)
     {
@@ -33,7 +36,9 @@ internal static class AdminTable
         AddChecks(services, control, router, stalls);
         AddDrains(services, control);
         AddTeams(services, control);
+        TopologyService topology = AddExchanges(services, control, router, consumers, deleter, parts, work);
         services.Admin.Open();
+        return topology;
     }
 
     /// <summary>Call before <see cref="Start"/>.</summary>
@@ -98,6 +103,29 @@ internal static class AdminTable
         expiry.Register(parts.Health);
         work.Add(expiry.RunAsync);
         return expiry;
+    }
+
+    private static TopologyService AddExchanges(
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, QueueDeleter deleter,
+        NodeParts parts, NodeWork work)
+    {
+        (IClusterView cluster, TimeProvider time) = (services.Cluster, services.Time);
+        TopologyLog log = new(cluster, control.Client, control.Watch, control.Client.Lease!, services.Audit, time);
+        TopologyAccess access = new(services.Authorizer);
+        QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
+        ReplicatedQueues replicated = new(
+            log, access, changes, deleter, new(router.Requests), services.TopicService, consumers, services.QueueUses,
+            services.LiveOptions);
+        QueueCleanup cleanup =
+            new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
+        cleanup.Register(services.Health);
+        parts.Log.Subscribe(cleanup);
+        QueueDeclarer queues =
+            new(cluster, control.Watch, log, access, replicated, cleanup, parts.Identity.Process, services.Ids, time);
+        TopologyService topology = new(log, access, queues, cleanup);
+        services.Admin.Add(ExchangeOperations.List, new DefinitionListing(log, services.Authorizer).ListAsync);
+        new ExchangeAdmin(topology, log, access).AddTo(services.Admin);
+        return topology;
     }
 
     private static void AddJobs(NodeServices services, Router router)

@@ -12,6 +12,9 @@ internal sealed class NodeWork : IDisposable
     private readonly List<Task> _running = [];
     private readonly TaskCompletionSource<Exception> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>For work that starts on demand, and may end.</summary>
+    public CancellationToken Stopping => _stopping.Token;
+
     public void Add(Func<CancellationToken, Task> work)
     {
         Task running = WatchAsync(work);

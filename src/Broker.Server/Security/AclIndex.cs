@@ -77,11 +77,15 @@ internal sealed class AclIndex
     public static bool IsMembership(AclBinding acl) =>
         acl.ResourceType == AclResourceType.User && acl.ResourceName.StartsWith("Role:", StringComparison.Ordinal);
 
-    // Subjects get a type of their own, so that no topic pattern matches them.
-    private static AclBinding WithEffectiveType(AclBinding acl) => acl.ResourceType == AclResourceType.Topic
-        && acl.ResourceName.StartsWith(AclBinding.SubjectPrefix, StringComparison.Ordinal)
-            ? acl with { ResourceType = Resource.SubjectType, ResourceName = acl.ResourceName.Split(':', 2)[1] }
-            : acl;
+    // Subjects and exchanges get types of their own, so that no topic pattern matches them.
+    private static AclBinding WithEffectiveType(AclBinding acl) =>
+        Retype(acl, AclBinding.SubjectPrefix, Resource.SubjectType)
+        ?? Retype(acl, AclBinding.ExchangePrefix, Resource.ExchangeType) ?? acl;
+
+    private static AclBinding? Retype(AclBinding acl, string prefix, AclResourceType type) =>
+        acl.ResourceType == AclResourceType.Topic && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
+            ? acl with { ResourceType = type, ResourceName = acl.ResourceName[prefix.Length..] }
+            : null;
 
     private record struct Access(bool IsMatched, int Allowed, int Denied);
 

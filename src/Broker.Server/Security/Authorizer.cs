@@ -82,7 +82,7 @@ internal sealed class Authorizer(
         string subject = resource.Name.Length <= MaxQuotedLength
             && (isNameKnown || Allows(call, AclOperation.Describe, resource))
                 ? resource.ToString()
-                : $"a {resource.Type} resource";
+                : $"a {resource.TypeName} resource";
         return $"{call.Principal} lacks the {operation} permission on {subject}. "
             + (IsReserved(call, operation, resource)
                 ? "It is temporary, and belongs to the user who created it."
@@ -113,8 +113,11 @@ internal sealed class Authorizer(
 
     /// <summary>Whether the operation is allowed on at least one possible topic.</summary>
     public bool AllowsAnyTopic(in CallContext call, AclOperation operation) =>
-        Allows(call, operation, Resource.Topic(""))
-        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, AclResourceType.Topic, operation);
+        AllowsAny(call, operation, AclResourceType.Topic);
+
+    public bool AllowsAny(in CallContext call, AclOperation operation, AclResourceType type) =>
+        Allows(call, operation, new(type, ""))
+        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, type, operation);
 
     /// <summary>The allowed operations as a bit field indexed by <see cref="AclOperation"/> (KIP-430).</summary>
     public int OperationsOn(in CallContext call, Resource resource) =>

@@ -10,11 +10,16 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
     /// <summary>Never stored or sent: see <see cref="AclBinding.SubjectPrefix"/>.</summary>
     public const AclResourceType SubjectType = (AclResourceType)(-1);
 
+    /// <summary>Likewise: see <see cref="AclBinding.ExchangePrefix"/>.</summary>
+    public const AclResourceType ExchangeType = (AclResourceType)(-2);
+
     public static Resource Cluster => new(AclResourceType.Cluster, AclBinding.ClusterName);
+
+    public string TypeName => Type switch { SubjectType => "Subject", ExchangeType => "Exchange", _ => $"{Type}" };
 
     public ErrorCode DenialCode => Type switch
     {
-        AclResourceType.Topic => ErrorCode.TopicAuthorizationFailed,
+        AclResourceType.Topic or ExchangeType => ErrorCode.TopicAuthorizationFailed,
         AclResourceType.Group => ErrorCode.GroupAuthorizationFailed,
         AclResourceType.TransactionalId => ErrorCode.TransactionalIdAuthorizationFailed,
         _ => ErrorCode.ClusterAuthorizationFailed,
@@ -37,5 +42,8 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
 
     public static Resource Subject(string name) => new(SubjectType, name);
 
-    public override string ToString() => Type == SubjectType ? $"Subject:{Name}" : $"{Type}:{Name}";
+    /// <param name="name">Starts with the prefix of its virtual host.</param>
+    public static Resource Exchange(string name) => new(ExchangeType, name);
+
+    public override string ToString() => $"{TypeName}:{Name}";
 }

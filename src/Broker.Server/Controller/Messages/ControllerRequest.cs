@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 
 namespace Broker.Server.Controller.Messages;
@@ -32,6 +33,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterGroupConfigs), "alter-group-configs")]
 [JsonDerivedType(typeof(AlterAccess), "alter-access")]
 [JsonDerivedType(typeof(RequireNoNewRestore), "require-no-new-restore")]
+[JsonDerivedType(typeof(ChangeTopology), "change-topology")]
 [JsonDerivedType(typeof(SetTeam), "set-team")]
 [JsonDerivedType(typeof(RemoveTeam), "remove-team")]
 [JsonDerivedType(typeof(UnregisterBroker), "unregister")]
@@ -135,6 +137,14 @@ internal sealed record AlterAccess(AccessChanged Change) : ControllerRequest;
 /// <summary>Refuses its atomic change if the team has a running restore that the sender did not count.</summary>
 /// <param name="Index">Of the image on which the sender checked the team's bytes.</param>
 internal sealed record RequireNoNewRestore(string Team, long Index, ImmutableArray<TopicId> Own) : ControllerRequest;
+
+/// <param name="Encoded">The requested record, as the metadata log stores it.</param>
+internal sealed record ChangeTopology(byte[] Encoded) : ControllerRequest
+{
+    public static ChangeTopology Of(TopologyRecord record) => new(RecordCodec.Encode([record]));
+
+    public TopologyRecord Decode() => (TopologyRecord)RecordCodec.Decode(new(Encoded))[0];
+}
 
 internal sealed record SetTeam(Team Team) : ControllerRequest;
 

@@ -53,17 +53,22 @@ internal static class DeadLetterOwner
         if (changes.FirstOrDefault(change => change.Name == ShareConfigTable.DeadLetterTopic) is not { } topic)
             return changes;
 
-        string address = call.ActsAsBroker ? BrokerAddress : call.Address;
-        string[] fields = [address, call.Principal.Name, .. call.Principal.Roles];
-        string owner = string.Join(',', fields.Select(field => Uri.EscapeDataString(field)));
-        return changes.Add(topic with { Name = ShareConfigTable.DeadLetterOwner, Value = owner });
+        return changes.Add(topic with { Name = ShareConfigTable.DeadLetterOwner, Value = Encode(call) });
     }
 
-    public static CallContext Of(string group, ClusterImage image)
+    public static CallContext Of(string group, ClusterImage image) => Decode(
+        image.ConfigsOfGroup(group).GetValueOrDefault(ShareConfigTable.DeadLetterOwner)
+        ?? "," + Principal.Anonymous.Name);
+
+    public static string Encode(in CallContext call)
     {
-        string stored = image.ConfigsOfGroup(group).TryGetValue(ShareConfigTable.DeadLetterOwner, out string? text)
-            ? text
-            : "," + Principal.Anonymous.Name;
+        string address = call.ActsAsBroker ? BrokerAddress : call.Address;
+        string[] fields = [address, call.Principal.Name, .. call.Principal.Roles];
+        return string.Join(',', fields.Select(field => Uri.EscapeDataString(field)));
+    }
+
+    public static CallContext Decode(string stored)
+    {
         string[] fields = [.. stored.Split(',').Select(field => Uri.UnescapeDataString(field))];
         return new CallContext(new Principal(fields[1]) { Roles = [.. fields[2..]] }, fields[0], "", "", default);
     }

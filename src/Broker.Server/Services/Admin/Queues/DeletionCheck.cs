@@ -27,10 +27,15 @@ internal sealed class DeletionCheck(
         if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(queue.Name)) is not { } topic)
             return null;
 
+        // A declared queue was created without one, so the name alone does not make the topic its own.
+        bool isConfigured = DeadLetterReferences.TopicOf(image, queue.Name) == topic.Name;
+        if (!isConfigured && image.Topology.FindQueue(queue.Id) is not null)
+            return null;
+
         return new(queue.Name, topic, contents, groups, time)
         {
             IsForced = force,
-            IsConfigured = DeadLetterReferences.TopicOf(image, queue.Name) == topic.Name,
+            IsConfigured = isConfigured,
             ReasonToKeep = topic.Settings.IsQueue ? "it is a queue"
                 : IsRestoring(topic) && !IsRestoring(queue) ? "it is being restored"
                 : DescribeUser(call, topic, queue),

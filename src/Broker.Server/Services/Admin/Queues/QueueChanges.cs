@@ -8,6 +8,7 @@ using Broker.Server.Controller.Messages;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
+using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Services.Admin.Queues;
 
@@ -28,6 +29,9 @@ internal sealed class QueueChanges(
 
     public ControllerRequest Configure(CallContext call, string group, Dictionary<string, string?> configs) =>
         Alter(group, replacesAll: false, DeadLetterOwner.Record(call, Set(configs)));
+
+    public ControllerRequest ReplaceConfigs(string group, Dictionary<string, string?> configs) =>
+        Alter(group, replacesAll: true, Set(configs));
 
     public ControllerRequest ClearConfigs(string group) => Alter(group, replacesAll: true, []);
 
@@ -83,6 +87,7 @@ internal sealed class QueueChanges(
             AlterGroupConfigs { Spec: var spec } => [Altered(Resource.Group(spec.Group), spec.Changes)],
             BeginTopicRestore { Topic: var topic, Restore: var restore } =>
                 [("RestoreTopic", Resource.Topic(topic.Name), $"point={restore.Point} source={restore.Source}")],
+            ChangeTopology change => [TopologyLog.Describe(change.Decode())],
             DeleteTopics delete => Deleted(delete.Topics),
             CommitQueueDeletion delete => Deleted(delete.Topics),
             _ => [],

@@ -272,6 +272,12 @@ internal sealed class TopicRestorer(
         draft.Copies.Add(new(source.Name, name, effective));
         if (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster))
             draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
+        if (RestoredDeclarations.Plan(call, authorizer, draft.Point.Image, cluster.Image, source, spec, draft.Notes)
+            is { } declared && effective.IsQueue)
+        {
+            draft.Steps.Add(ChangeTopology.Of(declared));
+        }
+
         if (source.Settings.IsQueue)
             await AddQueueAsync(call, draft, request, name, token);
     }

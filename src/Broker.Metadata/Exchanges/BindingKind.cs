@@ -1,0 +1,11 @@
+namespace Broker.Metadata.Exchanges;
+
+/// <summary>What a binding leads to. The numbers are stored.</summary>
+public enum BindingKind
+{
+    Queue = 0,
+    Exchange = 1,
+
+    /// <summary>A Kafka topic, by its full name.</summary>
+    Topic = 2,
+}

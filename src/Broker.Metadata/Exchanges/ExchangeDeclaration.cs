@@ -1,0 +1,37 @@
+using Broker.Metadata.Fields;
+using MessagePack;
+
+namespace Broker.Metadata.Exchanges;
+
+/// <summary>An exchange.</summary>
+/// <param name="Type">One of this class's constants.</param>
+/// <param name="IsDurable">Only compared: every exchange survives a restart.</param>
+/// <param name="IsInternal">Only other exchanges may route to it.</param>
+/// <param name="Principal">The user whom the metadata budget charges.</param>
+[MessagePackObject]
+public sealed record ExchangeDeclaration(
+    [property: Key(0)] string VirtualHost,
+    [property: Key(1)] string Name,
+    [property: Key(2)] string Type,
+    [property: Key(3)] bool IsDurable = true,
+    [property: Key(4)] bool IsAutoDelete = false,
+    [property: Key(5)] bool IsInternal = false,
+    [property: Key(6)] FieldTable Arguments = default,
+    [property: Key(7)] string? Principal = null) : TopologyRecord
+{
+    public const string Direct = "direct";
+    public const string Fanout = "fanout";
+    public const string Topic = "topic";
+    public const string Headers = "headers";
+
+    internal const string AlternateArgument = "alternate-exchange";
+
+    /// <summary>Gets the messages that match no binding. It need not exist.</summary>
+    [IgnoreMember]
+    public string? Alternate => Arguments[AlternateArgument].AsText;
+
+    [IgnoreMember]
+    public bool IsBuiltIn => Name == "" || TopologyNames.IsReserved(Name);
+
+    public override string ToString() => TopologyNames.OfExchange(VirtualHost, Name);
+}

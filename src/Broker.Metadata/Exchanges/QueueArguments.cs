@@ -1,0 +1,77 @@
+using System.Globalization;
+using Broker.Metadata.Fields;
+
+namespace Broker.Metadata.Exchanges;
+
+/// <summary>The meaning of a queue's validated arguments. Each property searches the table. Null is not set.</summary>
+public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
+{
+    private const long MinExpiresMs = 1000;
+    private const long QuorumDeliveryLimit = 20;
+
+    public string Type => this["x-queue-type"].AsText is { } type and not ("" or "undefined") ? type : "classic";
+
+    public bool IsQuorum => Type == "quorum";
+
+    public long? MessageTtlMs => this["x-message-ttl"].AsInteger;
+
+    public long? ExpiresMs => this["x-expires"].AsInteger;
+
+    public long? MaxLength => this["x-max-length"].AsInteger;
+
+    public long? MaxLengthBytes => this["x-max-length-bytes"].AsInteger;
+
+    /// <summary>Whether a full queue dead-letters its oldest messages. Otherwise it refuses new ones.</summary>
+    public bool DropsHead => this["x-overflow"].AsText is null or "drop-head";
+
+    public bool DeadLettersRejected => this["x-overflow"].AsText == "reject-publish-dlx";
+
+    /// <summary>0 without priorities.</summary>
+    public int MaxPriority => (int)(this["x-max-priority"].AsInteger ?? 0);
+
+    public bool HasSingleActiveConsumer => this["x-single-active-consumer"].AsBool == true;
+
+    public long? ConsumerTimeoutMs => this["x-consumer-timeout"].AsInteger;
+
+    /// <summary>Empty for the default exchange.</summary>
+    public string? DeadLetterExchange => this["x-dead-letter-exchange"].AsText;
+
+    public string? DeadLetterRoutingKey => this["x-dead-letter-routing-key"].AsText;
+
+    /// <summary>Includes the first delivery, unlike <c>x-delivery-limit</c>. The largest value is no limit.</summary>
+    public int MaxDeliveries =>
+        (this["x-delivery-limit"].AsInteger ?? (IsQuorum ? QuorumDeliveryLimit : -1)) is >= 0 and < int.MaxValue
+            and long limit ? (int)limit + 1 : int.MaxValue;
+
+    /// <summary>As in RabbitMQ, the lower of two limits applies, and otherwise the client's argument.</summary>
+    public FieldValue this[string name]
+    {
+        get
+        {
+            (FieldValue own, FieldValue policy) = (Table[name], Policy[name]);
+            return own.IsMissing || (policy.AsInteger >= 0 && policy.AsInteger < own.AsInteger) ? policy : own;
+        }
+    }
+
+    /// <summary>The given arguments that are stored as topic or group configs. The others are read from here.</summary>
+    public IEnumerable<(string Argument, string Config, string Value)> ToConfigs()
+    {
+        QueueArguments given = this;
+        (string Argument, string Config, string Value)[] all =
+        [
+            ("x-message-ttl", ShareConfigTable.RecordTtlMs, Text(MessageTtlMs)),
+            ("x-expires", QueueConfigs.UnusedExpiryMs, Text(Math.Max(MinExpiresMs, ExpiresMs ?? 0))),
+            ("x-max-length", QueueConfigs.MaxBacklogRecords, Text(MaxLength)),
+            ("x-max-length", QueueConfigs.Overflow, DropsHead ? QueueConfigs.DropOldest : "reject"),
+            ("x-max-priority", ShareConfigTable.PriorityEnable, Text(MaxPriority > 0)),
+            ("x-single-active-consumer", ShareConfigTable.SingleActiveConsumer, Text(HasSingleActiveConsumer)),
+            ("x-consumer-timeout", ShareConfigTable.ConsumerTimeoutMs, Text(ConsumerTimeoutMs, int.MaxValue)),
+        ];
+        return all.Where(each => !given[each.Argument].IsMissing);
+    }
+
+    private static string Text(long? number, long max = long.MaxValue / 4) =>
+        Math.Min(number ?? 0, max).ToString(CultureInfo.InvariantCulture);
+
+    private static string Text(bool flag) => flag ? "true" : "false";
+}

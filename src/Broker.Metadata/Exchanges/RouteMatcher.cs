@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using Broker.Metadata.Fields;
+using Broker.Model;
+
+namespace Broker.Metadata.Exchanges;
+
+/// <summary>
+/// Finds the queues and topics of a message. It visits each exchange once, so cycles end, and returns each target once.
+/// The result depends only on the arguments; an instance holds reusable buffers. Not thread-safe.
+/// </summary>
+public sealed class RouteMatcher
+{
+    /// <summary>Of a message's <c>CC</c> and <c>BCC</c> headers together.</summary>
+    public const int MaxExtraKeys = 1000;
+
+    private readonly List<string> _keys = [];
+    private readonly List<RouteTarget> _targets = [];
+    private readonly HashSet<TopicId> _found = [];
+    private readonly HashSet<string> _visited = [];
+    private readonly Queue<string> _pending = [];
+    private Dictionary<string, FieldValue>? _headers;
+
+    /// <summary>The text of a PRECONDITION_FAILED if the <c>CC</c> or <c>BCC</c> header is invalid, or null.</summary>
+    public static string? CheckKeys(FieldTable headers)
+    {
+        (FieldValue cc, FieldValue bcc) = (headers["CC"], headers["BCC"]);
+        if (cc.IsMissing && bcc.IsMissing)
+            return null;
+
+        IEnumerable<FieldValue> keys = cc.Items.Concat(bcc.Items);
+        return IsList(cc) && IsList(bcc) && keys.Count() <= MaxExtraKeys
+            && keys.All(key => key.Payload.Length <= TopologyNames.MaxBytes)
+                ? null
+                : $"invalid message: the CC and BCC headers must be arrays with at most {MaxExtraKeys} routing keys";
+
+        static bool IsList(FieldValue value) => value.Kind is FieldKind.Missing or FieldKind.Array;
+    }
+
+    /// <summary>Also routes by the <c>CC</c> and <c>BCC</c> headers. A missing exchange has no targets.</summary>
+    public RouteTarget[] Match(ClusterImage image, string host, string exchange, string routingKey, FieldTable headers)
+    {
+        _keys.Add(routingKey);
+        AddKeys(headers["CC"]);
+        AddKeys(headers["BCC"]);
+        Visit(exchange);
+        while (_pending.TryDequeue(out string? name))
+        {
+            if (image.Topology.FindExchange(host, name) is { } next && !Follow(image, next, headers)
+                && next.Declaration.Alternate is { } alternate)
+            {
+                Visit(alternate);
+            }
+        }
+
+        // Last, so that a queue which a binding selects too does not count as selected by name.
+        for (int i = 0; i < _keys.Count && _visited.Contains(""); i++)
+        {
+            if (image.FindQueue(host, _keys[i]) is { } queue)
+                Add(image, queue.Id, isByName: true);
+        }
+
+        RouteTarget[] targets = [.. _targets];
+        _keys.Clear();
+        _targets.Clear();
+        _found.Clear();
+        _visited.Clear();
+        _headers = null;
+        return targets;
+    }
+
+    private void AddKeys(FieldValue header)
+    {
+        foreach (FieldValue key in header.Items)
+        {
+            if (key is { Payload.Length: <= TopologyNames.MaxBytes, AsText: { } text } && _keys.Count <= MaxExtraKeys)
+                _keys.Add(text);
+        }
+    }
+
+    private void Visit(string exchange)
+    {
+        if (_visited.Add(exchange) && exchange != "")
+            _pending.Enqueue(exchange);
+    }
+
+    /// <summary>Returns whether any binding matched.</summary>
+    private bool Follow(ClusterImage image, ExchangeImage exchange, FieldTable headers)
+    {
+        string type = exchange.Declaration.Type;
+        if (type is ExchangeDeclaration.Fanout or ExchangeDeclaration.Headers)
+            return Follow(image, exchange.Bindings, type == ExchangeDeclaration.Headers ? headers : null);
+
+        bool hasMatch = false;
+        foreach (string key in _keys)
+        {
+            if (type == ExchangeDeclaration.Direct)
+            {
+                hasMatch |= exchange.Keys.Child(key) is { } exact && Follow(image, exact.Bindings, null);
+                continue;
+            }
+
+            foreach (KeyTrie node in exchange.Keys.Match(key))
+                hasMatch |= Follow(image, node.Bindings, null);
+        }
+
+        return hasMatch;
+    }
+
+    private bool Follow(ClusterImage image, ImmutableSortedSet<BindingDeclaration> bindings, FieldTable? headers)
+    {
+        bool hasMatch = false;
+        foreach (BindingDeclaration binding in bindings)
+        {
+            if (headers is { } table && !Matches(binding.Arguments, table))
+                continue;
+            hasMatch = true;
+            if (binding.Kind == BindingKind.Exchange)
+                Visit(binding.Destination);
+            else
+                Add(image, binding.Target, isByName: false);
+        }
+
+        return hasMatch;
+    }
+
+    private bool Matches(FieldTable arguments, FieldTable headers)
+    {
+        _headers ??= headers.Fields.DistinctBy(each => each.Name).ToDictionary();
+        string? mode = arguments["x-match"].AsText;
+        (bool needsOne, bool includesX) = (mode is "any" or "any-with-x", mode is "all-with-x" or "any-with-x");
+        foreach ((string name, FieldValue wanted) in arguments.Fields)
+        {
+            if (includesX ? name == "x-match" : name.StartsWith("x-", StringComparison.Ordinal))
+                continue;
+            bool isMatch = _headers.TryGetValue(name, out FieldValue value)
+                && (wanted.Kind == FieldKind.Void || wanted.IsEquivalentTo(value));
+            if (isMatch == needsOne)
+                return isMatch;
+        }
+
+        return !needsOne;
+    }
+
+    private void Add(ClusterImage image, TopicId id, bool isByName)
+    {
+        if (_found.Add(id))
+            _targets.Add(new(image.FindTopic(id), image.Topology.FindQueue(id), isByName));
+    }
+}

@@ -1,0 +1,10 @@
+using MessagePack;
+
+namespace Broker.Metadata.Exchanges;
+
+/// <summary>A record that changes the <see cref="ExchangeTopology"/>.</summary>
+public abstract record TopologyRecord : MetadataRecord
+{
+    [IgnoreMember]
+    public override int RequiredLevel => FeatureLevel.Exchanges;
+}

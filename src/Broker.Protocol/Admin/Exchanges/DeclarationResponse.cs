@@ -1,0 +1,5 @@
+namespace Broker.Protocol.Admin.Exchanges;
+
+/// <summary>The result of a declaration or deletion.</summary>
+/// <param name="Changed">False if there was nothing to do, which is also possible after a retry.</param>
+public sealed record DeclarationResponse(bool Changed);

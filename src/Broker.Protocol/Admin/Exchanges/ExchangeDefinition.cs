@@ -1,0 +1,22 @@
+using System.Text.Json;
+
+namespace Broker.Protocol.Admin.Exchanges;
+
+/// <summary>An exchange, which routes messages to queues, topics and other exchanges.</summary>
+/// <param name="Type"><c>direct</c>, <c>fanout</c>, <c>topic</c> or <c>headers</c>.</param>
+/// <param name="Durable">Later declarations must match it. Every exchange survives a restart.</param>
+/// <param name="AutoDelete">It is deleted with the last binding of which it is the source.</param>
+/// <param name="Internal">Clients cannot publish to it.</param>
+/// <param name="Arguments">Such as <c>alternate-exchange</c>.</param>
+public sealed record ExchangeDefinition(
+    string Name,
+    string Type,
+    string VirtualHost = VirtualHostDefinition.DefaultName,
+    bool Durable = true,
+    bool AutoDelete = false,
+    bool Internal = false,
+    IReadOnlyDictionary<string, JsonElement>? Arguments = null)
+{
+    /// <summary>One of the <c>amq.*</c> exchanges that every virtual host has. Set by the broker.</summary>
+    public bool IsBuiltIn { get; init; }
+}

@@ -1,0 +1,28 @@
+using System.Text.Json;
+
+namespace Broker.Protocol.Admin.Exchanges;
+
+/// <summary>A queue as AMQP 0-9-1 declares it: with any name, and with RabbitMQ's defaults.</summary>
+/// <param name="AutoDelete">It is deleted when its last consumer leaves.</param>
+/// <param name="Arguments">Such as <c>x-message-ttl</c>. A later declaration must have the same ones.</param>
+/// <param name="Policy">
+/// Further arguments, which later declarations need not repeat, like those of a RabbitMQ policy. Of two limits, the
+/// lower applies; otherwise <paramref name="Arguments"/> take precedence.
+/// </param>
+public sealed record QueueDefinition(
+    string Name,
+    string VirtualHost = VirtualHostDefinition.DefaultName,
+    bool Durable = true,
+    bool AutoDelete = false,
+    IReadOnlyDictionary<string, JsonElement>? Arguments = null,
+    IReadOnlyDictionary<string, JsonElement>? Policy = null)
+{
+    /// <summary>Its name for other protocols; null for a transient queue. Set by the broker.</summary>
+    public string? Topic { get; init; }
+
+    /// <summary>The broker that has a transient queue in memory; otherwise null. Set by the broker.</summary>
+    public int? Owner { get; init; }
+
+    /// <summary>Whether it belongs to one connection. Set by the broker.</summary>
+    public bool Exclusive { get; init; }
+}
