@@ -3,6 +3,7 @@ using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
 using Broker.Client.Disks;
+using Broker.Client.Exchanges;
 using Broker.Client.Features;
 using Broker.Client.Groups;
 using Broker.Client.Metadata;
@@ -44,6 +45,7 @@ public sealed class BrokerClient : IBrokerClient
         Draining = new DrainMarks(this);
         Restores = new RestoreClient(this);
         Teams = new TeamClient(Admin);
+        Exchanges = new ExchangeClient(Admin);
         Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
@@ -84,6 +86,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>The limits of teams that share the cluster.</summary>
     public TeamClient Teams { get; }
 
+    /// <summary>The virtual hosts, exchanges and bindings of AMQP 0-9-1 clients.</summary>
+    public ExchangeClient Exchanges { get; }
+
     /// <summary>The balancer and maintenance mode.</summary>
     public BalancerClient Balancer { get; }
 
@@ -119,6 +124,7 @@ public sealed class BrokerClient : IBrokerClient
 
     IRestoreClient IBrokerClient.Restores => Restores;
     ITeamClient IBrokerClient.Teams => Teams;
+    IExchangeClient IBrokerClient.Exchanges => Exchanges;
     IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;
     IDiskClient IBrokerClient.Disks => Disks;

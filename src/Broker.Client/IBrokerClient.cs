@@ -2,6 +2,7 @@ using Broker.Client.Access;
 using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Disks;
+using Broker.Client.Exchanges;
 using Broker.Client.Features;
 using Broker.Client.Groups;
 using Broker.Client.Moving;
@@ -45,6 +46,10 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="BrokerClient.Teams"/>
     ITeamClient Teams => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Teams)}.");
+
+    /// <inheritdoc cref="BrokerClient.Exchanges"/>
+    IExchangeClient Exchanges =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Exchanges)}.");
 
     /// <inheritdoc cref="BrokerClient.Balancer"/>
     IBalancerClient Balancer { get; }

@@ -1,0 +1,91 @@
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Client.Exchanges;
+
+/// <summary>
+/// Manages the virtual hosts, exchanges, queues and bindings of AMQP 0-9-1 clients. Thread-safe.
+/// </summary>
+/// <remarks>
+/// A change returns once all brokers route by it. Its result is false if there was nothing to do, which is also
+/// possible after an internal retry. With <c>validateOnly</c>, a call has the same outcome but changes nothing.
+/// A failure is a <see cref="RequestException"/>: <see cref="ErrorCode.InvalidRequest"/> for an invalid or conflicting
+/// definition, <see cref="ErrorCode.UnknownTopicOrPartition"/> for anything missing, and
+/// <see cref="ErrorCode.UnsupportedVersion"/> against Apache Kafka or below feature level 11.
+/// </remarks>
+public sealed class ExchangeClient : IExchangeClient
+{
+    private readonly AdminClient _admin;
+
+    internal ExchangeClient(AdminClient admin) => _admin = admin;
+
+    /// <summary>Lists what the caller may describe in one virtual host, or with null in all.</summary>
+    public Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default) =>
+        RunAsync(ExchangeOperations.List, new(virtualHost), "list exchanges", token);
+
+    /// <summary>Creates a virtual host. Needs Alter on the cluster.</summary>
+    public Task<bool> DeclareVirtualHostAsync(
+        string name, bool validateOnly = false, CancellationToken token = default) =>
+        ChangeAsync(ExchangeOperations.DeclareHost, new(new(name), validateOnly), $"create vhost '{name}'", token);
+
+    /// <summary>Deletes a virtual host that has no declared queues, with its exchanges and bindings.</summary>
+    public Task<bool> DeleteVirtualHostAsync(string name, CancellationToken token = default) =>
+        ChangeAsync(ExchangeOperations.DeleteHost, new(name), $"delete vhost '{name}'", token);
+
+    /// <summary>Creates an exchange. Fails if one with other properties has the name.</summary>
+    public Task<bool> DeclareAsync(
+        ExchangeDefinition exchange, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(exchange);
+        string action = $"declare exchange '{exchange.Name}'";
+        return ChangeAsync(ExchangeOperations.Declare, new(exchange, validateOnly), action, token);
+    }
+
+    /// <summary>Deletes an exchange and its bindings. Without force, it refuses the source of a binding.</summary>
+    public Task<bool> DeleteAsync(
+        string name, string virtualHost = "/", bool force = false, CancellationToken token = default) =>
+        ChangeAsync(ExchangeOperations.Delete, new(name, virtualHost, force), $"delete exchange '{name}'", token);
+
+    /// <summary>Creates a queue as an AMQP 0-9-1 client would. Fails if one with other arguments exists.</summary>
+    public Task<bool> DeclareQueueAsync(
+        QueueDefinition queue, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(queue);
+        string action = $"declare queue '{queue.Name}'";
+        return ChangeAsync(ExchangeOperations.DeclareQueue, new(queue, validateOnly), action, token);
+    }
+
+    /// <summary>Deletes a queue and its bindings. One that has messages or is transient needs force.</summary>
+    public Task<bool> DeleteQueueAsync(
+        string name, string virtualHost = "/", bool force = false, CancellationToken token = default) =>
+        ChangeAsync(ExchangeOperations.DeleteQueue, new(name, virtualHost, force), $"delete queue '{name}'", token);
+
+    /// <summary>Adds a binding. Needs Read on its exchange, and Write on its destination.</summary>
+    public Task<bool> BindAsync(
+        BindingDefinition binding, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(binding);
+        return ChangeAsync(ExchangeOperations.Bind, new(binding, validateOnly), $"bind '{binding.Destination}'", token);
+    }
+
+    /// <summary>Removes a binding. An auto-delete exchange is deleted with its last one.</summary>
+    public Task<bool> UnbindAsync(BindingDefinition binding, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(binding);
+        return ChangeAsync(ExchangeOperations.Unbind, binding, $"unbind '{binding.Destination}'", token);
+    }
+
+    private async Task<bool> ChangeAsync<T>(
+        AdminOperation<T, DeclarationResponse> operation, T request, string action, CancellationToken token)
+        where T : class => (await RunAsync(operation, request, action, token).ConfigureAwait(false)).Changed;
+
+    private async Task<TResponse> RunAsync<TRequest, TResponse>(
+        AdminOperation<TRequest, TResponse> operation, TRequest request, string action, CancellationToken token)
+        where TRequest : class
+        where TResponse : class =>
+        await _admin.Operations.TryRunAsync(operation, request, $"cannot {action}", token).ConfigureAwait(false)
+        ?? throw new RequestException(
+            ErrorCode.UnsupportedVersion, $"cannot {action}",
+            "exchanges need feature level 11: upgrade all brokers, and run 'broker cluster finalize'");
+}
