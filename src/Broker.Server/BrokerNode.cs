@@ -11,6 +11,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
@@ -19,6 +20,7 @@ using Broker.Server.Recovery.Rollbacks;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
+using Broker.Server.Services.Exchanges;
 using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -445,9 +447,11 @@ public sealed class BrokerNode
         ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
-        AdminTable.Start(services, control, router, consumers, parts, Reports, work);
+        TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
+        MessageFlow flow = NodeFlow.Start(services, parts, control.Watch, replicas.Queues, router, consumers, topology);
         Services = services;
-        Host = new NodeHosts(parts, control, replicas, work).ForClients(services, router, consumers, tunnels, Reports);
+        Host = new NodeHosts(parts, control, replicas, work)
+            .ForClients(services, router, consumers, tunnels, Reports, topology, flow);
         parts.Extensions.Start(Host);
     }
 

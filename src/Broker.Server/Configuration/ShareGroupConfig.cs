@@ -48,6 +48,11 @@ internal sealed record ShareGroupConfig
 
     public bool CopiesDeadLetters { get; init; } = true;
 
+    /// <summary>Null unless the group belongs to a queue that was declared with AMQP 0-9-1 arguments.</summary>
+    public QueueRules? Rules { get; init; }
+
+    public bool HasDeadLetters => DeadLetterTopic is not null || Rules is { HasDeadLetterExchange: true };
+
     public ShareOrdering Ordering { get; init; }
 
     public bool HasPriorities { get; init; }

@@ -32,12 +32,15 @@ internal sealed record ShareGroupOptions
         TimeSpan backoff = Time(ShareConfigTable.RetryBackoffMs) ?? Defaults.RetryBackoff;
         TimeSpan maxBackoff = Time(ShareConfigTable.MaxRetryBackoffMs) ?? Defaults.MaxRetryBackoff;
         bool byMemory = Text(ShareConfigTable.MaxRecordLocks) == ShareConfigTable.LocksByMemory;
+        QueueRules? rules = QueueRules.OfTopic(group, image);
         return new ShareGroupConfig
         {
+            Rules = rules,
             SessionTimeout = Time(ShareConfigTable.SessionTimeoutMs) ?? Defaults.SessionTimeout,
             HeartbeatInterval = Time(ShareConfigTable.HeartbeatIntervalMs) ?? Defaults.HeartbeatInterval,
             LockDuration = Time(ShareConfigTable.LockDurationMs) ?? Defaults.LockDuration,
-            DeliveryCountLimit = Number(ShareConfigTable.DeliveryCountLimit) ?? Defaults.DeliveryCountLimit,
+            DeliveryCountLimit = Number(ShareConfigTable.DeliveryCountLimit)
+                ?? rules?.MaxDeliveries ?? Defaults.DeliveryCountLimit,
             MaxRecordLocks = (byMemory ? null : Number(ShareConfigTable.MaxRecordLocks)) ?? Defaults.MaxRecordLocks,
             LocksByMemory = byMemory,
             RecordTtlMs = long.Parse(

@@ -1,4 +1,5 @@
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network;
 using Broker.Server.Network.Tunnels;
@@ -8,6 +9,7 @@ using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Admin;
+using Broker.Server.Services.Exchanges;
 using Broker.Server.Services.Share;
 
 namespace Broker.Server.Extensions;
@@ -19,6 +21,12 @@ internal sealed class ExtensionHost : ClusterHost
     public required IRouter Router { get; init; }
 
     public required ConsumerRegistry Consumers { get; init; }
+
+    /// <summary>Declares exchanges, queues and bindings.</summary>
+    public required TopologyService Topology { get; init; }
+
+    /// <summary>Publishes through exchanges, and consumes on channels.</summary>
+    public required MessageFlow Flow { get; init; }
 
     public required AdminService Admin { get; init; }
 

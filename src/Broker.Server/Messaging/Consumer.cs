@@ -48,11 +48,11 @@ internal sealed class Consumer : IDisposable
     private readonly UnsettledMessages _unsettled;
     private readonly SettlementRounds _rounds;
     private readonly StallWatch? _watch;
-    private readonly IDisposable? _listing;
     private readonly Lease _pageMemory;
     private readonly Lease _tableMemory;
     private readonly CancellationToken _stop;
     private readonly Signal _changed = new();
+    private IDisposable? _listing;
     private CancellationTokenSource? _polling;
     private long? _drainingSince;
     private long _sent;
@@ -75,7 +75,8 @@ internal sealed class Consumer : IDisposable
         _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
         if (!spec.TakesLocks)
             return;
-        _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
+        if (!spec.IsPassive)
+            _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
         _watch = new(
             client, spec.Group!, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));
     }
@@ -91,11 +92,13 @@ internal sealed class Consumer : IDisposable
     private bool IsStopped => _stop.IsCancellationRequested;
 
     /// <param name="stop">Ends the deliveries. Cancel it during a turn of the serial.</param>
+    /// <param name="source">Replaces the topic, for a spec without a group.</param>
     /// <exception cref="MessagingException">
     /// The caller may not use the group, the topic is unavailable, or this or another consumer is exclusive.
     /// </exception>
     public static async Task<Consumer> OpenAsync(
-        ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop)
+        ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop,
+        MessageSource? source = null)
     {
         var unsettled = new UnsettledMessages();
         ICallerSession session = client.Router.Open(client.Caller, unsettled);
@@ -106,10 +109,11 @@ internal sealed class Consumer : IDisposable
             if (spec.TakesLocks)
             {
                 MessagingException.ThrowIf(session.Identify(TraitsOf(spec)));
-                MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
+                if (!spec.IsPassive)
+                    MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
             }
 
-            MessageSource source = group is null ? await TailSource.OpenAsync(session, topic, client.Time)
+            source ??= group is null ? await TailSource.OpenAsync(session, topic, client.Time)
                 : spec.Browses ? new BrowseSource(session, topic, group, client.Time)
                 : new QueueSource(session, topic, group, spec.Selector);
             return new(client, spec, sink, session, source, unsettled, stop);
@@ -137,7 +141,7 @@ internal sealed class Consumer : IDisposable
     {
         using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
         _client.Guard(EvictWhenRevokedAsync());
-        if (Spec is { IsExclusive: true, TakesLocks: true })
+        if (Spec.TakesLocks && (Spec.IsExclusive || Spec.StaysAttached))
             _client.Guard(StayAttachedAsync());
         while (!IsStopped)
         {
@@ -156,6 +160,31 @@ internal sealed class Consumer : IDisposable
             else if (await DeliverPageAsync((int)Math.Min(allowed, MaxPageRecords), isDraining) && isDraining)
                 CompleteDrain();
         }
+    }
+
+    /// <summary>Delivers at most one message, instead of <see cref="RunAsync"/>.</summary>
+    /// <exception cref="MessagingException">The source has failed, or the client holds too many messages.</exception>
+    public async Task TakeOneAsync(TimeSpan wait)
+    {
+        _tableMemory.Set(Delivery.Cost * (long)_outstanding);
+        if (_outstanding > 0 && !_tableMemory.TryTake(Delivery.Cost))
+            throw new MessagingException(ErrorCode.PolicyViolation, "The broker's memory is full. Settle messages.");
+        await _client.ThrottleAsync(_session, ClientQuota.ConsumerByteRate, _stop);
+        Credit = 1;
+        await SendAllAsync((await _source.FetchAsync(new(1, wait) { Memory = _client.Transit }, _stop)).Records);
+        _sink.OnPageEnd();
+    }
+
+    /// <inheritdoc cref="SettlementRounds.FlushAsync"/>
+    public Task FlushAsync() => _rounds.FlushAsync();
+
+    /// <summary>After the run, stops counting as a consumer. The client can still settle what it holds.</summary>
+    public async Task DetachAsync()
+    {
+        await FlushAsync();
+        _listing?.Dispose();
+        _listing = null;
+        await _source.DetachAsync();
     }
 
     /// <summary>False if the sink stayed full, or the consumer was stopped.</summary>
@@ -245,6 +274,7 @@ internal sealed class Consumer : IDisposable
 
     private static ConsumerTraits TraitsOf(ConsumerSpec spec) =>
         (spec.IsExclusive ? ConsumerTraits.Exclusive : ConsumerTraits.None)
+        | (spec.IsPassive ? ConsumerTraits.Passive : ConsumerTraits.None)
         | (spec.IsSequential ? ConsumerTraits.None : ConsumerTraits.Concurrent);
 
     /// <summary>Without credit it makes no call that could be denied, and would keep its locks.</summary>
@@ -435,6 +465,7 @@ internal sealed class Consumer : IDisposable
         {
             _hasLeft = true;
             _listing?.Dispose();
+            _source.Close();
             Serial.Outside(_session.Dispose);
         }
 

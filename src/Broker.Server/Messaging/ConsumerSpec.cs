@@ -21,5 +21,11 @@ internal sealed record ConsumerSpec(Destination Destination, string? Group)
     /// <summary>With locks: the client handles messages in order, so it may hold several of an ordered group.</summary>
     public bool IsSequential { get; init; } = true;
 
+    /// <summary>With locks: it takes messages only on request, and does not count as a consumer.</summary>
+    public bool IsPassive { get; init; }
+
+    /// <summary>With locks: a new leader counts it as a consumer, even while it has no credit.</summary>
+    public bool StaysAttached { get; init; }
+
     public bool TakesLocks => Group is not null && !Browses;
 }

@@ -33,13 +33,19 @@ internal interface IDeliverySink
     void OnPageEnd();
 
     /// <summary>A drain has ended, and the rest of the credit is void.</summary>
-    void OnDrained(long unusedCredit);
+    void OnDrained(long unusedCredit)
+    {
+    }
 
     /// <summary>The client can no longer settle the delivery.</summary>
-    void Forget(Delivery delivery);
+    void Forget(Delivery delivery)
+    {
+    }
 
     /// <param name="isApplied">False if its lock was lost or the outcome is unknown.</param>
-    void Confirm(Delivery delivery, bool isApplied);
+    void Confirm(Delivery delivery, bool isApplied)
+    {
+    }
 
     /// <summary>The client has stalled or was replaced. The sink must stop the consumer, and report why.</summary>
     void OnEvicted(RouteError reason);

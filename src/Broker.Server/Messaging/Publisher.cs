@@ -35,6 +35,10 @@ internal sealed class Publisher(ClientContext client)
             client.Guard(RunAsync());
     }
 
+    /// <summary>For a caller that forms its own batches. Each partition gets them in the order of the calls.</summary>
+    public Task<ProduceResult[]> WriteAsync(Destination destination, List<OutgoingRecord> records) =>
+        Serial.Outside(() => Session.ProduceAsync(destination, records));
+
     private async Task RunAsync()
     {
         _isRunning = true;
@@ -70,7 +74,7 @@ internal sealed class Publisher(ClientContext client)
             (Destination? destination, RouteError? error) = await resolved;
             results = destination is null
                 ? WriteRequest.Failed(batch.Count, error!)
-                : await Serial.Outside(() => Session.ProduceAsync(destination, batch.ConvertAll(each => each.Record)));
+                : await WriteAsync(destination, batch.ConvertAll(each => each.Record));
         }
         finally
         {

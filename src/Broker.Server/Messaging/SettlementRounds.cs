@@ -11,6 +11,7 @@ internal sealed class SettlementRounds(
 {
     private const int MaxRounds = 4;
 
+    private readonly List<Task> _running = [];
     private List<Delivery> _waiting = [];
     private int _rounds;
     private bool _isScheduled;
@@ -24,6 +25,14 @@ internal sealed class SettlementRounds(
     public bool HasUnsentReturns =>
         _waiting.Exists(static each => each.Outcome is Settlement.Return or Settlement.Release);
 
+    /// <summary>Completes when the outcomes so far are applied or have failed, whatever is added meanwhile.</summary>
+    public async Task FlushAsync()
+    {
+        if (!_isScheduled && _waiting.Count > 0)
+            await Waiting.FirstAsync([.. _running.Where(static round => !round.IsCompleted)]);
+        await Waiting.AllAsync(_running);
+    }
+
     public void Add(Delivery delivery)
     {
         _waiting.Add(delivery);
@@ -35,7 +44,9 @@ internal sealed class SettlementRounds(
         if (_isScheduled || _waiting.Count == 0 || _rounds == MaxRounds)
             return;
         (_isScheduled, _rounds) = (true, _rounds + 1);
-        guard(RunRoundAsync());
+        _running.RemoveAll(static round => round.IsCompleted);
+        _running.Add(RunRoundAsync());
+        guard(_running[^1]);
     }
 
     private async Task RunRoundAsync()

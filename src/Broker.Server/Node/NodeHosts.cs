@@ -1,9 +1,11 @@
 using Broker.Server.Extensions;
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
+using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Node;
 
@@ -33,7 +35,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
 
     public ExtensionHost ForClients(
         NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
-        BrokerReports reports) => new()
+        BrokerReports reports, TopologyService topology, MessageFlow flow) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -44,6 +46,8 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Run = work.Add,
             Router = router,
             Consumers = consumers,
+            Topology = topology,
+            Flow = flow,
             Admin = services.Admin,
             Authorizer = services.Authorizer,
             Audit = services.Audit,

@@ -8,6 +8,7 @@ using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
+using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 
@@ -19,10 +20,13 @@ internal static class NodeRouting
     public static Router Start(
         NodeServices services, PeerMesh mesh, ClientTunnels tunnels, NodeQueues queues, NodeWork work)
     {
+        TransientQueues transient = NodeFlow.CreateTransient(services, queues, mesh.Self.Process);
         var local = new LocalCalls(
             services.ProduceService,
             new LocalReads(services.Cluster, services.FetchService, services.PartitionService, services.ShareReplicas),
             new LocalQueues(services.QueueService),
+            new LocalCounts(services.ShareReplicas, services.QueueService.SoleConsumers.Leaders, services.Time),
+            transient,
             queues.DeadLetters,
             services.TransactionService,
             services.ShareGroupService,
@@ -54,6 +58,7 @@ internal static class NodeRouting
                 new TransactionalIds(leaders, services.CoordinatorTopics.Transactions, services.LiveOptions),
             Lines = new ReceiveLines(services.Time),
             Subscriptions = subscriptions,
+            Transient = transient,
             TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
             ImplicitQueues =
                 new(services.Cluster, services.Admin, services.TopicService, subscriptions, services.LiveOptions),

@@ -55,7 +55,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     public bool HasFailed { get; private set; }
 
     /// <summary>Whether jobs must be dropped or expire without a consumer, even if that takes downloads.</summary>
-    private bool HasPolicy => share.DropsOldest || share.Config.RecordTtlMs > 0;
+    private bool HasPolicy => share.DropsOldest || share.Config is { RecordTtlMs: > 0 } or { Rules: not null };
 
     public void Schedule(long withinMs = FollowMs)
     {
@@ -190,7 +190,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         }
     }
 
-    private async Task SweepAsync()
+    /// <summary>Expires the indexed records that are due, unless it has just done so.</summary>
+    public async Task SweepAsync()
     {
         BacklogIndex? index;
         long expiry;
@@ -198,7 +199,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             (index, expiry) = (machine?.Index, machine?.Index?.NextExpiry ?? long.MaxValue);
 
         // A stale config may lack the dead-letter topic.
-        if (index is null || (share.MayHaveStaleConfig && share.Config.DeadLetterTopic is null))
+        if (index is null || (share.MayHaveStaleConfig && !share.Config.HasDeadLetters))
             return;
 
         long wait = Math.Max(expiry - resources.Now, (long)resources.Deadlines.Until(_nextSweep).TotalMilliseconds);
@@ -211,12 +212,15 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
                 return;
             }
 
-            long bytes = 0;
+            long bytes = 0, started = resources.Now;
             for (long from = 0; FindExpired(index, from) is { } block; from = block.End)
                 bytes += await ExpireAsync(index, block);
             using (share.Enter(out _))
                 index.FindNextExpiry();
-            wait = Math.Clamp(bytes / SweepBytesPerMs, MinSweepPauseMs, MaxTimerMs);
+
+            // Declared queues serve as timers. An expired record that is locked must not make them spin.
+            bool isPrompt = share.Config.Rules is not null && index.NextExpiry > started;
+            wait = Math.Clamp(bytes / SweepBytesPerMs, isPrompt ? 0 : MinSweepPauseMs, MaxTimerMs);
             _nextSweep = resources.Deadlines.After(TimeSpan.FromMilliseconds(wait));
             share.RefreshSoon();
         }

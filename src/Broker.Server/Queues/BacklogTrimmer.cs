@@ -44,13 +44,41 @@ internal static class BacklogTrimmer
     public static void DropOverflow(SharePartition share)
     {
         // A stale config may lack the dead-letter topic.
-        if (!share.DropsOldest || (share.MayHaveStaleConfig && share.Config.DeadLetterTopic is null))
+        if (!share.DropsOldest || (share.MayHaveStaleConfig && !share.Config.HasDeadLetters))
+            return;
+
+        // A declared queue first serves the consumers that have credit. Their fetches schedule another check.
+        if (IsDeclared(share) && share.HasFetches)
             return;
         using (share.Enter(out DeliveryMachine? machine))
         {
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
-            if (machine?.Cuts.DropOldest(share.Partition.Settings.MaxBacklogRecords, share.Limit) == true)
+            if (share.Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
+                && machine?.Cuts.DropOldest(maxRecords, share.Limit) == true)
+            {
+                share.RefreshSoon();
+            }
+
+            if (machine?.Config.Rules is { Rejects: false, MaxBytes: { } max } && machine.Cuts.DropOldestBytes(max))
                 share.RefreshSoon();
         }
     }
+
+    /// <summary>Applies the limits and expiry that are due, and then counts the records that wait.</summary>
+    public static async ValueTask<(long Records, long Bytes)> CountAsync(SharePartition share)
+    {
+        if (!share.ProvideState())
+            return default;
+        await share.Indexer.CatchUpAsync(null);
+        await share.Indexer.SweepAsync();
+        DropOverflow(share);
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            return machine is null
+                ? default
+                : (Math.Max(0, share.Limit - machine.Cuts.NotWaiting), machine.Cuts.WaitingBytes());
+        }
+    }
+
+    private static bool IsDeclared(SharePartition share) => share.Config.Rules is not null;
 }

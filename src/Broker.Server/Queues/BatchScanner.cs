@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
 using Broker.Protocol.Records;
+using Broker.Server.Configuration;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Queues;
@@ -74,6 +75,7 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
         using BoundedBuffer? buffer = classifier is null ? null : new(2 * resources.Limits.DecompressionBytes);
         using var records = new RecordScanner(batch, rules);
         long ttl = share.Config.RecordTtlMs;
+        QueueRules? declared = share.Config.Rules;
         for (int i = 0; i < header.RecordCount; i++)
         {
             scoped RecordView record = default;
@@ -89,11 +91,14 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
             RecordTraits traits = classifier?.Classify(record, timestamp, out isUnmatched) ?? default;
             DeliveryWindow window =
                 isRead && !isUnmatched ? Limit(records.WindowAt(timestamp), timestamp, ttl) : Unknown;
+            if (declared is not null && timestamp >= 0 && (declared.TtlMs == 0 || window.ExpiresAt == timestamp))
+                window = window with { ExpiresAt = QueueRules.ZeroTtlExpiry(timestamp, share.ConsumedSince) };
+            int bytes = declared?.MaxBytes is null ? 0 : record.Value.Length;
             if (_runs is [.., var last] && last.End == offset && last.Window == window && last.Traits == traits
-                && last.IsUnmatched == isUnmatched)
+                && last.IsUnmatched == isUnmatched && last.BodyBytes == bytes)
                 _runs[^1] = last with { End = from };
             else if (_runs.Count < MaxRuns)
-                _runs.Add(new ScheduledRun(offset, from, window) { Traits = traits, IsUnmatched = isUnmatched });
+                _runs.Add(new(offset, from, window) { Traits = traits, IsUnmatched = isUnmatched, BodyBytes = bytes });
             else
                 return offset;
         }

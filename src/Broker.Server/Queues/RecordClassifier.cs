@@ -21,7 +21,7 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
     /// <summary>The last header of a name counts, and a malformed priority is ignored.</summary>
     public RecordTraits Classify(in RecordView record, long timestamp, out bool isUnmatched)
     {
-        (int priority, uint correlation) = (RecordTraits.DefaultPriority, 0);
+        (int priority, uint correlation) = (config.Rules is { MaxPriority: > 0 } ? 0 : RecordTraits.DefaultPriority, 0);
         scoped ReadOnlySpan<byte> group = default;
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -47,8 +47,17 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
             : new(config.HasPriorities ? priority - RecordTraits.DefaultPriority : 0, hash, correlation);
     }
 
-    private static int? PriorityOf(ReadOnlySpan<byte> text) =>
+    /// <summary>A declared queue's priorities up to 10 are distinct, and higher ones share four levels.</summary>
+    private int LevelOf(long priority)
+    {
+        const int Distinct = 10, Shared = RecordTraits.MaxLevel - Distinct;
+        int max = config.Rules?.MaxPriority is > 0 and int declared ? declared : RecordTraits.MaxPriority;
+        int capped = (int)Math.Min(priority, max);
+        return capped <= Distinct ? capped : Distinct + 1 + ((capped - Distinct - 1) * Shared / (max - Distinct));
+    }
+
+    private int? PriorityOf(ReadOnlySpan<byte> text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? (int)Math.Min(number, RecordTraits.MaxPriority)
+            ? LevelOf(number)
             : null;
 }

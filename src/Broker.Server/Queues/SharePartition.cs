@@ -93,7 +93,17 @@ internal sealed class SharePartition : Deadline
     public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic)
         && _resources.Cluster.Image.Level >= FeatureLevel.QueuePolicies;
 
-    public bool DropsOldest => IsQueue && Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 };
+    public bool DropsOldest => IsQueue && (Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 }
+        || Config.Rules is { Rejects: false, MaxBytes: not null });
+
+    /// <summary>Since when it has had a connected consumer, in Unix milliseconds; or the maximum if none.</summary>
+    public long ConsumedSince
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    } = long.MaxValue;
+
+    public bool HasFetches => Has(_ => _waiters.Count > 0);
 
     public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
 
@@ -106,6 +116,9 @@ internal sealed class SharePartition : Deadline
         {
             lock (_gate)
             {
+                // A queue that delays messages for its dead-letter exchange has no workers.
+                if (Config.Rules is { HasDeadLetterExchange: true } && _machine?.Index?.NextExpiry < long.MaxValue)
+                    return false;
                 return IsQueue && _waiters.Count == 0 && Uptime - _lastFetch >= HealthWindowMs
                     && Describe() is { InFlight: 0, OldestAgeMs: >= HealthWindowMs } state
                     && state.Backlog > state.Delayed;
@@ -490,6 +503,9 @@ internal sealed class SharePartition : Deadline
             };
         }
     }
+
+    public void SetConsumed(bool isConsumed) =>
+        ConsumedSince = isConsumed ? Math.Min(ConsumedSince, _resources.Now) : long.MaxValue;
 
     public void RefreshSoon(int withinMs = 0)
     {

@@ -88,6 +88,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         bool isIndexCurrent = (share.Config.Reorders || fetch.Selector is not null || share.DropsOldest)
             && await share.Indexer.CatchUpAsync(into);
         BacklogTrimmer.DropOverflow(share);
+        if (share is { Config.Rules: not null, DropsOldest: true })
+            share.Indexer.Schedule();
         await _turns.EnterAsync(CancellationToken.None);
         try
         {

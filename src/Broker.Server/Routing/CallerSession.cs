@@ -1,10 +1,12 @@
 using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
+using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services.Queues;
@@ -85,6 +87,13 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
     public async Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records)
     {
+        if (topic.Owner is not null)
+        {
+            return access.Authorize(AclOperation.Write, Resource.Topic(topic.Name)) is { } denial
+                ? WriteRequest.Failed(records.Count, denial)
+                : await new TransientClient(Leaders, access.Authorized, topic).AppendAsync(records);
+        }
+
         RecordWriter writer;
         lock (_gate)
             writer = _writer ??= new RecordWriter(Leaders, access, router.Producers, router.Options, seed);
@@ -169,6 +178,14 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         {
             _calls.Leave();
         }
+    }
+
+    public Task DetachAsync(Destination topic, string group)
+    {
+        // Needs no retry: neither a new leader nor a new lane knows the consumer.
+        int partitions = Image.FindTopic(topic.Id)?.Partitions.Count ?? 0;
+        DetachCall call = new(access.Authorized, topic.Id, ReadPosition.All(partitions), group, _member.Id);
+        return Waiting.AllAsync(Leaders.Split(call).Select(each => Leaders.CallAsync(each.Leader, each.Call)));
     }
 
     public Task<FetchResult> ReceiveAsync(

@@ -31,6 +31,9 @@ internal record struct ReadPosition(int Partition, long Offset)
 {
     public const long Latest = -1;
     public const long Earliest = -2;
+
+    public static ReadPosition[] All(int partitions) =>
+        [.. Enumerable.Range(0, partitions).Select(static index => new ReadPosition(index, 0))];
 }
 
 /// <summary>The result of a read, browse or receive. With an error it has no records.</summary>

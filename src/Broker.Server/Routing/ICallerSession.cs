@@ -86,6 +86,9 @@ internal interface ICallerSession : IDisposable
     /// </returns>
     Task<RouteError?> AttachAsync(Destination topic, string group);
 
+    /// <summary>The session stops counting as a consumer, and keeps its locks. Needs feature level 11.</summary>
+    Task DetachAsync(Destination topic, string group);
+
     /// <summary>
     /// Locks and returns records of any partition, as soon as there are any. The broker applies delays, expiry, the
     /// delivery limit and dead-lettering. Locks survive a leadership transfer. After a leader's crash, the records are

@@ -32,6 +32,15 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
     /// <summary>Its approximate size in memory, which is what <see cref="FetchOptions.MaxBytes"/> limits.</summary>
     public long Size =>
         Large?.Length ?? (((HeaderCount + 1L) * 96) + HeaderBytes.Length + (Key?.Length ?? 0) + (Value?.Length ?? 0));
+
+    /// <summary>Copies a record that belongs to no partition.</summary>
+    public static IncomingRecord Of(in RecordView view, long offset) => new(0, offset, -1)
+    {
+        Key = view.HasKey ? view.Key.ToArray() : default(ReadOnlyMemory<byte>?),
+        Value = view.Value.ToArray(),
+        HeaderCount = view.HeaderCount,
+        HeaderBytes = view.HeaderBytes.ToArray(),
+    };
 }
 
 /// <summary>Identifies a locked record, on any broker.</summary>

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Server.Services;
 
@@ -11,8 +12,14 @@ internal sealed record RouteError(ErrorCode Code, string Message)
 
     public static RouteError CutOff { get; } = new(ErrorCode.BrokerNotAvailable, RefusalCode.CutOff);
 
+    public static RouteError TooLong { get; } = new(ErrorCode.PolicyViolation, "The queue is at its length limit.");
+
     /// <summary>The outcome is unknown, so repeating a write may duplicate it.</summary>
     public bool MayHaveSucceeded { get; init; }
+
+    /// <summary>Whether a queue's length limit refused the record. Other limits have the same code.</summary>
+    public bool IsLengthLimit => this == TooLong || (Code == ErrorCode.PolicyViolation
+        && Message.Contains(QueueConfigs.MaxBacklogRecords, StringComparison.Ordinal));
 }
 
 /// <summary>A value, or else the error.</summary>

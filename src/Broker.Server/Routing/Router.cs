@@ -11,6 +11,7 @@ using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
+using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -58,6 +59,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
     public required TemporaryQueues TemporaryQueues { get; init; }
 
     public required ImplicitQueues ImplicitQueues { get; init; }
+
+    public required TransientQueues Transient { get; init; }
 
     /// <summary>The writes in flight, which a stopping broker lets finish.</summary>
     public ActiveCalls Writes { get; } = new();
@@ -113,6 +116,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             if (Writes.CloseAsync() is { IsCompleted: false } writing)
                 await writing.WithinAsync(StopTimeout, time, CancellationToken.None);
             lanes.Close();
+            Transient.Close();
             tunnels.CloseIdle();
         }
     }

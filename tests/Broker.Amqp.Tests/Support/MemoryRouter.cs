@@ -128,6 +128,8 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
 
         public RouteError? Identify(ConsumerTraits traits, string? name) => null;
 
+        public Task DetachAsync(Destination topic, string group) => Task.CompletedTask;
+
         public Task<RouteError?> AttachAsync(Destination topic, string group) => Task.FromResult<RouteError?>(null);
 
         public TimeSpan Charge(string quota, long bytes) => _router.Pause;

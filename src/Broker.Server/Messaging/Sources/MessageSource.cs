@@ -23,6 +23,14 @@ internal abstract class MessageSource
     public virtual Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
         Task.FromResult(new RouteError?[deliveries.Count]);
 
+    /// <summary>The consumer fetches no more, but may still settle.</summary>
+    public virtual Task DetachAsync() => Task.CompletedTask;
+
+    /// <summary>Gives back what the consumer holds, unless the end of its session does that.</summary>
+    public virtual void Close()
+    {
+    }
+
     public virtual int FailuresOf(IncomingRecord record) => record.DeliveryCount;
 
     /// <summary>A consumer outlasts a cluster without leaders, full memory and an outage of remote storage.</summary>

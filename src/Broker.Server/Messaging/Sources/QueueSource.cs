@@ -17,5 +17,7 @@ internal sealed class QueueSource(ICallerSession caller, Destination topic, stri
     public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
         Serial.Outside(() => caller.AcknowledgeAsync(group, deliveries.ConvertAll(each => each.Receipt), settlement));
 
+    public override Task DetachAsync() => Serial.Outside(() => caller.DetachAsync(topic, group));
+
     public override int FailuresOf(IncomingRecord record) => record.DeliveryCount - 1;
 }

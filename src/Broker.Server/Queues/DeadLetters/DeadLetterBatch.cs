@@ -32,6 +32,9 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>Expired records that it does not match are left out: the group never wanted them.</summary>
     public RecordClassifier? Selection { get; init; }
 
+    /// <summary>False for a dead-letter exchange, which detects cycles itself.</summary>
+    public bool LimitsHops { get; init; } = true;
+
     public int Count => _letters.Count;
 
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
@@ -168,7 +171,7 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
                 headers.Add(new Header(copied, value));
         }
 
-        if (hops >= MaxHops)
+        if (hops >= MaxHops && LimitsHops)
         {
             Lost.Set(offset, offset + 1, true);
             (Looping, End) = (Looping + 1, offset + 1);

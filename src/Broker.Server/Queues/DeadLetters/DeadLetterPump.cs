@@ -18,6 +18,10 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private const int ReadBytes = 1 << 20;
     private const int FailuresBeforeWarning = 4;
 
+    /// <summary>Nothing has failed, but the batch must be built and sent again.</summary>
+    private const string Repeat = "";
+
+
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SkipPeriod = TimeSpan.FromSeconds(2);
 
@@ -113,6 +117,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     {
         ClusterImage image = resources.Cluster.Image;
         ShareGroupConfig config = resources.Options.For(share.Group, image);
+        if (config is { DeadLetterTopic: null, Rules: { HasDeadLetterExchange: true } rules })
+            return await SendAsync(machine, pending, config, null, bytes => RepublishAsync(rules.Id, bytes));
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
             return await DiscardAsync(pending, config.DeadLetterTopic);
 
@@ -123,6 +129,38 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
             return denial;
 
+        return await SendAsync(machine, pending, config, selection, async bytes =>
+        {
+            if (topic is null)
+                return await resources.DeadLetters.ProvideTopicAsync(share.Group, name) ?? Repeat;
+            int target = (int)((share.Partition.Id.Index + _failedSends) % topic.Partitions.Count);
+            string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
+            _failedSends += error is null ? 0u : 1u;
+            return error;
+        });
+    }
+
+    /// <summary>The exchange repeats only the copies that failed, so that its other queues get no duplicates.</summary>
+    private Task<string?> RepublishAsync(Guid queue, byte[] batch)
+    {
+        int failures = 0;
+        return resources.DeadLetters.Republish(new(queue, [(batch, null)], error =>
+        {
+            (Error, IsBlocked) = (error, ++failures >= FailuresBeforeWarning);
+            if (failures == FailuresBeforeWarning)
+                QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, error);
+            return !share.IsClosed;
+        }));
+    }
+
+    /// <param name="send">Returns null once the batch is stored, or else the reason or <see cref="Repeat"/>.</param>
+    private async Task<string?> SendAsync(
+        DeliveryMachine machine,
+        RangeMap<RecordState> pending,
+        ShareGroupConfig config,
+        RecordClassifier? selection,
+        Func<byte[], Task<string?>> send)
+    {
         int source = share.Partition.Id.Index;
         long now = resources.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         RangeMap<WorkerError> errors;
@@ -132,6 +170,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             Errors = errors,
             Selection = selection,
+            LimitsHops = config.DeadLetterTopic is not null,
         };
         byte[]? bytes;
         using (var read = new LogSlices())
@@ -151,17 +190,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
         }
 
-        if (bytes is not null)
-        {
-            if (topic is null)
-                return await resources.DeadLetters.ProvideTopicAsync(share.Group, name);
-            int target = (int)((source + _failedSends) % topic.Partitions.Count);
-            if (await resources.DeadLetters.SendAsync(topic, target, bytes) is { } error)
-            {
-                _failedSends++;
-                return error;
-            }
-        }
+        if (bytes is not null && await send(bytes) is { } error)
+            return error == Repeat ? null : error;
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
         Finish(pending, batch.End, batch.Looping, batch.Lost);

@@ -82,6 +82,9 @@ internal readonly record struct ScheduledRun(long First, long End, DeliveryWindo
 {
     public RecordTraits Traits { get; init; }
 
+    /// <summary>The size of each value, if the queue limits their sum.</summary>
+    public int BodyBytes { get; init; }
+
     /// <summary>They do not match the fetch's selector.</summary>
     public bool IsUnmatched { get; init; }
 }

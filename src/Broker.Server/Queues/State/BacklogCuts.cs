@@ -15,12 +15,7 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
     /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
     public long Purge(long limit)
     {
-        var waiting = new OffsetSet();
-        waiting.Add(Ledger.Start, limit);
-        foreach (OffsetRun<RecordLock> run in machine.Locks.Runs)
-            waiting.Remove(run.First, run.End);
-        foreach (OffsetRun<RecordState> run in Ledger.Runs)
-            waiting.Remove(run.First, run.Value.Status == RecordStatus.Available ? run.First : run.End);
+        OffsetSet waiting = WaitingBelow(limit);
 
         // Indexing the few records that remain is cheaper than unlinking all others.
         long before = NotWaiting;
@@ -64,5 +59,42 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         if (ready.Timers > (2 * (maxWaiting + machine.InFlight)) + 64)
             machine.ForgetDelays();
         return true;
+    }
+
+    /// <summary>The size of the indexed waiting records' values; 0 unless the queue limits it.</summary>
+    public long WaitingBytes()
+    {
+        if (machine.Index is not { Sizes: { } sizes, End: var end })
+            return 0;
+        long bytes = 0;
+        foreach (OffsetRun<bool> run in WaitingBelow(end).Within(0, end))
+            bytes += sizes.Sum(run.First, run.End);
+        return bytes;
+    }
+
+    /// <summary>Like <see cref="DropOldest"/>, for a limit on <see cref="WaitingBytes"/>.</summary>
+    public bool DropOldestBytes(long maxBytes)
+    {
+        long excess = WaitingBytes() - maxBytes, records = 0;
+        if (excess <= 0 || machine.Index is not { Sizes: { } sizes, End: var end } index)
+            return false;
+        foreach (OffsetRun<bool> run in WaitingBelow(end).Within(0, end))
+        {
+            for (long at = run.First; at < run.End && excess > 0; at++)
+                (excess, records) = (excess - sizes.Sum(at, at + 1), records + index.FindGap(at, at + 1) - at);
+        }
+
+        return DropOldest(end - NotWaiting - records, end);
+    }
+
+    private OffsetSet WaitingBelow(long limit)
+    {
+        var waiting = new OffsetSet();
+        waiting.Add(Ledger.Start, limit);
+        foreach (OffsetRun<RecordLock> run in machine.Locks.Runs)
+            waiting.Remove(run.First, run.End);
+        foreach (OffsetRun<RecordState> run in Ledger.Runs)
+            waiting.Remove(run.First, run.Value.Status == RecordStatus.Available ? run.First : run.End);
+        return waiting;
     }
 }

@@ -16,10 +16,10 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
 
     // The last record of each group. Those of finished groups are removed in bulk.
     private readonly Dictionary<ulong, long> _tails = [];
-    private readonly long[] _unfinished = new long[RecordTraits.MaxPriority + 1];
+    private readonly long[] _unfinished = new long[RecordTraits.MaxLevel + 1];
 
     // By priority, the numbers of blocks in which a search has found no record that is both ready and unblocked.
-    private readonly OffsetSet?[] _searched = new OffsetSet?[RecordTraits.MaxPriority + 1];
+    private readonly OffsetSet?[] _searched = new OffsetSet?[RecordTraits.MaxLevel + 1];
 
     /// <summary>The first unfinished offset that is not indexed.</summary>
     public long End
@@ -42,7 +42,10 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
     /// <summary>The number of unfinished offsets that have no record.</summary>
     public long Gaps { get; private set; }
 
-    public int Entries => _blocks.Entries + _tails.Count;
+    /// <summary>Null unless the queue limits the bytes of its waiting records.</summary>
+    public BodySizes? Sizes { get; set; }
+
+    public int Entries => _blocks.Entries + _tails.Count + (Sizes?.Entries ?? 0);
 
     /// <summary>No record expires before this time.</summary>
     public long NextExpiry { get; private set; } = long.MaxValue;

@@ -133,6 +133,7 @@ internal sealed class DeliveryMachine
     {
         bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.RecordTtlMs)
             == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.RecordTtlMs);
+        (keepsIndex, _failures.Rules) = (keepsIndex && config.Rules == Config.Rules, config.Rules);
         (_retries.Config, Allowance.Config, _isQueue, _isExtended) = (config, config, isQueue, isExtended);
         if (!isExtended || !(isQueue || config.Reorders))
             Index = null;
@@ -280,6 +281,8 @@ internal sealed class DeliveryMachine
         foreach (ScheduledRun run in records)
         {
             IndexGap(at, run.First);
+            if (Config.Rules?.MaxBytes is { } maxBytes)
+                (Index.Sizes ??= new(Ledger, maxBytes)).Add(Math.Max(at, run.First), run.End, run.BodyBytes);
             at = Math.Max(at, run.End);
             if (Ledger.Parked == 0 && run.First >= Ledger.FinishedEnd)
             {

@@ -1,3 +1,5 @@
+using Broker.Server.Configuration;
+
 namespace Broker.Server.Queues.State;
 
 /// <summary>Accounts for the records that a group has given up: dead letters and losses. Not thread-safe.</summary>
@@ -8,6 +10,8 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
 
     /// <summary>The uptime at which a record was last discarded or removed.</summary>
     public long? LastLoss { get; private set; }
+
+    public QueueRules? Rules { get; set; }
 
     /// <param name="stored">Their state in the ledger, which is finished if they are discarded.</param>
     public void Add(long first, long end, RecordStatus reason, RecordState stored, long uptime)
@@ -22,7 +26,7 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         counts.Add(kind, end - first);
         if (stored.IsDeadLetter)
             DeadLetters.Set(first, end, stored);
-        else if (reason != RecordStatus.Dropped) // A length limit without dead letters discards on purpose.
+        else if (!IsIntended(reason))
             CountLoss(DeliveryEvent.Discarded, end - first, uptime);
     }
 
@@ -35,4 +39,8 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         if (kind == DeliveryEvent.Discarded && records > 0)
             ledger.TakesDeadLetters = false;
     }
+
+    /// <summary>Whether the queue's own arguments or length limit ask for such records to be discarded.</summary>
+    private bool IsIntended(RecordStatus reason) => reason == RecordStatus.Dropped
+        || (Rules is { } rules && (reason != RecordStatus.Exhausted || rules.HasOwnDeliveryLimit));
 }

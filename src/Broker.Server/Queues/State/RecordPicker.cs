@@ -20,7 +20,7 @@ internal sealed class RecordPicker(
     private (SelectorSearches Searches, RangeMap<bool> Candidates)? _search;
     private uint _correlation;
     private long _newGroups = int.MaxValue;
-    private int _priority = index is null ? 0 : RecordTraits.MaxPriority + 1;
+    private int _priority = index is null ? 0 : RecordTraits.MaxLevel + 1;
     private long _passEnd;
 
     /// <summary>The member is the only consumer, and later records must not overtake one that backs off.</summary>

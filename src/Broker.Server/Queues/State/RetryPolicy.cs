@@ -7,6 +7,9 @@ namespace Broker.Server.Queues.State;
 /// </summary>
 internal sealed class RetryPolicy
 {
+    /// <summary>Without a limit the stored count stops here, below the half at which fetches are throttled.</summary>
+    private const int MaxUnlimitedCount = 16_000;
+
     public ShareGroupConfig Config { get; set; } = new();
 
     /// <summary>
@@ -18,16 +21,18 @@ internal sealed class RetryPolicy
     public bool KeepsLetters { get; set; }
 
     /// <summary>Whether a record that is given up finishes, instead of becoming a pending dead letter.</summary>
-    public bool Discards => Config.DeadLetterTopic is null && !KeepsLetters;
+    public bool Discards => !Config.HasDeadLetters && !KeepsLetters;
 
     public int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
+
+    private bool IsUnlimited => Config is { Rules: not null, DeliveryCountLimit: int.MaxValue };
 
     /// <summary>The state of records whose delivery has failed.</summary>
     /// <param name="now">Unix milliseconds.</param>
     public RecordState AfterFailure(in RecordLock held, bool backsOff, long now)
     {
         // A session's first retry is immediate: JMS applications expect that of a rollback.
-        int deliveries = held.Deliveries;
+        int deliveries = IsUnlimited ? Math.Min(held.Deliveries, MaxUnlimitedCount) : held.Deliveries;
         backsOff &= deliveries > 1 || !held.IsOfSession || Config.Ordering == ShareOrdering.None;
         if (deliveries >= DeliveryLimit)
             return new RecordState(RecordStatus.Exhausted, deliveries);

@@ -46,6 +46,9 @@ internal readonly record struct CallFields(
         EndTransactionCall call => new(Commits: call.Commits, Transaction: call.Claim),
         DescribeGroupCall call => new(call.Group),
         DeleteGroupCall call => new(call.Group),
+        CountCall call => new(call.Group, ReadCommitted: call.AwaitsMarkers),
+        DetachCall call => new(call.Group, call.Holder),
+        TransientCall call => new(Holder: call.Holder, Limits: call.Limits, Acknowledgements: call.Acknowledgements),
         _ => throw new ArgumentException($"A {routed.Kind} call has no wire format.", nameof(routed)),
     };
 
@@ -74,6 +77,14 @@ internal readonly record struct CallFields(
             new EndTransactionCall(caller, claim, Commits) { Topic = topic, Partitions = partitions },
         CallKind.DescribeGroup => new DescribeGroupCall(caller, Group) { Topic = topic, Partitions = partitions },
         CallKind.DeleteGroup => new DeleteGroupCall(caller, Group) { Topic = topic, Partitions = partitions },
+        CallKind.Count => new CountCall(caller, topic, partitions, Group, ReadCommitted),
+        CallKind.Detach => new DetachCall(caller, topic, partitions, Group, Holder),
+        CallKind.TransientAppend when Batch is { } batch => new TransientAppendCall(caller, topic, partitions, batch),
+        CallKind.Transient => new TransientCall(caller, topic, partitions, Holder)
+        {
+            Limits = Limits,
+            Acknowledgements = Acknowledgements,
+        },
         _ => new UnsupportedCall(kind, caller, topic, partitions),
     };
 }

@@ -5,6 +5,7 @@ using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Routing.Transient;
 using Broker.Server.Services;
 using Broker.Server.Services.Share;
 using Microsoft.Extensions.Logging;
@@ -16,6 +17,8 @@ internal sealed partial class LocalCalls(
     ProduceService produces,
     LocalReads reads,
     LocalQueues queues,
+    LocalCounts counts,
+    TransientQueues transient,
     DeadLetterSender deadLetters,
     TransactionService transactions,
     ShareGroupService shareGroups,
@@ -42,6 +45,10 @@ internal sealed partial class LocalCalls(
                 AcknowledgeCall acknowledge => new([await queues.AcknowledgeAsync(acknowledge)]),
                 ClaimLocksCall claim => RoutedResult.Of(call, queues.Claim(claim, locks)),
                 ReleaseLocksCall release => Release(release, locks),
+                CountCall count => await counts.CountAsync(count),
+                DetachCall detach => counts.Detach(detach),
+                TransientAppendCall append => new([transient.Append(append)]),
+                TransientCall other => new([await transient.RunAsync(other, locks)]),
                 InitTransactionCall init => new([await InitTransactionAsync(init)]),
                 EndTransactionCall end => new([await EndTransactionAsync(end)]),
                 DescribeGroupCall describe => new([DescribeGroup(describe)]),

@@ -88,11 +88,14 @@ internal sealed class LocalQueues(QueueService queues)
         return error;
     }
 
-    private static ConsumerIdentity IdentityOf(ReceiveCall call) => new(
+    private static ConsumerIdentity IdentityOf(ReceiveCall call) => call.Traits.HasFlag(ConsumerTraits.Passive)
+        ? new(ConsumerLifetime.Request) { IsPassive = true }
+        : new(LifetimeOf(call), call.Traits.HasFlag(ConsumerTraits.Exclusive));
+
+    private static ConsumerLifetime LifetimeOf(ReceiveCall call) =>
         call.HoldsLocks ? ConsumerLifetime.Session
             : call.Traits.HasFlag(ConsumerTraits.Named) ? ConsumerLifetime.Named
-            : ConsumerLifetime.Request,
-        call.Traits.HasFlag(ConsumerTraits.Exclusive));
+            : ConsumerLifetime.Request;
 
     private static ReceiveResult ResultOf(ShareRound round, SharePart part) => new(part.Index, part.Error, part.Message)
     {

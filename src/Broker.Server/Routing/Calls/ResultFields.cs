@@ -32,6 +32,8 @@ internal readonly record struct ResultFields(
         },
         TransactionResult result => None with { Transaction = result.Next },
         DescribeGroupResult result => None with { Topics = result.Topics, End = result.Members },
+        QueueResult { Counts: var (messages, bytes, consumers) } result =>
+            OfPoll(result) with { Offset = messages, End = bytes, LockDurationMs = consumers },
         _ => None,
     };
 
@@ -59,6 +61,12 @@ internal readonly record struct ResultFields(
         CallKind.InitTransaction or CallKind.EndTransaction =>
             new TransactionResult(index, error, message) { Next = Transaction },
         CallKind.DescribeGroup => new DescribeGroupResult(index, error, message) { Topics = Topics, Members = End },
+        CallKind.Count or CallKind.TransientAppend or CallKind.Transient => new QueueResult(index, error, message)
+        {
+            Records = Records,
+            Ranges = Ranges,
+            Counts = new(Offset, End, LockDurationMs),
+        },
         _ => new PartResult(index, error, message),
     };
 

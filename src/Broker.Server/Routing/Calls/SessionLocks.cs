@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Server.Routing.Transient;
 using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Routing.Calls;
@@ -11,6 +12,7 @@ internal sealed class SessionLocks(QueueService queues)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Guid, HashSet<(string Group, PartitionId Partition)>> _holders = [];
+    private readonly Dictionary<Guid, TransientQueue> _transient = [];
     private bool _isClosed;
 
     /// <summary>Call it after acquiring. If the lane has ended meanwhile, it releases the locks.</summary>
@@ -30,8 +32,28 @@ internal sealed class SessionLocks(QueueService queues)
         queues.Release(group, holder.ToString(), [partition]);
     }
 
+    /// <summary>Likewise for a transient queue. A holder uses only one.</summary>
+    public void Add(Guid holder, TransientQueue queue)
+    {
+        lock (_gate)
+        {
+            if (!_isClosed)
+            {
+                _transient[holder] = queue;
+                return;
+            }
+        }
+
+        queue.Release(holder);
+    }
+
     public void Release(Guid holder)
     {
+        TransientQueue? queue;
+        lock (_gate)
+            _transient.Remove(holder, out queue);
+        queue?.Release(holder);
+
         HashSet<(string Group, PartitionId Partition)>? held;
         lock (_gate)
             _holders.Remove(holder, out held);
@@ -43,7 +65,7 @@ internal sealed class SessionLocks(QueueService queues)
     {
         Guid[] holders;
         lock (_gate)
-            (_isClosed, holders) = (true, [.. _holders.Keys]);
+            (_isClosed, holders) = (true, [.. _holders.Keys, .. _transient.Keys]);
         Array.ForEach(holders, Release);
     }
 }

@@ -18,4 +18,8 @@ internal enum CallKind : sbyte
     DeleteGroup = 13,
     AppendSchemas = 14,
     ClaimLocks = 20,
+    Count = 21,
+    Detach = 22,
+    TransientAppend = 23,
+    Transient = 24,
 }

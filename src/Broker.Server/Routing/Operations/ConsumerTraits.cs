@@ -14,4 +14,7 @@ internal enum ConsumerTraits : sbyte
 
     /// <summary>With session locks: it handles several records at once, so it gets one per ordered group.</summary>
     Concurrent = 4,
+
+    /// <summary>With session locks: it takes single records on request, and does not count as a consumer.</summary>
+    Passive = 8,
 }

@@ -15,4 +15,8 @@ internal enum ConsumerLifetime
 
 /// <summary>What a partition's leader knows about the member that fetches.</summary>
 /// <param name="IsExclusive">It must be the topic's only consumer in its group.</param>
-internal readonly record struct ConsumerIdentity(ConsumerLifetime Lifetime, bool IsExclusive = false);
+internal readonly record struct ConsumerIdentity(ConsumerLifetime Lifetime, bool IsExclusive = false)
+{
+    /// <summary>Its request does not keep a later exclusive consumer out.</summary>
+    public bool IsPassive { get; init; }
+}

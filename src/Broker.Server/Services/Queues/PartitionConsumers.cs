@@ -55,6 +55,16 @@ internal sealed class PartitionConsumers
         }
     }
 
+    /// <summary>The connected consumers, and the named ones that are polling.</summary>
+    public int Count()
+    {
+        lock (_gate)
+        {
+            return _present.Values.Count(each => !each.IsRefused && (each.Identity.Lifetime == ConsumerLifetime.Session
+                || (each.Identity.Lifetime == ConsumerLifetime.Named && IsPolling(each))));
+        }
+    }
+
     /// <summary>Registers a fetch, until <see cref="Exit"/>.</summary>
     public Presence Enter(string member, ConsumerIdentity identity, in CallContext call)
     {
@@ -71,6 +81,8 @@ internal sealed class PartitionConsumers
             if (!_present.TryGetValue(member, out Presence? presence) || presence.Identity != identity)
                 _present[member] = presence = new(this, member, identity, call.ClientId, call.Address);
             presence.Fetches++;
+            if (identity.Lifetime == ConsumerLifetime.Session)
+                _share.SetConsumed(true);
             _isInherited &= _sole?.Member != member;
             return presence;
         }
@@ -84,7 +96,7 @@ internal sealed class PartitionConsumers
             if (--presence.Fetches > 0 || presence.Identity.Lifetime != ConsumerLifetime.Request)
                 return;
             _present.Remove(presence.Member);
-            _lastAnonymous = presence.IsRefused ? _lastAnonymous : presence.SeenAt;
+            _lastAnonymous = presence.IsRefused || presence.Identity.IsPassive ? _lastAnonymous : presence.SeenAt;
         }
     }
 
@@ -113,6 +125,7 @@ internal sealed class PartitionConsumers
         {
             if (_present.Remove(member, out Presence? presence))
                 presence.HasLeft = true;
+            _share.SetConsumed(_present.Values.Any(static each => each.Identity.Lifetime == ConsumerLifetime.Session));
 
             // The reservation stays, because the consumer may have lost only its connection to this broker.
             if (_sole?.Member == member)

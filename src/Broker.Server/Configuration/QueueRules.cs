@@ -1,0 +1,63 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+
+namespace Broker.Server.Configuration;
+
+/// <summary>The arguments of a declared queue, parsed for the code that moves messages. Null is no limit.</summary>
+internal sealed record QueueRules(Guid Id)
+{
+    private const long ZeroTtlGraceMs = 1000;
+
+    public long? TtlMs { get; init; }
+
+    public long? ExpiresMs { get; init; }
+
+    public long? MaxLength { get; init; }
+
+    /// <summary>Of the waiting messages' bodies.</summary>
+    public long? MaxBytes { get; init; }
+
+    /// <summary>A full queue refuses new messages, instead of dropping its oldest.</summary>
+    public bool Rejects { get; init; }
+
+    public int MaxPriority { get; init; }
+
+    /// <summary>The maximum is no limit.</summary>
+    public int MaxDeliveries { get; init; } = int.MaxValue;
+
+    /// <summary>False if the limit is the default of the queue's type.</summary>
+    public bool HasOwnDeliveryLimit { get; init; }
+
+    public bool HasDeadLetterExchange { get; init; }
+
+    public bool HasSingleActiveConsumer { get; init; }
+
+    public bool AutoDeletes { get; init; }
+
+    public static QueueRules Of(QueueDeclaration queue) => new(queue.Id.Value)
+    {
+        TtlMs = queue.Settings.MessageTtlMs,
+        ExpiresMs = queue.Settings.ExpiresMs,
+        MaxLength = queue.Settings.MaxLength,
+        MaxBytes = queue.Settings.MaxLengthBytes,
+        Rejects = !queue.Settings.DropsHead,
+        MaxPriority = queue.Settings.MaxPriority,
+        MaxDeliveries = queue.Settings.MaxDeliveries,
+        HasOwnDeliveryLimit = !queue.Arguments["x-delivery-limit"].IsMissing,
+        HasDeadLetterExchange = queue.Settings.DeadLetterExchange is not null,
+        HasSingleActiveConsumer = queue.Settings.HasSingleActiveConsumer,
+        AutoDeletes = queue.IsAutoDelete,
+    };
+
+    public static QueueRules? OfTopic(string name, ClusterImage image) =>
+        image.FindTopic(name) is { } topic && image.Topology.FindQueue(topic.Id) is { } queue ? Of(queue) : null;
+
+    /// <summary>
+    /// When a message with a TTL of 0 expires. If the queue had a consumer, the message gets time to be committed and
+    /// fetched. All times are in milliseconds.
+    /// </summary>
+    public static long ZeroTtlExpiry(long publishedAt, long consumedSince) =>
+        consumedSince <= publishedAt ? Math.Min(publishedAt, long.MaxValue / 2) + ZeroTtlGraceMs : 0;
+
+    public bool IsExceededBy(long messages, long bytes) => messages > MaxLength || bytes > MaxBytes;
+}

@@ -1,0 +1,25 @@
+using Broker.Server.Routing;
+using Broker.Server.Routing.Transient;
+using Broker.Server.Services.Exchanges;
+using Broker.Storage;
+
+namespace Broker.Server.Messaging.Channels;
+
+/// <summary>What the connections that publish through exchanges share on one broker. Thread-safe.</summary>
+/// <param name="Unwritten">
+/// Published messages until they are written. It is apart from the memory for deliveries, so that publishers which wait
+/// for a full queue cannot stop its consumers.
+/// </param>
+internal sealed record MessageFlow(
+    Router Router,
+    QueueDirectory Queues,
+    TransientQueues Transient,
+    QueueWatch Watch,
+    DeadLetterRouter DeadLetters,
+    FlowMonitor Monitor,
+    MemoryBudget Unwritten)
+{
+    /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
+    public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>
+        new(this, client, topology, changed);
+}

@@ -1,0 +1,109 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Queues;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
+using Broker.Server.Routing.Transient;
+using Broker.Server.Security;
+using Broker.Server.Services.Configs;
+using Broker.Server.Services.Exchanges;
+
+namespace Broker.Server.Messaging.Channels;
+
+/// <summary>Counts, purges and auto-deletes queues of either kind, for authorized callers. Thread-safe.</summary>
+internal sealed class QueueDirectory(
+    LeaderCalls leaders, IShareStates states, ConsumerRegistry consumers, TopologyService topology,
+    ConfigAlteration configs, AuditLog audit)
+{
+    private const string AbandonedExpiryMs = "60000";
+
+    private ClusterImage Image => leaders.Cluster.Image;
+
+    public static Destination DestinationOf(RouteTarget target) => target.Topic is { } topic
+        ? new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
+        : new(target.Queue!.Topic, target.Id, 1, IsQueue: true) { Owner = target.Queue.Owner };
+
+    public Destination DestinationOf(QueueDeclaration queue) =>
+        new(queue.Topic, queue.Id, Image.FindTopic(queue.Id)?.Partitions.Count ?? 1, IsQueue: true)
+        {
+            Owner = queue.IsTransient ? queue.Owner : null,
+        };
+
+    public bool Exists(Destination target) => target switch
+    {
+        { Owner: null } => Image.FindTopic(target.Id) is not null,
+        { Name: TopologyNames.DirectReplyTo, Owner: { } owner } =>
+            owner == leaders.Cluster.Self || leaders.Cluster.IsAlive(owner),
+        _ => Image.Topology.FindQueue(target.Id) is not null,
+    };
+
+    /// <summary>Whether a call has failed because its queue is deleted. Only a topic's leader can lag.</summary>
+    public bool IsGone(Destination target, RouteError error) =>
+        !Exists(target) || (target.Owner is not null && error.Code == ErrorCode.UnknownTopicOrPartition);
+
+    /// <summary>Null if the queue is deleted.</summary>
+    /// <exception cref="ReplyException">The queue is unavailable.</exception>
+    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsMarkers = false)
+    {
+        PartResult[] parts = queue.Owner is null
+            ? await leaders.RetryAsync(
+                new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsMarkers))
+            : [(await new TransientClient(leaders, call, queue).CallAsync(TransientAction.Count)).Result];
+        QueueCounts sum = default;
+        foreach (QueueResult part in parts.Cast<QueueResult>())
+        {
+            if (part.Failure is { } error)
+                return IsGone(queue, error) ? null : throw Unavailable(queue, error);
+            (long messages, long bytes, int attached) = part.Counts;
+            sum = new(sum.Messages + messages, sum.Bytes + bytes, Math.Max(sum.Consumers, attached));
+        }
+
+        return sum;
+    }
+
+    /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
+    public async Task<long> PurgeAsync(CallContext call, Destination queue)
+    {
+        (ErrorCode code, long purged) = (ErrorCode.None, 0);
+        if (queue.Owner is null)
+        {
+            PartitionId[] all = [.. Enumerable.Range(0, queue.Partitions).Select(at => new PartitionId(queue.Id, at))];
+            foreach (ShareStateResult each in await states.PurgeAsync(queue.Name, all, call.Timeout, default))
+                (code, purged) = (each.Error == ErrorCode.None ? code : each.Error, purged + each.Purged);
+        }
+        else
+        {
+            (QueueResult result, _) = await new TransientClient(leaders, call, queue).CallAsync(TransientAction.Purge);
+            (code, purged) = (result.Error, Math.Max(0, result.Counts.Messages));
+        }
+
+        audit.Changed(call, "PurgeQueue", Resource.Topic(queue.Name), code, $"jobs={purged}");
+        return code == ErrorCode.None ? purged : throw ReplyException.Of(code, null);
+    }
+
+    /// <summary>
+    /// Call it once a replicated auto-delete queue has a consumer. If the last one is lost with its broker, nothing
+    /// reports that, so from now on the queue also expires. The next consumer repeats a failed attempt.
+    /// </summary>
+    public async Task ExpireWhenAbandonedAsync(QueueDeclaration queue)
+    {
+        if (Image.FindTopic(queue.Id) is not { Settings.UnusedExpiryMs: < 0 })
+            return;
+        ConfigChange expiry = new(QueueConfigs.UnusedExpiryMs, ConfigOperation.Set, AbandonedExpiryMs);
+        ConfigResource change = new(ConfigResource.Topic, queue.Topic, ReplacesAll: false, [expiry]);
+        await configs.AlterAsync(CallContext.OfBroker(leaders.Cluster.Self, default), [change], validateOnly: false);
+    }
+
+    /// <summary>Call it after a consumer of a replicated auto-delete queue is no longer listed.</summary>
+    public async Task DeleteIfUnusedAsync(QueueDeclaration queue)
+    {
+        if (!consumers.HasLocal(queue.Topic) && await consumers.FindAsync(queue.Topic) is [])
+            await topology.RemoveQueueAsync(queue);
+    }
+
+    private static ReplyException Unavailable(Destination queue, RouteError error) =>
+        new(ReplyCode.InternalError, $"queue '{queue.Name}' is unavailable: {error.Message}");
+}

@@ -1,0 +1,44 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Server.Controller;
+using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Transient;
+using Broker.Server.Services.Exchanges;
+using Broker.Storage;
+
+namespace Broker.Server.Node;
+
+/// <summary>Composes the publishing through exchanges, and the transient queues.</summary>
+internal static class NodeFlow
+{
+    public static TransientQueues CreateTransient(NodeServices services, NodeQueues queues, ProcessIncarnation process)
+    {
+        var memory = new MemoryBudget(services.Options.Resources.Share(12, 1 << 30));
+        return new(Find, memory, queues.DeadLetters, services.Time);
+
+        QueueDeclaration? Find(Guid id) =>
+            services.Cluster.Image.Topology.FindQueue(new(id)) is { } queue && queue.Process == process
+                ? queue
+                : null;
+    }
+
+    public static MessageFlow Start(
+        NodeServices services, NodeParts parts, MetadataWatch metadata, NodeQueues shares, Router router,
+        ConsumerRegistry consumers, TopologyService topology)
+    {
+        QueueDirectory queues =
+            new(router.Leaders, shares.States, consumers, topology, services.ConfigAlteration, services.Audit);
+        (FlowMonitor monitor, TransientQueues transient) = (new(services.Time), router.Transient);
+        var watch = new QueueWatch(services.Cluster, queues.Exists, services.Time);
+        var deadLetters = new DeadLetterRouter(router, topology, queues, monitor);
+        var unwritten = new MemoryBudget(services.Options.Resources.Share(24, 256 << 20));
+        shares.DeadLetters.Republish = deadLetters.SendAsync;
+        transient.Delete = topology.RemoveQueueAsync;
+        metadata.Changed += transient.OnMetadataChanged;
+        metadata.Changed += watch.OnMetadataChanged;
+        monitor.Register(parts.Health, parts.Metrics.Meter, transient, unwritten);
+        return new(router, queues, transient, watch, deadLetters, monitor, unwritten);
+    }
+}

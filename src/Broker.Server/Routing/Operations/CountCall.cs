@@ -1,0 +1,26 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Security;
+
+namespace Broker.Server.Routing.Operations;
+
+/// <summary>Counts a group's waiting records and consumers, without a quorum. From feature level 11.</summary>
+/// <param name="AwaitsMarkers">First waits briefly for the end of the transactions that are open now.</param>
+internal sealed record CountCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, bool AwaitsMarkers)
+    : RoutedCall(CallKind.Count, Caller, Topic, Partitions);
+
+/// <summary>The holder stops counting as a consumer, and keeps its locks. From feature level 11.</summary>
+internal sealed record DetachCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder)
+    : RoutedCall(CallKind.Detach, Caller, Topic, Partitions);
+
+/// <summary>The result of a <see cref="CountCall"/>, and of the calls to a transient queue.</summary>
+internal sealed record QueueResult(int Index, ErrorCode Error, string? Message = null)
+    : PollResult(Index, Error, Message)
+{
+    public QueueCounts Counts { get; init; }
+}
+
+/// <param name="Bytes">Of the waiting messages' bodies. A durable queue reports them only if it limits them.</param>
+internal readonly record struct QueueCounts(long Messages, long Bytes, int Consumers);
