@@ -55,6 +55,7 @@ public sealed class RoutedCallBytesTests : IDisposable
             (CallKind.Acknowledge, new PartResult(7, ErrorCode.RequestTimedOut, "m")),
             (CallKind.EndTransaction, new TransactionResult(7, Ok) { Next = Claim }),
             (CallKind.DescribeGroup, new DescribeGroupResult(7, Ok) { Topics = ["t"], Members = 3 }),
+            (CallKind.Count, new QueueResult(7, Ok) { Counts = new(2, 3, 9) }),
         ];
         Assert.All(samples, sample =>
         {
@@ -144,6 +145,10 @@ public sealed class RoutedCallBytesTests : IDisposable
             new DeleteGroupCall(Caller, "g"),
             new AppendSchemasCall(Caller, Topic, At, batch),
             new ClaimLocksCall(Caller, Topic, At, "g", Holder, [unread]),
+            new CountCall(Caller, Topic, At, "g", AwaitsMarkers: true),
+            new DetachCall(Caller, Topic, At, "g", Holder),
+            new TransientAppendCall(Caller, Topic, At, batch),
+            new TransientCall(Caller, Topic, At, Holder) { Limits = Limits, Acknowledgements = [unread] },
         ];
     }
 }

@@ -237,8 +237,11 @@ internal sealed class ChannelConsumer(
         Flow.Watch.Add(_recheck.Set, _destination);
         try
         {
-            for (await _recheck.WaitAsync(); _finishing is null; await _recheck.WaitAsync())
+            while (true)
             {
+                await _recheck.WaitAsync();
+                if (_finishing is not null)
+                    return;
                 if (!Flow.Queues.Exists(_destination) && !_running.IsCompleted)
                     OnQueueGone();
                 else if (!IsForReplies)

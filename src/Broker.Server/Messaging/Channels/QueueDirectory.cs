@@ -80,7 +80,7 @@ internal sealed class QueueDirectory(
             (code, purged) = (result.Error, Math.Max(0, result.Counts.Messages));
         }
 
-        audit.Changed(call, "PurgeQueue", Resource.Topic(queue.Name), code, $"jobs={purged}");
+        audit.Changed(call, "PurgeJobs", Resource.Group(queue.Name), code, $"jobs={purged}");
         return code == ErrorCode.None ? purged : throw ReplyException.Of(code, null);
     }
 

@@ -1,0 +1,177 @@
+using System.Text;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Model;
+using Broker.Server.Extensions;
+using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
+using Broker.Server.Messaging.Messages;
+using Broker.Server.Services.Exchanges;
+using Broker.Simulation.Tests.Worlds.Clusters;
+using Broker.Storage;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Channels;
+
+/// <summary>An AMQP 0-9-1 adapter without frames: one connection to a simulated broker, with one channel.</summary>
+internal sealed class ChannelClient : IChannelSink
+{
+    private readonly RoutedWorld _world;
+    private readonly Serial _serial;
+    private readonly MemoryBudget _memory = new(64 << 20);
+    private readonly List<Task> _background = [];
+
+    public ChannelClient(RoutedWorld world, int seat)
+        : this(world, world.World.Seats[seat].Id)
+    {
+    }
+
+    public ChannelClient(RoutedWorld world, BrokerId broker)
+    {
+        (_world, Id, Host) = (world, broker, world.World.Seat(broker).Node!.Host!);
+        _serial = world.Run(broker, () => Task.FromResult(new Serial()));
+        ClientContext context = new(RoutedWorld.Caller, "test", Host.Router, Host.Consumers, Host.Time)
+        {
+            State = new(_memory),
+            Transit = _memory,
+            Guard = _background.Add,
+        };
+        TopologySession topology = world.Run(broker, () => Host.Topology.OpenAsync(RoutedWorld.Caller, "/"));
+        Connection = Host.Flow.Connect(context, topology, () => { });
+        Channel = Connection.OpenChannel(this);
+    }
+
+    public BrokerId Id { get; }
+
+    public ExtensionHost Host { get; }
+
+    public MessageConnection Connection { get; }
+
+    public MessageChannel Channel { get; }
+
+    public List<GetResult> Received { get; } = [];
+
+    public SortedDictionary<ulong, bool> Confirmed { get; } = [];
+
+    /// <summary>Returns, cancellations and failures.</summary>
+    public List<string> Events { get; } = [];
+
+    bool IChannelSink.IsWritable => true;
+
+    /// <summary>The body, with a star if it is redelivered.</summary>
+    public static string Show(GetResult delivery) =>
+        Encoding.UTF8.GetString(delivery.Message.Body.Span) + (delivery.IsRedelivered ? "*" : "");
+
+    public static BasicProperties PropertiesOf(GetResult delivery) =>
+        BasicProperties.Parse(delivery.Message.Properties);
+
+    public static BasicMessage Message(string exchange, string key, string body, BasicProperties? properties = null) =>
+        new(exchange, key, (properties ?? new()).ToBytes(), Encoding.UTF8.GetBytes(body));
+
+    public T Start<T>(Func<T> code)
+        where T : Task
+    {
+        T? started = null;
+        _world.Do(Id, () => _serial.Post(() => started = code()));
+        _world.Until(() => started is not null);
+        return started!;
+    }
+
+    public T Run<T>(Func<Task<T>> code) => _world.Finish(Start(async () => await code()));
+
+    public void Wait(Func<MessageChannel, Task> code) => Run(async () =>
+    {
+        await code(Channel);
+        return true;
+    });
+
+    public void Do(Action<MessageChannel> code) => Wait(channel =>
+    {
+        code(channel);
+        return Task.CompletedTask;
+    });
+
+    /// <summary>A queue that is not durable is transient and auto-delete.</summary>
+    public void Declare(string name, bool isDurable, params (string Name, object Value)[] arguments)
+    {
+        var table = FieldTable.Of(arguments.Select(each => (each.Name, each.Value switch
+        {
+            int number => FieldValue.Of(number),
+            bool flag => FieldValue.Of(flag),
+            _ => FieldValue.Of((string)each.Value),
+        })));
+        Run(() => Connection.DeclareQueueAsync(new(name, isDurable, IsAutoDelete: !isDurable, Arguments: table)));
+    }
+
+    public void BindFanout(string name, BindingKind kind = BindingKind.Queue) =>
+        _world.Run(Id, () => Connection.Topology.BindAsync("amq.fanout", kind, name, "", default));
+
+    public QueueDeclaration? Find(string queue) => Host.Cluster.Image.FindQueue("/", queue);
+
+    /// <summary>Publishes each word, and does not wait for the writes.</summary>
+    public void Send(string key, string words, BasicProperties? properties = null, string exchange = "") =>
+        Wait(async channel =>
+        {
+            foreach (string body in words.Split(' '))
+                await channel.PublishAsync(Message(exchange, key, body, properties), mandatory: true);
+        });
+
+    public void Consume(string queue, bool noAck = false, bool isExclusive = false) =>
+        Wait(channel => channel.ConsumeAsync(queue, queue, noAck, isExclusive, default, _ => { }));
+
+    public GetResult? Get(string queue, bool noAck = false) => Run(() => Channel.GetAsync(queue, noAck));
+
+    public string Drain(string queue) => string.Join(' ', Enumerable.Range(0, int.MaxValue)
+        .Select(_ => Get(queue, noAck: true)).TakeWhile(each => each is not null).Select(each => Show(each!)));
+
+    public (long Messages, int Consumers) Count(string queue)
+    {
+        QueueStatus status = Run(() => Connection.InspectQueueAsync(queue));
+        return (status.Messages, status.Consumers);
+    }
+
+    /// <summary>Waits for these deliveries, and checks that no further one follows.</summary>
+    public void Expect(string words)
+    {
+        _world.Until(() => Received.Count >= words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length);
+        _world.World.RunFor(TimeSpan.FromMilliseconds(300));
+        Assert.Equal(words, string.Join(' ', Received.Select(Show)));
+    }
+
+    public bool Warns(string condition) => _world.World.Seats
+        .Any(seat => seat.Node!.Host!.Health.Current().Any(each => each.Kind == condition));
+
+    /// <summary>Closes the channel, and checks that nothing has failed or is left.</summary>
+    public void Close(ConsumerEnd end = ConsumerEnd.Cancelled)
+    {
+        Assert.True(Run(() => Channel.CloseAsync(end)));
+        _world.Until(() =>
+        {
+            _background.RemoveAll(each => each.IsCompletedSuccessfully);
+            return _background.TrueForAll(each => each.IsCompleted);
+        });
+        _background.ForEach(each => each.GetAwaiter().GetResult());
+        Assert.Equal((0, 0), (_memory.Used, Host.Flow.Unwritten.Used));
+    }
+
+    Task IChannelSink.WhenProgress() => throw new InvalidOperationException("The sink is writable.");
+
+    void IChannelSink.Deliver(string consumerTag, ulong deliveryTag, bool isRedelivered, BasicMessage message)
+    {
+        Assert.Same(_serial, SynchronizationContext.Current);
+        Received.Add(new(deliveryTag, isRedelivered, message, 0));
+    }
+
+    void IChannelSink.Return(BasicMessage message) => Events.Add($"returned after {Confirmed.Count} confirms");
+
+    void IChannelSink.Confirm(ulong sequence, bool multiple, bool isAccepted)
+    {
+        Confirmed.Add(sequence, isAccepted);
+        for (ulong earlier = 1; multiple && earlier < sequence; earlier++)
+            Confirmed.TryAdd(earlier, isAccepted);
+    }
+
+    void IChannelSink.OnCancelled(string consumerTag) => Events.Add($"cancelled {consumerTag}");
+
+    void IChannelSink.OnFailed(ReplyException error) => Events.Add($"failed {error.Code}");
+}
