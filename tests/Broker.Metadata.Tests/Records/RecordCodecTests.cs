@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using FsCheck.Xunit;
 using MessagePack;
@@ -18,6 +20,11 @@ public sealed class RecordCodecTests
             new ReplicationDefaultSet(3),
             new TeamSet(new("red.", 1, 2, null, AllowRestore: true)),
             new TeamRemoved("red."),
+            new VirtualHostDeclaration("v"),
+            new ExchangeDeclaration("v", "x", "topic"),
+            new QueueDeclaration("v", "q") { Id = Cluster.Topic(1), Policy = FieldTable.Of(("a", FieldValue.Of(1))) },
+            new BindingDeclaration("v", "x", BindingKind.Topic, "t", "#"),
+            new DeclarationRemoved(new VirtualHostDeclaration("v")),
             new TopicCharged(Cluster.Topic(1), "User:red"),
             new SingleReplicaCreated(Cluster.Topic(1), true),
             new TopicRestoreChanged(Cluster.Topic(1), new(7, Cluster.Topic(2), WithGroups: true)),
@@ -47,7 +54,8 @@ public sealed class RecordCodecTests
         Assert.Equal(records.Select(record => record.GetType()), back.Select(record => record.GetType()));
         Assert.Equal(bytes, RecordCodec.Encode(back));
         Assert.Equal(
-            typeof(MetadataRecord).Assembly.GetTypes().Where(type => type.BaseType == typeof(MetadataRecord)).Count(),
+            typeof(MetadataRecord).Assembly.GetTypes()
+                .Count(type => type.IsSubclassOf(typeof(MetadataRecord)) && !type.IsAbstract),
             records.Length);
     }
 

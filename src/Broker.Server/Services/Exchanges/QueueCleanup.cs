@@ -26,7 +26,7 @@ internal sealed class QueueCleanup(
     private readonly Dictionary<TopicId, (Task Done, long Since)> _removals = [];
     private long _lastConnection;
 
-    public void Register(HealthConditions health) => health.Add("queue_cleanup_stuck", Severity.Warning, () =>
+    public void Register(HealthConditions health) => health.Add("queue_auto_delete_stuck", Severity.Warning, () =>
     {
         lock (_gate)
         {
