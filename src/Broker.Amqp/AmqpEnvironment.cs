@@ -5,7 +5,7 @@ using Broker.Server.Extensions;
 
 namespace Broker.Amqp;
 
-/// <summary>Adds AMQP 1.0 to an embedded broker.</summary>
+/// <summary>Adds AMQP 1.0 and 0-9-1 to an embedded broker.</summary>
 public static class AmqpEnvironment
 {
     /// <summary>Returns an environment whose broker serves AMQP at <c>amqp.bind</c>, if that is set.</summary>

@@ -63,9 +63,8 @@ internal sealed class AmqpFault(string condition, string description) : Exceptio
     }
 
     /// <summary>The message may quote the client, so it is shortened and reduced to printable ASCII.</summary>
-    public Error ToError() => new()
-    {
-        Condition = condition,
-        Description = string.Concat(Message.Take(MaxDescription).Select(c => c is >= ' ' and <= '~' ? c : '?')),
-    };
+    public static string Printable(string message) =>
+        string.Concat(message.Take(MaxDescription).Select(c => c is >= ' ' and <= '~' ? c : '?'));
+
+    public Error ToError() => new() { Condition = condition, Description = Printable(Message) };
 }

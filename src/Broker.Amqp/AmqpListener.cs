@@ -17,7 +17,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
     private static readonly TimeSpan ShutdownGrace = TimeSpan.FromSeconds(3);
 
     private readonly ClientResources _clients = host.Clients;
-    private readonly ConcurrentDictionary<Connection, bool> _connections = [];
+    private readonly ConcurrentDictionary<ConnectionHost, bool> _connections = [];
     private SettingDefinition? _lastRefusal;
 
     /// <summary>Serves until the token is cancelled. Sends and settlements in flight then get time to finish.</summary>
@@ -40,7 +40,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             }
         }
 
-        Connection[] open = [.. _connections.Keys];
+        ConnectionHost[] open = [.. _connections.Keys];
         Array.ForEach(open, connection => connection.Shutdown());
         await Waiting.AllAsync(open.Select(connection => connection.Completion))
             .WithinAsync(ShutdownGrace, services.Time, CancellationToken.None);
@@ -53,7 +53,10 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         return new(host.Router, host.Consumers, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
         {
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
+            Topology = host.Topology,
+            Flow = host.Flow,
             MaxMessageBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxMessageBytes),
+            MaxBodyBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxBodyBytes),
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             IsInMinority = () => host.Cluster.IsInMinority,
@@ -68,6 +71,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         (string Name, MemoryBudget Budget)[] budgets = [("transit", services.Transit), ("state", services.State)];
         host.Meter.Gauge("broker.amqp.connections", null, "Open AMQP connections.", () => counts.Connections);
         host.Meter.Gauge("broker.amqp.links", null, "Attached AMQP links.", () => counts.Links);
+        host.Meter.Gauge("broker.amqp.channels", null, "Open AMQP 0-9-1 channels.", () => counts.Channels);
         host.Meter.Counters(
             "broker.amqp.messages", null, "AMQP messages that were accepted, rejected or delivered.",
             () => host.Meter.By(
@@ -118,7 +122,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
     {
         using IClientTransport transport =
             services.Security is { Tls: not null } security ? new TlsTransport(socket, security) : socket;
-        var connection = new Connection(transport, services);
+        var connection = new ConnectionHost(transport, services);
         _connections[connection] = true;
         await Task.Delay(delay, services.Time);
         connection.Start();

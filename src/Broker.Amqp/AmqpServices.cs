@@ -1,6 +1,8 @@
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Routing;
 using Broker.Server.Security;
+using Broker.Server.Services.Exchanges;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -12,7 +14,16 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
     /// <summary>Null without TLS and SASL.</summary>
     public ListenerSecurity? Security { get; init; }
 
+    /// <summary>Only AMQP 0-9-1 uses it.</summary>
+    public TopologyService Topology { get; init; } = null!;
+
+    /// <summary>Only AMQP 0-9-1 uses it.</summary>
+    public MessageFlow Flow { get; init; } = null!;
+
     public required int MaxMessageBytes { get; init; }
+
+    /// <summary>The largest body of an AMQP 0-9-1 message.</summary>
+    public int MaxBodyBytes { get; init; }
 
     /// <summary>Zero: clients need not send heartbeats.</summary>
     public required TimeSpan IdleTimeout { get; init; }
@@ -36,6 +47,7 @@ internal sealed class AmqpCounts
 {
     public long Connections;
     public long Links;
+    public long Channels;
     public long Accepted;
     public long Rejected;
     public long Delivered;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Numerics;
+using Broker.Amqp.Rabbit;
 using Broker.Amqp.Wire;
 using Broker.Server.Messaging;
 using Broker.Server.Network;
@@ -24,6 +25,9 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
     private bool _isEnding;
     private bool _isBroken;
 
+    /// <summary>The pending bytes that were written before <see cref="End"/>. Later ones are dropped.</summary>
+    private int _lastBytes;
+
     /// <summary>Set when the backlog has shrunk. The connection also sets it for its other conditions.</summary>
     public Signal Progress { get; } = new();
 
@@ -47,6 +51,8 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
 
     public void Flush()
     {
+        if (_isEnding)
+            _pending.Length = _lastBytes;
         if (_isBroken)
             _pending.Release();
         _outputMemory.Set(Backlog);
@@ -55,8 +61,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
 
     public void Write(ushort channel, AmqpDescribed? command, bool isSasl = false)
     {
-        if (!_isEnding)
-            Frames.Write(Output, channel, command, isSasl);
+        Frames.Write(Output, channel, command, isSasl);
         Flush();
     }
 
@@ -74,7 +79,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
                     continue;
                 }
 
-                (_sending, _pending) = (_pending, _sending);
+                (_sending, _pending, _lastBytes) = (_pending, _sending, 0);
                 (segments[0], SendingSince) = (_sending.Written, services.Time.GetTimestamp());
                 await transport.SendAsync(segments);
                 (SendingSince, LastSend) = (null, services.Time.GetTimestamp());
@@ -98,7 +103,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
 
     public void End()
     {
-        _isEnding = true;
+        (_isEnding, _lastBytes) = (true, _pending.Length);
         _written.Set();
     }
 
@@ -123,6 +128,17 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
         return true;
     }
 
+    /// <summary>Takes an AMQP 0-9-1 frame. Its payload is valid until the next receive.</summary>
+    public bool TryRead(int maxBytes, out RabbitFrame frame)
+    {
+        frame = default;
+        if (Unread.Count < RabbitFrames.Overhead || (FrameBytes = RabbitFrames.SizeOf(Unread, maxBytes)) > Unread.Count)
+            return false;
+        frame = RabbitFrames.Read(Unread.Slice(0, FrameBytes));
+        _start += FrameBytes;
+        return true;
+    }
+
     /// <exception cref="ClientLostException">The connection has ended.</exception>
     public async ValueTask ReceiveAsync(bool readsAhead = false)
     {
@@ -131,7 +147,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
 
         // A connection keeps its buffer while it is idle, so large ones may take only half of the budget.
         bool isLarge = readsAhead && isBusy && services.State.Used - _input.Length < services.State.Capacity / 2;
-        Resize(isLarge ? BusyBufferBytes : (int)BitOperations.RoundUpToPowerOf2((uint)needed));
+        Resize(Math.Max(isLarge ? BusyBufferBytes : 0, (int)BitOperations.RoundUpToPowerOf2((uint)needed)));
         ReceivingSince = services.Time.GetTimestamp();
         try
         {

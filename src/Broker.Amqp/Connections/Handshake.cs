@@ -2,7 +2,6 @@ using Broker.Amqp.Wire;
 using Broker.Protocol;
 using Broker.Server.Messaging;
 using Broker.Server.Network;
-using Broker.Server.Network.Secure;
 using Broker.Server.Security;
 using Broker.Server.Security.Sasl;
 using Microsoft.Azure.Amqp.Encoding;
@@ -11,30 +10,16 @@ using Microsoft.Azure.Amqp.Sasl;
 
 namespace Broker.Amqp.Connections;
 
-/// <summary>Takes a connection through TLS, SASL and the protocol headers, with the broker's authenticators.</summary>
-internal sealed class Handshake(IClientTransport transport, FrameStream stream, ListenerSecurity? security)
+/// <summary>Takes an AMQP 1.0 connection through SASL and the protocol headers.</summary>
+internal sealed class Handshake(ConnectionHost host, FrameStream stream, ListenerSecurity? security)
 {
-    public Principal Principal { get; private set; } = Principal.Anonymous;
-
-    /// <summary>False until TLS is established.</summary>
-    public bool IsReadable { get; private set; }
-
-    /// <summary>Null unless the client sent a password or a token.</summary>
-    public Login? Login { get; private set; }
-
-    /// <summary>How long the login is valid; zero without a limit.</summary>
-    public TimeSpan Lifetime { get; private set; }
+    private Login? _login;
 
     /// <exception cref="AmqpFault">The client broke the protocol or did not authenticate.</exception>
     /// <exception cref="ClientLostException">The connection has ended.</exception>
-    public async Task RunAsync()
+    public async Task RunAsync(byte[] header)
     {
-        if (transport is TlsTransport tls)
-            Principal = await tls.HandshakeAsync();
-        IsReadable = true;
-
         bool needsLogin = security?.Protocol.Mechanisms.Count > 0;
-        byte[] header = await stream.ReadProtocolHeaderAsync();
         bool usesSasl = Frames.SaslHeader.SequenceEqual(header);
         if (usesSasl || needsLogin)
         {
@@ -47,12 +32,12 @@ internal sealed class Handshake(IClientTransport transport, FrameStream stream, 
 
         Reply(Frames.AmqpHeader);
         if (!Frames.AmqpHeader.SequenceEqual(header))
-            throw new AmqpFault(AmqpFault.FramingError, "The client does not speak AMQP 1.0, or expects TLS.");
+            throw new AmqpFault(AmqpFault.FramingError, "The client does not speak AMQP 1.0 or 0-9-1, or expects TLS.");
     }
 
     private async Task SkipLoginAsync()
     {
-        string[] offered = Principal == Principal.Anonymous ? ["ANONYMOUS"] : ["EXTERNAL", "ANONYMOUS"];
+        string[] offered = host.Principal == Principal.Anonymous ? ["ANONYMOUS"] : ["EXTERNAL", "ANONYMOUS"];
         string mechanism = (await OfferAsync(offered)).Mechanism.Value;
         bool isOffered = offered.Contains(mechanism);
         Send(new SaslOutcome { OutcomeCode = isOffered ? SaslCode.Ok : SaslCode.Auth });
@@ -62,10 +47,7 @@ internal sealed class Handshake(IClientTransport transport, FrameStream stream, 
 
     private async Task LogInAsync(ListenerSecurity listener)
     {
-        var sasl = new SaslSession(listener, transport.RemoteAddress, login => Login = login)
-        {
-            Certificate = (transport as TlsTransport)?.Certificate,
-        };
+        var sasl = new SaslSession(listener, host.Address, login => _login = login) { Certificate = host.Certificate };
         SaslInit init = await OfferAsync(sasl.Mechanisms);
         ErrorCode code = sasl.Begin(init.Mechanism.Value, usesRawMessages: false);
         ArraySegment<byte> message = init.InitialResponse;
@@ -73,19 +55,19 @@ internal sealed class Handshake(IClientTransport transport, FrameStream stream, 
             message = await ChallengeAsync([]);
 
         byte[] reply = [];
-        while (code == ErrorCode.None && Login is null)
+        while (code == ErrorCode.None && _login is null)
         {
             (code, _, reply) = await Serial.Outside(() => sasl.StepAsync(message));
-            if (code == ErrorCode.None && Login is null)
+            if (code == ErrorCode.None && _login is null)
                 message = await ChallengeAsync(reply);
         }
 
-        var outcome = new SaslOutcome { OutcomeCode = Login is null ? SaslCode.Auth : SaslCode.Ok };
+        var outcome = new SaslOutcome { OutcomeCode = _login is null ? SaslCode.Auth : SaslCode.Ok };
         if (reply.Length > 0)
             outcome.AdditionalData = reply;
         Send(outcome);
-        Principal = Login?.Principal ?? throw new AmqpFault(AmqpFault.UnauthorizedAccess, "Authentication failed.");
-        Lifetime = sasl.Lifetime;
+        host.LogIn(
+            _login ?? throw new AmqpFault(AmqpFault.UnauthorizedAccess, "Authentication failed."), sasl.Lifetime);
     }
 
     private Task<SaslInit> OfferAsync(IEnumerable<string> mechanisms)
@@ -112,7 +94,7 @@ internal sealed class Handshake(IClientTransport transport, FrameStream stream, 
 
     private AmqpFault Refuse(string mechanism, string reason)
     {
-        security?.Audit.AuthenticationFailed(null, transport.RemoteAddress, security.Name, mechanism, reason);
+        security?.Audit.AuthenticationFailed(null, host.Address, security.Name, mechanism, reason);
         return new AmqpFault(AmqpFault.UnauthorizedAccess, $"Authentication failed: {reason}.");
     }
 

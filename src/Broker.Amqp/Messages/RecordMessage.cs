@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Unicode;
 using Broker.Amqp.Wire;
 using Broker.Protocol.Records;
+using Broker.Server.Messaging.Messages;
 using Broker.Server.Routing;
 
 namespace Broker.Amqp.Messages;
@@ -119,7 +120,8 @@ internal static class RecordMessage
     private static void Convert(IncomingRecord record, int failures, WireBuffer into)
     {
         var fields = new byte[]?[MessageRecord.PropertyHeaders.Length];
-        byte? priority = null;
+        BasicProperties? basic = BasicRecord.StoredProperties(record);
+        byte? priority = basic?.Priority;
         foreach (RecordHeaderView header in record.Headers)
         {
             if (Ascii.Equals(header.Key, QueueHeaders.Priority) && header.Value is [>= (byte)'0' and <= (byte)'9'])
@@ -131,19 +133,15 @@ internal static class RecordMessage
         // A list of the durable flag, and of the priority if there is one.
         ReadOnlySpan<byte> durable = priority is { } level ? [0xc0, 4, 2, 0x41, 0x50, level] : [0xc0, 2, 1, 0x41];
         WriteHeader(new Encoded(durable), new Changes(failures, false, false), into);
-        if (record.Key is { } key)
-        {
-            int map = into.Begin((byte)Section.MessageAnnotations, isMap: true);
-            into.Symbol(MessageRecord.KeyAnnotation);
-            WriteText(key.Span, into);
-            into.End(map, 2);
-        }
-
+        WriteAnnotations(record, basic is null ? null : BasicRecord.Read(record, ""), into);
+        long created = BasicTypes.MillisecondsOf(basic?.Timestamp) ?? record.Timestamp;
         int list = into.Begin((byte)Section.Properties);
         for (int i = 0; i < fields.Length; i++)
         {
-            if (i == Field.CreationTime && record.Timestamp >= 0)
-                into.Timestamp(record.Timestamp);
+            if (i == Field.CreationTime && created >= 0)
+                into.Timestamp(created);
+            else if (i == Field.UserId && basic?[BasicField.UserId] is { } user)
+                into.Binary(user.Span);
             else if (fields[i] is { } text && i is not (Field.ContentType or Field.ContentEncoding))
                 into.String(text);
             else if (fields[i] is { } symbol && Ascii.IsValid(symbol))
@@ -153,9 +151,35 @@ internal static class RecordMessage
         }
 
         into.End(list, fields.Length);
-        if (record.HeaderCount > 0)
+        if (basic is not null)
+            BasicTypes.WriteApplicationProperties(basic.Headers ?? default, into);
+        else if (record.HeaderCount > 0)
             WriteApplicationProperties(record, default, onlyAdditions: false, into);
         WriteBody(record, BodyKind.Data, into);
+    }
+
+    /// <param name="routed">The record as an AMQP 0-9-1 message. Its route gets RabbitMQ's annotations.</param>
+    private static void WriteAnnotations(IncomingRecord record, BasicMessage? routed, WireBuffer into)
+    {
+        if (record.Key is null && routed is null)
+            return;
+        int map = into.Begin((byte)Section.MessageAnnotations, isMap: true), count = 0;
+        if (record.Key is { } key)
+            Add(MessageRecord.KeyAnnotation, key.Span);
+        if (routed is not null)
+        {
+            Add("x-exchange"u8, Encoding.UTF8.GetBytes(routed.Exchange));
+            Add("x-routing-key"u8, Encoding.UTF8.GetBytes(routed.RoutingKey));
+        }
+
+        into.End(map, count);
+
+        void Add(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+        {
+            into.Symbol(name);
+            WriteText(value, into);
+            count += 2;
+        }
     }
 
     /// <summary>The position in the properties section that a header fills, or -1.</summary>
@@ -202,7 +226,7 @@ internal static class RecordMessage
         into.End(map, 2 * count);
     }
 
-    private static void WriteText(ReadOnlySpan<byte> value, WireBuffer into)
+    public static void WriteText(ReadOnlySpan<byte> value, WireBuffer into)
     {
         if (Utf8.IsValid(value))
             into.String(value);

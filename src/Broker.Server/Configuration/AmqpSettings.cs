@@ -5,16 +5,20 @@ namespace Broker.Server.Configuration;
 
 /// <param name="Bind">Null if AMQP is not served.</param>
 /// <param name="IdleTimeout">Zero for none.</param>
-internal sealed record AmqpOptions(HostAndPort? Bind = null, int MaxMessageBytes = 0, TimeSpan IdleTimeout = default);
+internal sealed record AmqpOptions(HostAndPort? Bind = null, int MaxMessageBytes = 0, TimeSpan IdleTimeout = default)
+{
+    /// <summary>The largest body of an AMQP 0-9-1 message.</summary>
+    public int MaxBodyBytes { get; init; }
+}
 
-/// <summary>The settings of the AMQP 1.0 listener.</summary>
+/// <summary>The settings of the AMQP listener.</summary>
 internal static class AmqpSettings
 {
     /// <summary>Its name in <c>listener.name.NAME.KEY</c>, audit lines and metrics.</summary>
     public const string Listener = "amqp";
 
     public static readonly Setting<HostAndPort?> Bind = SettingKind.Address(
-        "amqp.bind", "", "The address for [AMQP 1.0](amqp.md) clients; empty: disabled.");
+        "amqp.bind", "", "The address for [AMQP 1.0](amqp.md) and [0-9-1](rabbitmq.md) clients; empty: disabled.");
 
     public static readonly Setting<string> SecurityProtocol = SettingKind.Choice(
         "amqp.security.protocol", "PLAINTEXT", SecuritySettings.Protocols,
@@ -22,7 +26,7 @@ internal static class AmqpSettings
 
     private static readonly Setting<int> MaxMessageBytes = SettingKind.Integer(
         "amqp.max.message.bytes", 5 << 20, 1024, 64 << 20,
-        "The largest AMQP message. The topic's `max.message.bytes` applies too.");
+        "The largest AMQP message; if unset, 16 MiB for AMQP 0-9-1. The topic's `max.message.bytes` applies too.");
 
     private static readonly Setting<TimeSpan> IdleTimeout = SettingKind.Milliseconds(
         "amqp.idle.timeout.ms", 60_000, 0, int.MaxValue,
@@ -32,7 +36,11 @@ internal static class AmqpSettings
         [Bind, SecurityProtocol, MaxMessageBytes, IdleTimeout];
 
     public static AmqpOptions Read(SettingValues values) =>
-        new(values.Address(Bind), values.Get(MaxMessageBytes), values.Get(IdleTimeout));
+        new(values.Address(Bind), values.Get(MaxMessageBytes), values.Get(IdleTimeout))
+        {
+            // Unless it is set, RabbitMQ's clients get RabbitMQ's limit.
+            MaxBodyBytes = values.Given.ContainsKey(MaxMessageBytes.Key) ? values.Get(MaxMessageBytes) : 16 << 20,
+        };
 
     public static void Check(BrokerOptions options, List<string> errors)
     {

@@ -35,7 +35,7 @@ public sealed class ConnectionTests
         using var rig = new Rig();
         Peer peer = rig.Dial();
 
-        peer.Write([.. "AMQP\0\0\u0009\u0001"u8]);
+        peer.Write([.. "AMQP\u0001\u0001\0\u000a"u8]);
         rig.Advance(1);
 
         Assert.Equal([[.. Frames.AmqpHeader]], peer.Headers);

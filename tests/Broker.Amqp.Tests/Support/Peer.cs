@@ -22,11 +22,11 @@ internal sealed class Peer : IClientTransport
     public Peer(Rig rig)
     {
         _rig = rig;
-        Connection = new Connection(this, rig.Services);
+        Connection = new ConnectionHost(this, rig.Services);
         Connection.Start();
     }
 
-    public Connection Connection { get; }
+    public ConnectionHost Connection { get; }
 
     /// <summary>The frames from the broker that the test has not taken.</summary>
     public List<InboundFrame> Inbox { get; } = [];

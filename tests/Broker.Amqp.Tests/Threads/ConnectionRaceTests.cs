@@ -31,10 +31,10 @@ public sealed class ConnectionRaceTests
     public void Shutdown_races_with_timers_and_an_abort() => Interleavings.Explore(seeds: 100, scenario: async run =>
     {
         FailingLogger log = new(LogLevel.Error);
-        Connection connection = Connect(run, log);
+        ConnectionHost connection = Connect(run, log);
         connection.Start();
         if (run.Random.Next(2) == 0)
-            run.WaitUntil(() => connection.Links.Count > 0);
+            run.WaitUntil(() => connection.Services.Counts.Links > 0);
 
         await run.Together(connection.Shutdown, connection.Abort, Advance, Advance);
         await AssertEndsAsync(run, connection);
@@ -48,7 +48,7 @@ public sealed class ConnectionRaceTests
     public void A_failing_timer_ends_only_its_connection() => Interleavings.Explore(seeds: 5, scenario: async run =>
     {
         FailingLogger log = new(LogLevel.Warning);
-        Connection connection = Connect(run, log);
+        ConnectionHost connection = Connect(run, log);
 
         connection.Start();
         await AssertEndsAsync(run, connection);
@@ -105,7 +105,7 @@ public sealed class ConnectionRaceTests
         Assert.Equal([1, 2], ((TransactionalState)transfer.State).TxnId.ToArray());
     }
 
-    private static Connection Connect(Run run, ILogger log)
+    private static ConnectionHost Connect(Run run, ILogger log)
     {
         WireBuffer input = new();
         input.Raw(Frames.AmqpHeader);
@@ -122,7 +122,7 @@ public sealed class ConnectionRaceTests
         });
     }
 
-    private static async Task AssertEndsAsync(Run run, Connection connection)
+    private static async Task AssertEndsAsync(Run run, ConnectionHost connection)
     {
         await connection.Completion;
         run.WaitUntilIdle();

@@ -1,0 +1,24 @@
+using Broker.Amqp.Links;
+
+namespace Broker.Amqp.Connections;
+
+/// <summary>The part of a connection that depends on the AMQP version. It runs in the connection's serial.</summary>
+internal interface IProtocolConnection
+{
+    /// <summary>Whether the client has completed the opening exchange.</summary>
+    bool IsOpen { get; }
+
+    /// <summary>Responds to the protocol header, and authenticates the client.</summary>
+    Task HandshakeAsync(byte[] header);
+
+    /// <summary>Handles the frames that have been received.</summary>
+    void Dispatch();
+
+    void SendHeartbeat();
+
+    /// <summary>Completes once every write and settlement has its outcome.</summary>
+    Task StopAsync(LinkEnd end);
+
+    /// <summary>Writes the connection's last frame.</summary>
+    void WriteClose(AmqpFault? fault);
+}

@@ -1,0 +1,168 @@
+using Broker.Amqp.Connections;
+using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
+using Broker.Server.Messaging.Messages;
+using Broker.Server.Services.Exchanges;
+
+namespace Broker.Amqp.Rabbit;
+
+/// <summary>Translates the classes basic, confirm and tx of an open channel.</summary>
+internal sealed class BasicMethods
+{
+    private readonly RabbitChannel _channel;
+    private readonly ConnectionHost _host;
+    private readonly ChannelSink _sink;
+    private readonly MessageChannel _messages;
+    private readonly DeclareMethods _declarations;
+    private readonly IncomingContent _content;
+
+    public BasicMethods(RabbitChannel channel)
+    {
+        (_channel, _host, _sink) = (channel, channel.Connection.Host, new ChannelSink(channel));
+        _messages = channel.Connection.Messages.OpenChannel(_sink);
+        _declarations = new DeclareMethods(channel);
+        _content = new IncomingContent(_host.State.NewPart(), _host.Services.MaxBodyBytes);
+    }
+
+    /// <summary>The frame's payload is not used after this call returns its task.</summary>
+    /// <exception cref="ReplyException">The frame is refused.</exception>
+    public Task HandleAsync(in RabbitFrame frame)
+    {
+        if (frame.Kind != _content.Expected)
+        {
+            throw new ReplyException(
+                ReplyCode.UnexpectedFrame,
+                $"expected a {_content.Expected} frame, got a {frame.Kind} frame; use a channel on one thread only");
+        }
+
+        if (frame.Kind == FrameKind.Method)
+            return HandleAsync(frame.Method, frame.Fields);
+        return _content.Add(frame) is { } message ? PublishAsync(message) : Task.CompletedTask;
+    }
+
+    /// <inheritdoc cref="MessageChannel.CloseAsync"/>
+    public Task<bool> CloseAsync(ConsumerEnd end)
+    {
+        _content.Clear();
+        return _messages.CloseAsync(end);
+    }
+
+    private static void Require(bool isSupported, string text)
+    {
+        if (!isSupported)
+            throw new ReplyException(ReplyCode.NotImplemented, text);
+    }
+
+    private Task HandleAsync(Method method, FieldReader fields)
+    {
+        switch (method)
+        {
+            case Method.BasicPublish:
+                _content.Begin(fields);
+                return WaitForWritesAsync();
+            case Method.BasicAck:
+                _messages.Ack(fields.UInt64(), fields.Bits()[0]);
+                break;
+            case Method.BasicReject:
+                _messages.Nack(fields.UInt64(), multiple: false, requeue: fields.Bits()[0]);
+                break;
+            case Method.BasicNack:
+                (ulong tag, Bits bits) = (fields.UInt64(), fields.Bits());
+                _messages.Nack(tag, multiple: bits[0], requeue: bits[1]);
+                break;
+            case Method.BasicGet:
+                return GetAsync(_declarations.OrLastQueue(fields.Subject()), noAck: fields.Bits()[0]);
+            case Method.BasicConsume:
+                return ConsumeAsync(fields);
+            case Method.BasicCancel:
+                return CancelAsync(fields.ShortString(), noWait: fields.Bits()[0]);
+            case Method.BasicQos:
+                Require(fields.UInt32() == 0, "prefetch_size!=0");
+                _messages.SetPrefetch(fields.UInt16(), fields.Bits()[0]);
+                _channel.Reply(Method.BasicQosOk);
+                break;
+            case Method.BasicRecover or Method.BasicRecoverAsync:
+                Require(fields.Bits()[0], "requeue=false");
+                _messages.Recover();
+                _channel.Reply(Method.BasicRecoverOk, noWait: method == Method.BasicRecoverAsync);
+                break;
+            case Method.ConfirmSelect:
+                _messages.SelectConfirms();
+                _channel.Reply(Method.ConfirmSelectOk, noWait: fields.Bits()[0]);
+                break;
+            case Method.TxSelect:
+                _messages.SelectTransactions();
+                _channel.Reply(Method.TxSelectOk);
+                break;
+            case Method.TxCommit:
+                return CommitAsync();
+            case Method.TxRollback:
+                _messages.RollBack();
+                _channel.Reply(Method.TxRollbackOk);
+                break;
+            case Method.ChannelFlow:
+                Require(fields.Bits()[0], "active=false");
+                _channel.Write(Method.ChannelFlowOk).Bit(true).Send();
+                break;
+            case Method.AccessRequest:
+                _channel.Write(Method.AccessRequestOk).UInt16(1).Send();
+                break;
+            case Method.BasicCancelOk:
+                break;
+            default:
+                return _declarations.HandleAsync(method, fields);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private async Task WaitForWritesAsync()
+    {
+        while (_channel.Connection.Messages.IsFull && !_host.IsClosing)
+            await _sink.WhenProgress();
+    }
+
+    private async Task PublishAsync(BasicMessage message)
+    {
+        await _messages.PublishAsync(message, _content.IsMandatory);
+        Interlocked.Increment(ref _host.Services.Counts.Accepted);
+    }
+
+    private async Task GetAsync(string queue, bool noAck)
+    {
+        // Pipelined gets must not fill the memory of a connection whose client does not read.
+        while (!_sink.IsWritable && !_host.IsClosing)
+            await _sink.WhenProgress();
+        if (_host.IsClosing)
+            return;
+        if (await _messages.GetAsync(queue, noAck) is { } result)
+            _sink.Deliver(result);
+        else
+            _channel.Write(Method.BasicGetEmpty).ShortString("").Send();
+    }
+
+    // RabbitMQ ignores no-local, the first bit, and EasyNetQ relies on that.
+    private Task ConsumeAsync(FieldReader fields)
+    {
+        (string queue, string tag, Bits bits) = (fields.Subject(), fields.ShortString(), fields.Bits());
+        (bool noAck, bool isExclusive, bool noWait) = (bits[1], bits[2], bits[3]);
+        return _messages.ConsumeAsync(_declarations.OrLastQueue(queue), tag, noAck, isExclusive, fields.Table(), name =>
+        {
+            if (!noWait)
+                _channel.Write(Method.BasicConsumeOk).ShortString(name).Send();
+        });
+    }
+
+    private async Task CancelAsync(string tag, bool noWait)
+    {
+        await _messages.CancelAsync(tag);
+        if (!noWait)
+            _channel.Write(Method.BasicCancelOk).ShortString(tag).Send();
+    }
+
+    private async Task CommitAsync()
+    {
+        await _messages.CommitAsync();
+        _channel.Reply(Method.TxCommitOk);
+    }
+}

@@ -1,0 +1,206 @@
+using Broker.Amqp.Connections;
+using Broker.Amqp.Links;
+using Broker.Server.Messaging;
+using Broker.Server.Services.Exchanges;
+
+namespace Broker.Amqp.Rabbit;
+
+/// <summary>
+/// Opens and closes one channel number, and runs its frames in order. Frames that arrive during a slow method wait
+/// here, so that the connection's other channels continue.
+/// </summary>
+internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
+{
+    private const int Cost = IncomingContent.PrepaidBytes + 2048;
+    private const int WaitingFrameCost = 64;
+
+    private readonly ConnectionHost _host = connection.Host;
+    private readonly Queue<RabbitFrame> _waiting = [];
+
+    /// <summary>Null unless the channel is open.</summary>
+    private BasicMethods? _methods;
+    private (ReplyException Error, Method Cause)? _failure;
+    private Method _current;
+    private bool _isBusy;
+
+    /// <summary>The broker has closed the channel, and discards frames until the client confirms that.</summary>
+    private bool _awaitsCloseOk;
+
+    public RabbitConnection Connection => connection;
+
+    public FrameWriter Write(Method method) => new(_host.Stream, number, method);
+
+    public void Reply(Method method, bool noWait = false)
+    {
+        if (!noWait)
+            Write(method).Send();
+    }
+
+    public void Receive(in RabbitFrame frame)
+    {
+        if (_isBusy)
+        {
+            _waiting.Enqueue(frame with { Payload = frame.Payload.ToArray() });
+            _host.Inbound.Add(WaitingFrameCost + frame.Payload.Count);
+            return;
+        }
+
+        _isBusy = true;
+        Task step = Start(frame);
+        if (step.IsCompletedSuccessfully && _failure is null && _methods is not null)
+            _isBusy = false;
+        else
+            _ = _host.GuardAsync(ContinueAsync(step));
+    }
+
+    /// <summary>Closes the channel after the method in progress.</summary>
+    public void Fail(ReplyException error, Method cause)
+    {
+        _failure ??= (error, cause);
+        if (!_isBusy)
+            _ = _host.GuardAsync(ContinueAsync(Task.CompletedTask));
+    }
+
+    /// <summary>Finishes the frames that have arrived: a client need not wait for its last messages.</summary>
+    public async Task StopAsync(LinkEnd end)
+    {
+        while (_isBusy)
+            await _host.Stream.Progress.WaitAsync();
+        await CloseAsync(end switch
+        {
+            LinkEnd.Lost => ConsumerEnd.Lost,
+            LinkEnd.Interrupted => ConsumerEnd.Interrupted,
+            _ => ConsumerEnd.Cancelled,
+        });
+    }
+
+    private async Task ContinueAsync(Task step)
+    {
+        _isBusy = true;
+        try
+        {
+            await FinishAsync(step);
+            while (TryTake(out RabbitFrame frame))
+                await FinishAsync(Start(frame));
+        }
+        finally
+        {
+            _host.Inbound.Add(-_waiting.Sum(frame => WaitingFrameCost + frame.Payload.Count));
+            _waiting.Clear();
+            _waiting.TrimExcess();
+            _isBusy = false;
+            _host.Stream.Progress.Set();
+            if (_methods is null && !_awaitsCloseOk)
+                connection.Forget(number);
+        }
+    }
+
+    private bool TryTake(out RabbitFrame frame)
+    {
+        if (!_waiting.TryDequeue(out frame))
+            return false;
+        _host.Inbound.Add(-WaitingFrameCost - frame.Payload.Count);
+        _host.Stream.Progress.Set();
+        return true;
+    }
+
+    private Task Start(in RabbitFrame frame)
+    {
+        try
+        {
+            _current = frame.Kind == FrameKind.Method ? frame.Method : Method.BasicPublish;
+            return _current switch
+            {
+                Method.ChannelClose => ConfirmCloseAsync(),
+                _ when _methods is null => HandleWhileClosed(),
+                Method.ChannelOpen => throw new ReplyException(ReplyCode.ChannelError, "second 'channel.open' seen"),
+                _ => _methods.HandleAsync(frame),
+            };
+        }
+        catch (Exception failure)
+        {
+            return Task.FromException(failure);
+        }
+    }
+
+    private async Task FinishAsync(Task step)
+    {
+        try
+        {
+            await step;
+        }
+        catch (ReplyException refusal)
+        {
+            _failure ??= (refusal, _current);
+        }
+
+        if (_failure is not var (error, cause))
+            return;
+        bool endsConnection = error.Code is ReplyCode.ConnectionForced or >= ReplyCode.FrameError;
+        if (endsConnection)
+            connection.Fail(error, cause);
+
+        // The code that reported the failure may still be on the stack.
+        await Task.Yield();
+        await CloseAsync(ConsumerEnd.Interrupted);
+        (_failure, _awaitsCloseOk) = (null, true);
+        if (cause == Method.BasicPublish)
+            Interlocked.Increment(ref _host.Services.Counts.Rejected);
+        if (endsConnection)
+            return;
+        Interlocked.Increment(ref _host.Services.Counts.Faults);
+        string reason = AmqpFault.Printable(error.Message);
+        AmqpLog.ChannelClosed(_host.Services.Logger, _host.Address, reason);
+        Write(Method.ChannelClose).Error(error, cause).Send();
+    }
+
+    private Task HandleWhileClosed()
+    {
+        if (_current == Method.ChannelCloseOk)
+            _awaitsCloseOk = false;
+        else if (!_awaitsCloseOk)
+            Open();
+        return Task.CompletedTask;
+    }
+
+    private void Open()
+    {
+        if (_current != Method.ChannelOpen)
+            throw new ReplyException(ReplyCode.ChannelError, "expected 'channel.open'");
+        if (!_host.Memory.TryTake(Cost))
+        {
+            throw new ReplyException(
+                ReplyCode.ResourceError, "the broker's memory for AMQP is full; close unused channels, or retry");
+        }
+
+        _methods = new BasicMethods(this);
+        Interlocked.Increment(ref _host.Services.Counts.Channels);
+        Write(Method.ChannelOpenOk).LongString([]).Send();
+    }
+
+    private async Task ConfirmCloseAsync()
+    {
+        if (await CloseAsync(ConsumerEnd.Cancelled))
+            Reply(Method.ChannelCloseOk);
+    }
+
+    /// <returns>False if the client must not take its messages for stored.</returns>
+    private async Task<bool> CloseAsync(ConsumerEnd end)
+    {
+        if (_methods is not { } methods)
+            return true;
+        _methods = null;
+        Interlocked.Decrement(ref _host.Services.Counts.Channels);
+        Task<bool> closed = methods.CloseAsync(end);
+        _host.Stream.Progress.Set();
+        bool isStored = await closed;
+        _host.Memory.Add(-Cost);
+        if (!isStored && end == ConsumerEnd.Cancelled)
+        {
+            const string Text = "some published messages may not be stored; check 'broker cluster health'";
+            connection.Fail(new(ReplyCode.InternalError, Text), Method.BasicPublish);
+        }
+
+        return isStored;
+    }
+}

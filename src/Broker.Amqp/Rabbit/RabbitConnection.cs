@@ -1,0 +1,172 @@
+using System.Text;
+using Broker.Amqp.Connections;
+using Broker.Amqp.Links;
+using Broker.Amqp.Messages;
+using Broker.Replication;
+using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
+using Broker.Server.Services.Exchanges;
+
+namespace Broker.Amqp.Rabbit;
+
+/// <summary>An AMQP 0-9-1 connection: the methods of channel 0, and the table of the other channels.</summary>
+internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnection
+{
+    private readonly Dictionary<ushort, RabbitChannel> _channels = [];
+    private (ReplyException Error, Method Cause)? _failure;
+    private Task _renewal = Task.CompletedTask;
+    private bool _isBlocked;
+    private bool _isClosedByClient;
+
+    /// <summary>False while writes may be unfinished. A broker in a minority does not wait for them.</summary>
+    private bool _isStopped = true;
+
+    public ConnectionHost Host => host;
+
+    public RabbitHandshake Terms { get; } = new(host);
+
+    public bool IsOpen { get; private set; }
+
+    /// <summary>Available once the connection is open.</summary>
+    public TopologySession Topology { get; private set; } = null!;
+
+    /// <summary>Available once the connection is open.</summary>
+    public MessageConnection Messages { get; private set; } = null!;
+
+    public async Task HandshakeAsync(byte[] header)
+    {
+        try
+        {
+            string virtualHost = await Terms.RunAsync();
+            ClientContext client = host.CreateClient(Terms.ClientName, "amqp-0-9-1");
+            Topology = await Serial.Outside(() => host.Services.Topology.OpenAsync(client.Caller, virtualHost));
+            if (host.IsClosing)
+                return;
+            Messages = host.Services.Flow.Connect(client, Topology, OnFlowChanged);
+            (Messages.UserName, Messages.Refine) = (Terms.Login.UserName, BasicTypes.Refine);
+            IsOpen = true;
+            Write(Method.ConnectionOpenOk).ShortString("").Send();
+        }
+        catch (ReplyException) when (Terms.Step == Method.ConnectionClose)
+        {
+            _isClosedByClient = true;
+            host.BeginClose(LinkEnd.SessionEnded);
+        }
+        catch (ReplyException error)
+        {
+            Fail(error, Terms.Step);
+        }
+    }
+
+    public void Dispatch()
+    {
+        RabbitFrame frame = default;
+        try
+        {
+            while (!host.IsClosing && host.Stream.TryRead(Terms.MaxFrameBytes, out frame))
+            {
+                if (frame.Channel == 0)
+                    Handle(frame);
+                else
+                    ChannelOf(frame.Channel).Receive(frame);
+            }
+        }
+        catch (ReplyException error)
+        {
+            Fail(error, frame.Method);
+        }
+    }
+
+    public void SendHeartbeat() => new FrameWriter(host.Stream, 0, FrameKind.Heartbeat).Send();
+
+    public async Task StopAsync(LinkEnd end)
+    {
+        if (!IsOpen)
+            return;
+        _isStopped = false;
+        await Waiting.AllAsync(_channels.Values.ToList().ConvertAll(each => host.GuardAsync(each.StopAsync(end))));
+        _isStopped = true;
+        await Serial.Outside(Topology.CloseAsync);
+    }
+
+    public void WriteClose(AmqpFault? fault)
+    {
+        if (_failure is var (error, cause))
+            Write(Method.ConnectionClose).Error(error, cause).Send();
+        else if (fault is not null)
+            Write(Method.ConnectionClose).Error(new(CodeOf(fault), fault.Message), Method.None).Send();
+        else if (_isClosedByClient && _isStopped)
+            Write(Method.ConnectionCloseOk).Send();
+    }
+
+    /// <summary>A client that is already closing gets the error instead of close-ok.</summary>
+    public void Fail(ReplyException error, Method cause)
+    {
+        _failure ??= (error, cause);
+        host.Fail(new AmqpFault(AmqpFault.NotAllowed, error.Message));
+    }
+
+    public void Forget(ushort channel) => _channels.Remove(channel);
+
+    private static ReplyCode CodeOf(AmqpFault fault) => fault.Condition switch
+    {
+        AmqpFault.InternalError => ReplyCode.InternalError,
+        AmqpFault.ResourceLimitExceeded => ReplyCode.ResourceError,
+        _ => ReplyCode.ConnectionForced,
+    };
+
+    private FrameWriter Write(Method method) => new(host.Stream, 0, method);
+
+    private RabbitChannel ChannelOf(ushort number) => _channels.TryGetValue(number, out RabbitChannel? channel)
+        ? channel
+        : number <= Terms.MaxChannel ? _channels[number] = new RabbitChannel(this, number)
+        : throw new ReplyException(
+            ReplyCode.NotAllowed, $"channel {number} exceeds the negotiated channel_max ({Terms.MaxChannel})");
+
+    private void Handle(in RabbitFrame frame)
+    {
+        switch (frame.Method)
+        {
+            case Method.None when frame.Kind == FrameKind.Heartbeat:
+                break;
+            case Method.None:
+                throw new ReplyException(ReplyCode.UnexpectedFrame, "content on channel 0");
+            case Method.ConnectionClose:
+                _isClosedByClient = true;
+                host.BeginClose(LinkEnd.SessionEnded);
+                break;
+            case Method.ConnectionUpdateSecret when _renewal.IsCompleted:
+                _renewal = host.GuardAsync(RenewAsync(Encoding.UTF8.GetString(frame.Fields.LongString())));
+                break;
+            default:
+                throw new ReplyException(ReplyCode.ChannelError, "unexpected method in connection state running");
+        }
+    }
+
+    private async Task RenewAsync(string secret)
+    {
+        try
+        {
+            await Terms.Login.RenewAsync(secret);
+            if (!host.IsClosing)
+                Write(Method.ConnectionUpdateSecretOk).Send();
+        }
+        catch (ReplyException error)
+        {
+            Fail(error, Method.ConnectionUpdateSecret);
+        }
+    }
+
+    private void OnFlowChanged()
+    {
+        host.Stream.Progress.Set();
+        string? reason = Messages.BlockedReason;
+        if (!Terms.NotifiesBlocked || host.IsClosing || _isBlocked == (reason is not null))
+            return;
+        _isBlocked = !_isBlocked;
+        if (reason is null)
+            Write(Method.ConnectionUnblocked).Send();
+        else
+            Write(Method.ConnectionBlocked).ShortString(reason).Send();
+    }
+}
