@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
+using System.Transactions;
 using Amqp;
 using Amqp.Framing;
 using Broker.Client;
@@ -17,9 +18,11 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _log = [];
-    private int _port;
+    private readonly ConcurrentDictionary<int, int> _ports = [];
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private int Port => _ports[1];
 
     [Fact]
     public async Task TLS_logins_ACLs_and_audit_apply_to_AMQP()
@@ -36,8 +39,8 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         factory.SSL.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
             certificate?.Issuer == authority.Subject;
 
-        await Assert.ThrowsAnyAsync<Exception>(() => factory.CreateAsync(new($"amqps://alice:no@127.0.0.1:{_port}")));
-        Connection connection = await factory.CreateAsync(new($"amqps://alice:correct-horse@127.0.0.1:{_port}"));
+        await Assert.ThrowsAnyAsync<Exception>(() => factory.CreateAsync(new($"amqps://alice:no@127.0.0.1:{Port}")));
+        Connection connection = await factory.CreateAsync(new($"amqps://alice:correct-horse@127.0.0.1:{Port}"));
         Task<string> closed = ConditionOf(connection);
         var session = new Session(connection);
         await new SenderLink(session, "out", "jobs").SendAsync(new Message("a"), Limit);
@@ -66,7 +69,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         await AllowAsync(AclOperation.Read, AclResourceType.Topic, "jobs");
         await AllowAsync(AclOperation.Read, AclResourceType.Group, "jobs", "amqp.news");
         Session session = new(
-            await Connection.Factory.CreateAsync(new($"amqp://alice:correct-horse@127.0.0.1:{_port}")));
+            await Connection.Factory.CreateAsync(new($"amqp://alice:correct-horse@127.0.0.1:{Port}")));
 
         Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new SenderLink(session, "a", "queue://denied")));
         Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new SenderLink(session, "b", "queue://taken")));
@@ -121,7 +124,64 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     }
 
     [Fact]
-    public async Task A_revocation_detaches_idle_links_and_returns_their_messages()
+    public async Task Every_broker_knows_the_creator_of_a_temporary_queue()
+    {
+        using var loggers = new LoggerFactory();
+        await using TestCluster cluster =
+            await TestCluster.StartSecureAsync(Options("SASL_PLAINTEXT", loggers, brokers: 3), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        var attached = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = new ReceiverLink(
+            await LogInAsync(admin, "blue"), "in", new Source { Dynamic = true },
+            (_, attach) => attached.SetResult(((Source)attach.Source).Address));
+        string name = await attached.Task.WaitAsync(Limit, Token);
+        (Session red, Session blue) = (await LogInAsync(admin, "red", 2), await LogInAsync(admin, "blue", 3));
+
+        await new SenderLink(red, "out", name).SendAsync(new Message("a"), Limit);
+
+        Assert.Equal(AmqpFault.UnauthorizedAccess, await ConditionOf(new ReceiverLink(red, "in", name)));
+        Assert.Equal("a", (await new ReceiverLink(blue, "in", name).ReceiveAsync(Limit)).Body);
+    }
+
+    [Theory]
+    [InlineData(AclOperation.Read, "jobs")]
+    [InlineData(AclOperation.Write, "results")]
+    public async Task A_transaction_that_loses_a_permission_rolls_back(AclOperation operation, string topic)
+    {
+        using var loggers = new LoggerFactory();
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(Options("SASL_PLAINTEXT", loggers), Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        foreach (string queue in (string[])["jobs", "results"])
+            await admin.Queues.CreateAsync(queue, new() { Partitions = 1 }, Token);
+        (Session blue, Session red) = (await LogInAsync(admin, "blue"), await LogInAsync(admin, "red"));
+        await new SenderLink(blue, "jobs", "jobs").SendAsync(new Message("job"), Limit);
+        var worker = new ReceiverLink(red, "in", "jobs");
+        worker.SetCredit(1, autoRestore: false);
+        Message job = await worker.ReceiveAsync(Limit);
+        using var transaction = new CommittableTransaction(Limit * 5);
+        await Task.Run(Work, Token);
+
+        AclBinding acl = new("User:red", operation, AclResourceType.Topic, topic) { Permission = AclPermission.Deny };
+        await admin.Acls.CreateAsync([acl], Token);
+
+        await Assert.ThrowsAnyAsync<TransactionException>(
+            () => Task.Run(transaction.Commit, Token).WaitAsync(Limit, Token));
+        await red.Connection.CloseAsync();
+        Assert.Equal("job", (await new ReceiverLink(blue, "again", "jobs").ReceiveAsync(Limit)).Body);
+        await new SenderLink(blue, "results", "results").SendAsync(new Message("later"), Limit);
+        Assert.Equal("later", (await new ReceiverLink(blue, "in", "results").ReceiveAsync(Limit)).Body);
+
+        void Work()
+        {
+            using var scope = new TransactionScope(transaction);
+            worker.Accept(job);
+            new SenderLink(red, "out", "results").Send(new Message("result"), Limit);
+            scope.Complete();
+        }
+    }
+
+    [Fact]
+    public async Task A_revocation_detaches_idle_receivers_and_only_rejects_the_messages_of_senders()
     {
         using var loggers = new LoggerFactory();
         await using TestCluster cluster = await TestCluster.StartSecureAsync(Options("SASL_PLAINTEXT", loggers), Token);
@@ -137,7 +197,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         var next = new ReceiverLink(blue, "in", "jobs");
         Link[] links =
         [
-            sender, holder, new ReceiverLink(red, "tail", "news"),
+            holder, new ReceiverLink(red, "tail", "news"),
             new ReceiverLink(red, "browse", new Source { Address = "jobs", DistributionMode = "copy" }, null),
             new ReceiverLink(red, "durable", new Source { Address = "news", Durable = 2 }, null),
         ];
@@ -148,6 +208,10 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
 
         Assert.All(await ended, condition => Assert.Equal(AmqpFault.UnauthorizedAccess, condition));
         Assert.Equal("a", (await next.ReceiveAsync(Limit)).Body);
+        var rejection = await Assert.ThrowsAsync<AmqpException>(() => sender.SendAsync(new Message("b"), Limit));
+        Assert.Equal(AmqpFault.UnauthorizedAccess, $"{rejection.Error.Condition}");
+        await admin.Acls.CreateAsync([new("User:red", AclOperation.Write, AclResourceType.Topic, "jobs")], Token);
+        await sender.SendAsync(new Message("c"), Limit);
     }
 
     [Fact]
@@ -157,13 +221,13 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         await using TestCluster cluster = await TestCluster.StartAsync(Options("PLAINTEXT", loggers), Token);
         await using (BrokerClient admin = await cluster.ConnectAsync(Token))
             await admin.Queues.CreateAsync("jobs", token: Token);
-        Connection before = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}"));
+        Connection before = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{Port}"));
         Task<string> closed = ConditionOf(before);
         await new SenderLink(new Session(before), "out", "jobs").SendAsync(new Message("a"), Limit);
         Assert.NotNull(await new ReceiverLink(new Session(before), "in", "jobs").ReceiveAsync(Limit));
 
         await cluster[1].RestartAsync(Token);
-        Connection after = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}"));
+        Connection after = await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{Port}"));
         Message again = await new ReceiverLink(new Session(after), "in", "jobs").ReceiveAsync(Limit);
 
         Assert.Equal(AmqpFault.ConnectionForced, await closed);
@@ -177,7 +241,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
         using var loggers = new LoggerFactory();
         await using TestCluster cluster = await TestCluster.StartAsync(Options("PLAINTEXT", loggers), Token);
         await using BrokerClient admin = await cluster.ConnectAsync(Token);
-        var session = new Session(await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{_port}")));
+        var session = new Session(await Connection.Factory.CreateAsync(new($"amqp://127.0.0.1:{Port}")));
         var attached = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         var source = new Source { Dynamic = true, Capabilities = ["temporary-topic"] };
         var receiver = new ReceiverLink(
@@ -223,17 +287,18 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     }
 
     /// <summary>As a new user, with all permissions on all topics and groups.</summary>
-    private async Task<Session> LogInAsync(BrokerClient admin, string user)
+    private async Task<Session> LogInAsync(BrokerClient admin, string user, int broker = 1)
     {
-        await admin.Users.SetPasswordAsync(user, "secret", token: Token);
+        // In this order, a broker that accepts the login has the ACLs too.
         AclBinding topics = new($"User:{user}", AclOperation.All, AclResourceType.Topic, "*");
         await admin.Acls.CreateAsync([topics, topics with { ResourceType = AclResourceType.Group }], Token);
-        return new(await Connection.Factory.CreateAsync(new($"amqp://{user}:secret@127.0.0.1:{_port}")));
+        await admin.Users.SetPasswordAsync(user, "secret", token: Token);
+        return new(await Connection.Factory.CreateAsync(new($"amqp://{user}:secret@127.0.0.1:{_ports[broker]}")));
     }
 
-    private TestClusterOptions Options(string protocol, ILoggerFactory loggers) => new()
+    private TestClusterOptions Options(string protocol, ILoggerFactory loggers, int brokers = 1) => new()
     {
-        Brokers = 1,
+        Brokers = brokers,
         Loggers = loggers,
         Settings =
         {
@@ -241,12 +306,13 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
             ["amqp.security.protocol"] = protocol,
             ["auto.create.topics.enable"] = "false",
         },
-        ConfigureEnvironment = (_, environment) => environment.WithAmqp() with
+        ConfigureEnvironment = (broker, environment) => environment.WithAmqp() with
         {
             Listen = options =>
             {
                 IClientListener listener = environment.Listen(options);
-                _port = options.Name == "amqp" ? listener.BoundAddress.Port : _port;
+                if (options.Name == "amqp")
+                    _ports[broker] = listener.BoundAddress.Port;
                 return listener;
             },
         },

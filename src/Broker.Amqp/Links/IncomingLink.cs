@@ -87,21 +87,11 @@ internal sealed class IncomingLink(Session session, Attach request)
     // Messages that arrived before a detach are still written: a client need not wait for presettled ones.
     protected override async Task ServeAsync()
     {
-        // A dynamic link keeps its temporary queue alive, which needs no Write.
-        if (_destination is not null && Request.Target is Target { Dynamic: not true })
-            Connection.Client.Guard(StopWhenRevokedAsync(_destination.Name));
-
         // A client that opens a link for each message must wait too.
         await Connection.Client.ThrottleAsync(Caller, ClientQuota.ProducerByteRate, Stopping);
         Complete(0);
         while (End is null)
             await Changed.WaitAsync();
-    }
-
-    private async Task StopWhenRevokedAsync(string topic)
-    {
-        if (await Serial.Outside(() => Caller.WhenRevokedAsync(AclOperation.Write, topic)) is { } denial)
-            Stop(LinkEnd.Failed, AmqpFault.Of(denial));
     }
 
     private void Report(List<Publication> batch, ProduceResult[] results)

@@ -75,6 +75,34 @@ public sealed class RevocationTests
         Assert.Empty((await bench.AskAsync(new DescribeGroupsRequest { Groups = { Name } }, 5)).Groups[0].Members);
     }
 
+    [Fact(Timeout = 120_000)]
+    public async Task A_sync_ends_and_only_its_member_leaves()
+    {
+        using var bench = new CoordinatedBench(AuthorizerOn, "--group.initial.rebalance.delay.ms=0");
+        bench.Log.Lead(1);
+        Grant(bench.Handlers, OnGroup(Read));
+        string[] ids = [(await JoinAsync("")).MemberId, (await JoinAsync("")).MemberId];
+        JoinGroupResponse follower = (await Task.WhenAll(ids.Select(JoinAsync))).Single(r => r.MemberId != r.Leader);
+        Task<SyncGroupResponse> waiting = bench.AskAsync(
+            new SyncGroupRequest { GroupId = Name, MemberId = follower.MemberId, GenerationId = follower.GenerationId },
+            3);
+        Assert.False(waiting.IsCompleted);
+
+        Grant(bench.Handlers, OnGroup(Describe));
+        bench.Handlers.Services.Authorizer.NotifyWatchers();
+
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await waiting).ErrorCode);
+        var group = (await bench.AskAsync(new DescribeGroupsRequest { Groups = { Name } }, 5)).Groups[0];
+        Assert.Equal(follower.Leader, Assert.Single(group.Members).MemberId);
+
+        Task<JoinGroupResponse> JoinAsync(string member)
+        {
+            var join = new JoinGroupRequest { GroupId = Name, ProtocolType = "test", SessionTimeoutMs = 300_000 };
+            (join.MemberId, join.RebalanceTimeoutMs, join.Protocols.Add().Name) = (member, 300_000, "range");
+            return bench.Handlers.AskAsync(join, 5);
+        }
+    }
+
     [Theory(Timeout = 180_000)]
     [Trait("Tier", "Default")]
     [InlineData(AclResourceType.Topic, ErrorCode.TopicAuthorizationFailed)]
