@@ -10,7 +10,7 @@ internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResource
 {
     private readonly Lazy<(Dictionary<string, string> ByPrefix, int[] Lengths)> _index = new(() => Build(acls, type));
 
-    /// <summary>The principal of the longest matching prefix, or null.</summary>
+    /// <summary>The principal of the longest matching prefix, or null. A shared prefix stands for itself.</summary>
     public string? Of(string name)
     {
         (Dictionary<string, string> byPrefix, int[] lengths) = _index.Value;
@@ -35,12 +35,18 @@ internal sealed class PrefixPrincipals(IEnumerable<AclBinding> acls, AclResource
             group acl.ResourceName by acl.Principal;
 
         // A user with access to many prefixes, such as a deployment tool, must not merge their teams.
+        Dictionary<string, HashSet<string>> granted = grants.ToDictionary(each => each.Key, each => each.ToHashSet());
         Dictionary<string, string> byPrefix = new(StringComparer.Ordinal);
-        foreach (IGrouping<string, string> prefixes in
-            grants.OrderBy(each => each.Distinct().Count()).ThenBy(each => each.Key, StringComparer.Ordinal))
+        foreach ((string principal, HashSet<string> prefixes) in
+            granted.OrderBy(each => each.Value.Count).ThenBy(each => each.Key, StringComparer.Ordinal))
         {
-            foreach (string prefix in prefixes)
-                byPrefix.TryAdd(prefix, prefixes.Key);
+            foreach (var alike in prefixes.ToLookup(prefix => byPrefix.GetValueOrDefault(prefix, principal)))
+            {
+                // Through a prefix that teams share, such as temp-queue., one could otherwise use up another's share.
+                bool isShared = !granted.TryGetValue(alike.Key, out var own) || !prefixes.IsSupersetOf(own);
+                foreach (string prefix in alike)
+                    byPrefix[prefix] = isShared ? $"the prefix '{prefix}'" : alike.Key;
+            }
         }
 
         return (byPrefix, [.. byPrefix.Keys.Select(prefix => prefix.Length).Distinct().OrderDescending()]);

@@ -84,6 +84,19 @@ public sealed class PrincipalShareTests
     }
 
     [Fact]
+    public void A_prefix_that_teams_share_counts_against_none_of_them()
+    {
+        StateBudget budget = Limit("groups", 100 * Entry);
+        AclBinding[] own = Acls(AclResourceType.Group);
+        _budgets.Attribute([.. own, .. own.Select(acl => acl with { ResourceName = "replies." })]);
+
+        Assert.Equal(100, Fill(name => Add(budget, $"replies.{name}")));
+        Assert.Null(Add(budget, "blue.first"));
+        Assert.Null(Add(budget, "red.first"));
+        Assert.Contains("the prefix 'replies.'", Add(budget, "replies.more"));
+    }
+
+    [Fact]
     public void New_client_ids_do_not_give_a_user_the_reserve()
     {
         Limit("groups", 100 * Entry);
