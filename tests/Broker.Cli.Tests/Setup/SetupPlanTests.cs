@@ -151,6 +151,20 @@ public sealed class SetupPlanTests
     }
 
     [Fact]
+    public async Task A_queue_can_have_the_name_of_the_dead_letter_topic_of_another()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+
+        await client.ApplyAsync("queues: [{name: a}, {name: a.dlq}, {name: b, deadLetterTopic: ''}, {name: b.dlq}]");
+
+        Assert.Equal("a a.dlq a.dlq.dlq b b.dlq b.dlq.dlq", await client.TopicsAsync());
+        Assert.Empty((await client.PlanAsync(await client.ExportAsync(), Pruning)).Changes);
+        await client.ApplyAsync("queues: [{name: a.dlq}]", Pruning);
+        Assert.Equal("a.dlq a.dlq.dlq", await client.TopicsAsync());
+    }
+
+    [Fact]
     public async Task A_team_manages_its_prefix_within_its_limits()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);

@@ -42,9 +42,12 @@ internal static class DeadLetters
         foreach (TopicState queue in topics.Values.Where(t => t.Configs.IsQueue && groups[t.Name].Denial is not null))
             targets[queue.Name] = QueueConfigs.DeadLetterTopicOf(queue.Name);
 
-        // A deleted queue takes its default topic with it.
+        // A deleted queue takes its default topic with it, unless that is a queue too.
         foreach (Change deleted in kinds.SelectMany(plan.ChangesOf).Where(change => change.Wanted is null))
-            targets[deleted.Name] = Of(deleted.Kind, new(deleted.Name));
+        {
+            string own = Of(deleted.Kind, new(deleted.Name));
+            targets[deleted.Name] = topics.GetValueOrDefault(own) is { Configs.IsQueue: true } ? "" : own;
+        }
 
         HashSet<string> known =
             [.. topics.Keys, .. topicChanges.Concat(plan.ChangesOf(ResourceKinds.Queues)).Select(each => each.Name)];

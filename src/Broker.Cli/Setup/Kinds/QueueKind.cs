@@ -80,6 +80,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         Dictionary<string, TopicState> topics = await plan.Cluster.TopicsAsync();
         List<(Change, Resource)> created = [];
         HashSet<string> provided = await ProvidedTopicsAsync(plan);
+        HashSet<string> kept = [.. provided, .. changes.Select(each => each.Name)];
         foreach (Change change in changes.Where(each => each.Current is null))
         {
             if (topics.ContainsKey(change.Name))
@@ -95,7 +96,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             topic[QueueConfigs.IsQueue] = "true";
             topic[TopicKind.Partitions] ??= topic.Number(QueueConfigs.MaxBacklogRecords) >= 0 ? "1" : null;
             created.Add((change, topic));
-            if (FirstDeadLetterTopic(change, provided) is var letters && !provided.Contains(letters))
+            if (FirstDeadLetterTopic(change, provided) is var letters && !kept.Contains(letters))
                 created.Add((change, DeadLetters.NewTopic(letters, topic[TopicKind.ReplicationFactor])));
         }
 
@@ -113,8 +114,20 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         Change[] created = [.. changes.Where(change => change.Current is null)];
         Change[] redirected =
             [.. created.Where(each => FirstDeadLetterTopic(each, provided) != DeadLetters.Of(this, each.Subject))];
-        await cluster.ForEachAsync(
-            created, change => CreateAsync(cluster, change, FirstDeadLetterTopic(change, provided)));
+        HashSet<string> kept = [.. provided, .. created.Select(each => each.Name)];
+
+        // A queue called NAME.dlq comes before NAME, which would otherwise create it as a plain topic.
+        foreach (var step in created.GroupBy(each => each.Name.AsSpan().Count(QueueConfigs.DeadLetterSuffix))
+            .OrderByDescending(each => each.Key))
+        {
+            await cluster.ForEachAsync(
+                step, change => CreateAsync(cluster, change, FirstDeadLetterTopic(change, provided)));
+            if (step.Key > 0 && step.FirstOrDefault(each => each.Error is not null) is { } failed)
+            {
+                Array.ForEach(changes, change => change.Error ??= $"it was not completed, because {failed} failed");
+                return;
+            }
+        }
 
         // Groups come first, so that a new length limit finds the new dead-letter topic.
         await GroupKind.ConfigureAsync(
@@ -124,7 +137,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             validateOnly: false);
         await new TopicRequests(plan, validateOnly: false).UpdateAsync(changes);
         await cluster.ForEachAsync(
-            redirected.Where(change => !provided.Contains(FirstDeadLetterTopic(change, provided))),
+            redirected.Where(change => !kept.Contains(FirstDeadLetterTopic(change, provided))),
             change => cluster.Client.Admin.DeleteTopicAsync(FirstDeadLetterTopic(change, provided), cluster.Token));
         await cluster.ForEachAsync(
             changes.Where(change => change.Wanted is null),

@@ -34,6 +34,10 @@ public sealed class AccessCommandTests(CliFixture cli)
         CliResult denied = await RunAsync("acl add --principal User:ANONYMOUS --deny --producer --topic dead");
         Assert.Equal(0, denied.Code);
         Assert.Contains("the dead letters of 'jobs' cannot be written", denied.Error);
+        CliResult applied = await RunAsync(
+            "apply - --yes --prune", "acls: [{principal: 'User:other', topic: jobs, operations: Read}]");
+        Assert.Equal(0, applied.Code);
+        Assert.Matches("the dead letters of 'jobs' cannot be written.*lacks Read", applied.Error);
 
         Task<CliResult> RunAsync(string command, string input = "") =>
             cli.PipeAsync(input, [.. command.Split(' '), "-b", cluster.BootstrapServers]);
