@@ -35,7 +35,8 @@ chmod 755 "$tree"
 docs="$tree/usr/share/doc/broker"
 mkdir -p "$tree"/{DEBIAN,etc/broker,usr/bin,usr/lib/systemd/system} "$docs"
 install -m 755 "$executable" "$tree/usr/bin/broker"
-install -m 644 "$ROOT/cluster-configs/three-hosts.json" "$tree/etc/broker/broker.json"
+# This file must not change between releases: dpkg would replace an unedited copy, and stop to ask about an edited one.
+install -m 644 "$here/debian/broker.json" "$tree/etc/broker/broker.json"
 sed 's|=/usr/local/bin/broker |=/usr/bin/broker |' "$ROOT/cluster-configs/systemd/broker.service" \
     >"$tree/usr/lib/systemd/system/broker.service"
 install -m 644 "$notices" "$docs/THIRD-PARTY-NOTICES.txt"
