@@ -47,11 +47,12 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
         Dictionary<TopicId, Target> written = [];
         foreach ((PendingMessage message, RouteTarget[] targets) in routed)
         {
-            foreach (RouteTarget each in targets.Where(each => each.Topic is not null))
+            foreach ((int index, RouteTarget each) in targets.Where(each => each.Topic is not null).Index())
             {
                 if (!written.TryGetValue(each.Id, out Target? target))
                     written[each.Id] = target = new(QueueDirectory.DestinationOf(each));
-                Publication copy = new(target, message.RecordFor(target.Topic), PendingMessage.CopyCost, 0, false);
+                int size = index == 0 ? PendingMessage.CopyCost : message.Size;
+                Publication copy = new(target, message.RecordFor(target.Topic), size, 0, false);
                 if (work.Publish(publisher.Writer, copy) is { } full)
                     work.Fail(full.Message);
             }

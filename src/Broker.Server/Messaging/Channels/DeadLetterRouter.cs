@@ -3,7 +3,6 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol;
 using Broker.Protocol.Records;
-using Broker.Replication;
 using Broker.Server.Messaging.Messages;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
@@ -17,6 +16,7 @@ internal sealed class DeadLetterRouter(
     Router router, TopologyService topology, QueueDirectory queues, FlowMonitor monitor)
 {
     private const int MaxPauseMs = 1000;
+    private const int MaxBytesInFlight = 2 << 20;
 
     private ExchangeTopology Topology => router.Leaders.Cluster.Image.Topology;
 
@@ -38,23 +38,20 @@ internal sealed class DeadLetterRouter(
         }
 
         using ICallerSession session = router.Open(self);
+        int width = Math.Max(1, MaxBytesInFlight / letters.Batches.Sum(each => each.Batch.Length));
         for (int attempt = 0; ; attempt++)
         {
-            var writes = copies.GroupBy(each => each.Target, each => each.Record)
-                .Select(same => (Records: same, Results: session.ProduceAsync(same.Key, [.. same]))).ToArray();
-            await Waiting.AllAsync(writes.Select(each => each.Results));
-            (copies, string? cause) = ([], null);
-            foreach ((IGrouping<Destination, OutgoingRecord> same, Task<ProduceResult[]> results) in writes)
+            List<(Destination Target, OutgoingRecord Record, RouteError Error)> failed = [];
+            foreach (var targets in copies.GroupBy(each => each.Target, each => each.Record).Chunk(width))
             {
-                foreach ((OutgoingRecord record, ProduceResult result) in same.Zip(await results))
-                {
-                    if (result.Error is not { } error || queues.IsGone(same.Key, error))
-                        continue;
-                    copies.Add((same.Key, record));
-                    cause = $"The dead-letter exchange cannot write to '{same.Key.Name}': {error.Message}";
-                }
+                foreach (var write in Array.ConvertAll(targets, same => WriteAsync(session, same.Key, [.. same])))
+                    failed.AddRange(await write);
             }
 
+            copies = failed.ConvertAll(each => (each.Target, each.Record));
+            string? cause = failed is [var (target, _, error), ..]
+                ? $"The dead-letter exchange cannot write to '{target.Name}': {error.Message}"
+                : null;
             if (cause is null || !letters.Retries(cause)
                 || !await router.Leaders.PauseAsync(attempt + 5, long.MaxValue, MaxPauseMs))
             {
@@ -70,6 +67,13 @@ internal sealed class DeadLetterRouter(
             found = Ascii.Equals(header.Key, name) ? Encoding.UTF8.GetString(header.Value) : found;
         return found;
     }
+
+    /// <summary>Returns the copies that must be repeated.</summary>
+    private async Task<IEnumerable<(Destination, OutgoingRecord, RouteError)>> WriteAsync(
+        ICallerSession session, Destination target, OutgoingRecord[] records) =>
+        records.Zip(await session.ProduceAsync(target, records), (record, result) => (record, result.Error))
+            .Where(each => each.Error is not null && !queues.IsGone(target, each.Error))
+            .Select(each => (target, each.record, each.Error!));
 
     private List<(Destination, OutgoingRecord)> Route(QueueDeclaration queue, ExchangeLetters letters)
     {

@@ -34,6 +34,8 @@ internal sealed class MessageConnection(
 
     public PublishWindow Window { get; } = new(client, flow.Unwritten, flow.Monitor, changed);
 
+    public CopyGate Copies { get; } = new(flow.Unwritten);
+
     /// <summary>While this is true, the adapter must read no further publish.</summary>
     public bool IsFull => Window.IsFull;
 

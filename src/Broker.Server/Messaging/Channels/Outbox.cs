@@ -51,6 +51,8 @@ internal sealed class Outbox(
             await _changed.WaitAsync();
     }
 
+    private static long SizeOf(List<PendingMessage> batch) => batch.Sum(static each => (long)each.Size);
+
     private static bool IsPermanent(RouteError error) => error.Code is ErrorCode.MessageTooLarge
         or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp
         or ErrorCode.InvalidRequest or ErrorCode.InvalidTopicException or ErrorCode.TopicAuthorizationFailed;
@@ -65,6 +67,7 @@ internal sealed class Outbox(
             List<PendingMessage> batch = [_waiting.Dequeue()];
             for (long bytes = batch[0].Size; _waiting.TryPeek(out var next) && (bytes += next.Size) <= MaxBatchBytes;)
                 batch.Add(_waiting.Dequeue());
+            await connection.Copies.EnterAsync(SizeOf(batch));
             if (batch[0].Confirm is null || MaxBytes is not null)
                 await WriteAsync(batch);
             else
@@ -74,6 +77,7 @@ internal sealed class Outbox(
         _isRunning = false;
     }
 
+    /// <summary>The batch has entered the connection's <see cref="CopyGate"/>.</summary>
     private async Task WriteAsync(List<PendingMessage> batch)
     {
         for (int pauseMs = 25; ; pauseMs = Math.Min(2 * pauseMs, MaxPauseMs))
@@ -81,6 +85,7 @@ internal sealed class Outbox(
             List<OutgoingRecord> records = batch.ConvertAll(each => each.RecordFor(target));
             ProduceResult[] results =
                 await (MaxBytes is { } max ? WriteWithinAsync(records, max) : owner.Writer.WriteAsync(target, records));
+            connection.Copies.Leave(SizeOf(batch));
             if (queue is { Settings: { DeadLettersRejected: true, DeadLetterExchange: not null } })
                 await DeadLetterAsync([.. records.Where((_, i) => results[i].Error is { IsLengthLimit: true })]);
 
@@ -99,6 +104,7 @@ internal sealed class Outbox(
             if (reason is null)
                 return;
             await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), connection.Client.Time);
+            await connection.Copies.EnterAsync(SizeOf(batch));
         }
     }
 

@@ -119,7 +119,7 @@ public sealed class ChannelConsumerTests : IDisposable
         _client.Do(channel => channel.Ack(1, multiple: false));
         _client.Close();
         Assert.Equal(["cancelled q"], _client.Events);
-        Assert.Equal(0, _owner.Host.Flow.Transient.Memory.Used);
+        _world.Until(() => _owner.Host.Flow.Transient.Memory.Used == 0);
     }
 
     [Theory]

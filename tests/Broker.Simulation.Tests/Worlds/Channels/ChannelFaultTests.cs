@@ -23,7 +23,8 @@ public sealed class ChannelFaultTests
         client.Declare("q", isDurable: true);
         client.Declare("dead", isDurable: true);
         client.Declare(
-            "wait", true, ("x-message-ttl", 90), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
+            "wait", true, ("x-message-ttl", 90),
+            ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
         client.BindFanout("q");
         client.BindFanout("wait");
         client.BindFanout("log", BindingKind.Topic);
