@@ -161,6 +161,9 @@ public sealed record WorldOptions
     /// <summary>Brokers have remote storage, which has faults of its own.</summary>
     public bool HasTiering { get; init; }
 
+    /// <summary>Brokers enforce ACLs, and allow everything that has none.</summary>
+    public bool HasAcls { get; init; }
+
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }
 }

@@ -21,7 +21,8 @@ internal sealed class RoutedWorld : IDisposable
         new(Principal.Anonymous, "10.0.0.1", "test", "", default) { Timeout = TimeSpan.FromSeconds(20) };
 
     public RoutedWorld(
-        int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3, BackupOptions? backup = null)
+        int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3, BackupOptions? backup = null,
+        bool hasAcls = false)
     {
         World = new ClusterWorld(seed, new WorldOptions
         {
@@ -29,6 +30,7 @@ internal sealed class RoutedWorld : IDisposable
             HasNemesis = false,
             HasClients = false,
             HasTiering = isTiered,
+            HasAcls = hasAcls,
             DiskReserveBytes = reserveBytes,
         });
         if (backup is not null)

@@ -36,6 +36,8 @@ internal static class SeatOptions
         {
             Rack = world.HasRacks ? RackOf(id) : null,
             HasNearReaders = world.HasRacks,
+            Authorization =
+                world.Options.HasAcls ? new() { IsEnabled = true, AllowIfNoAclFound = true } : loaded.Authorization,
             Topics = loaded.Topics with
             {
                 RetentionCheckInterval = world.Options.HasDefaultCleanup
