@@ -24,6 +24,7 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     private const long Never = long.MinValue;
 
     private long _renewedAt = Never;
+    private volatile KnownBrokers _membership = new(null, [], time.GetTimestamp());
 
     /// <summary>Never below the feature level, because an older broker's deletions do not wait.</summary>
     public bool IsHeld => watch.Image.Level >= Call.RequiredLevel
@@ -37,6 +38,14 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
             Volatile.Write(ref _renewedAt, sentAt);
     }
 
+    /// <summary>Call it after every change of the image, in order.</summary>
+    public void ObserveBrokers()
+    {
+        ClusterImage image = watch.Image;
+        if (!ReferenceEquals(image.Brokers, _membership.Source))
+            _membership = new(image.Brokers, [.. image.Brokers.Keys.Where(image.IsAlive)], time.GetTimestamp());
+    }
+
     /// <summary>Waits until the other brokers have applied an index, for at most <see cref="Duration"/>.</summary>
     public Task AwaitPeersAsync(long index, CancellationToken cancellation)
     {
@@ -45,19 +54,22 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
         async Task SendAsync(BrokerId peer) => await peers.SendAsync(peer, Call, index, Duration, cancellation);
     }
 
-    /// <summary>Like <see cref="AwaitPeersAsync"/>, but outlasts the lease of an unreachable live peer.</summary>
+    /// <summary>Like <see cref="AwaitPeersAsync"/>, but outlasts the lease of an unreachable peer.</summary>
     public async Task SupersedeAsync(long index, Predicate<BrokerId> isAlive, CancellationToken cancellation)
     {
         long began = time.GetTimestamp();
+        KnownBrokers brokers = _membership;
         await Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != self).Select(SendAsync)]);
 
         async Task SendAsync(BrokerId peer)
         {
-            if (!(await peers.SendAsync(peer, Call, index, Duration, cancellation)).IsOk
-                && Duration - time.GetElapsedTime(began) is { Ticks: > 0 } left)
-            {
-                await watch.UntilAsync(_ => !isAlive(peer), left, cancellation);
-            }
+            if ((await peers.SendAsync(peer, Call, index, Duration, cancellation)).IsOk)
+                return;
+
+            // A firewall's reset looks like an exit, and gets a broker fenced while its lease still holds.
+            bool isFenced = !brokers.Unfenced.Contains(peer) && !isAlive(peer);
+            if (Duration - time.GetElapsedTime(isFenced ? brokers.Since : began) is { Ticks: > 0 } left)
+                await Task.Delay(left, time, cancellation);
         }
     }
 
@@ -66,4 +78,6 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
         await watch.UntilAppliedAsync(index, Duration, cancellation);
         return default;
     }
+
+    private sealed record KnownBrokers(object? Source, BrokerId[] Unfenced, long Since);
 }

@@ -73,6 +73,7 @@ internal sealed class NodeControl
         var producerIds = new ProducerIdBlock(
             Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
         var lease = new ImageLease(identity.Broker, Watch, peers.Mesh, time);
+        Watch.Changed += lease.ObserveBrokers;
         peers.Mesh.Serve(ImageLease.Call, (_, index, token) => lease.RespondAsync(index, token));
         Client = new ControllerClient(Route, Watch, producerIds, timings, time) { Lease = lease };
         Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);

@@ -63,6 +63,24 @@ public sealed class AdminAuthorizationTests
         new("SetTeam", "{'Limits':{'Prefix':'red.'}}", [OnCluster(Alter)], Audits: "SetTeam"),
         new("ListTeams", "{}", []),
         new("RemoveTeam", "{'Prefix':'red.'}", [OnCluster(Alter)], Audits: "RemoveTeam"),
+        new("DeclareVirtualHost", "{'Definition':{'Name':'v'}}", [OnCluster(Alter)], Audits: "DeclareVirtualHost"),
+        new("DeclareExchange", "{'Definition':{'Name':'x','Type':'topic','VirtualHost':'v'}}", Acls:
+            [OnTopic(Create, "exchange:v.x")], Audits: "DeclareExchange"),
+        new("DeclareQueue", "{'Definition':{'Name':'q','VirtualHost':'v'}}", Audits: "DeclareQueue", Acls:
+            [OnTopic(Create, "v.q"), OnGroup(AlterConfigs) with { ResourceName = "v.q" }]),
+        new("Bind", "{'Definition':{'Source':'x','Destination':'q','VirtualHost':'v'}}", Audits: "Bind", Acls:
+            [OnTopic(Read, "exchange:v.x"), OnTopic(Write, "v.q")]),
+        new("ListDefinitions", "{}", []),
+        new("Unbind", "{'Source':'x','Destination':'q','VirtualHost':'v'}", Audits: "Unbind", Acls:
+            [OnTopic(Read, "exchange:v.x"), OnTopic(Write, "v.q")]),
+        new("DeleteDeclaredQueue", "{'Name':'q','VirtualHost':'v'}", Audits: "DeleteQueue", Acls:
+        [
+            OnTopic(Delete, "v.q"),
+            .. new[] { AlterConfigs, Delete }.Select(each => OnGroup(each) with { ResourceName = "v.q" }),
+        ]),
+        new("DeleteExchange", "{'Name':'x','VirtualHost':'v'}", Audits: "DeleteExchange", Acls:
+            [OnTopic(Delete, "exchange:v.x")]),
+        new("DeleteVirtualHost", "{'Name':'v'}", [OnCluster(Alter)], Audits: "DeleteVirtualHost"),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

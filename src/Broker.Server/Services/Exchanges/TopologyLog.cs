@@ -29,9 +29,9 @@ internal sealed class TopologyLog(
 
     public ClusterImage Image => cluster.Image;
 
-    /// <summary>Without a metadata leader on either side of a network partition, nothing can change.</summary>
+    /// <summary>Without a metadata leader nothing can change, unless an unreachable broker is one.</summary>
     public bool IsCurrent => lease.IsHeld || (watch.Leadership is var known && known.Leader == BrokerId.None
-        && known.Term == Volatile.Read(ref _leaderlessTerm) && !cluster.MayMissChanges);
+        && known.Term == Volatile.Read(ref _leaderlessTerm) && !Image.Brokers.Keys.Any(cluster.IsUnreachable));
 
     /// <summary>Waits until the image has every declaration that has returned to its client.</summary>
     public async ValueTask RefreshAsync(CallContext call)
@@ -43,9 +43,9 @@ internal sealed class TopologyLog(
         await _renewal.EnterAsync(call.Cancellation);
         try
         {
-            while (!IsCurrent)
+            for (bool hasFailed = false; !IsCurrent; hasFailed = true)
             {
-                if (cluster.MayMissChanges || time.GetElapsedTime(began) >= call.Timeout)
+                if ((hasFailed && cluster.BeyondSplit.Count > 0) || time.GetElapsedTime(began) >= call.Timeout)
                     throw new ReplyException(ReplyCode.InternalError, RefusalCode.CutOff);
                 if (await CatchUpAsync(call))
                     return;

@@ -1,0 +1,55 @@
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Chaos.Harness.Operators.Operations;
+
+/// <summary>
+/// Builds and removes a virtual host. It also binds the step's topic to a built-in exchange, and leaves that binding
+/// for later deletions and restores to meet.
+/// </summary>
+internal sealed class BindExchange() : OperatorAction("bind-exchange", weight: 1)
+{
+    private const string Exchange = "Shop:Order";
+    private const string Queue = "Shop.Order, billing";
+
+    public override string Draw(StepGenerator draw) => $"{Verb} {draw.Queue()}";
+
+    public override async Task<Effect?> RunAsync(OperatorContext context, Step step, ClusterView before)
+    {
+        try
+        {
+            if (before[step.Name] is { } topic)
+            {
+                string type = topic.IsQueue ? BindingDefinition.Queue : BindingDefinition.Topic;
+                await context.Calls.RunAsync(ExchangeOperations.Bind, new(new("amq.direct", topic.Name, type, Verb)));
+            }
+
+            await CycleAsync(context.Calls, $"vhost-{step.Name}");
+            return Effect.Any;
+        }
+        catch (RefusalException refusal)
+        {
+            // A late request of an earlier attempt can undo any part. A lasting refusal ends as a stuck step.
+            throw new RetryException(refusal.Message);
+        }
+    }
+
+    private static async Task CycleAsync(OperatorCalls calls, string host)
+    {
+        BindingDefinition first = new(Exchange, Queue, RoutingKey: "a.#", VirtualHost: host);
+        BindingDefinition second = first with { RoutingKey = "b.*" };
+        await calls.RunAsync(ExchangeOperations.DeclareHost, new(new(host)));
+        await calls.RunAsync(ExchangeOperations.Declare, new(new(Exchange, "topic", host)));
+        await calls.RunAsync(ExchangeOperations.DeclareQueue, new(new(Queue, host)));
+        await calls.RunAsync(ExchangeOperations.Bind, new(first));
+        await calls.RunAsync(ExchangeOperations.Bind, new(second));
+        await calls.RunAsync(ExchangeOperations.Unbind, first);
+        TopologyDefinitions listed = await calls.RunAsync(ExchangeOperations.List, new());
+        if (listed.Bindings.Contains(first) || !listed.Bindings.Contains(second))
+            throw new RetryException($"expected {second} alone, in {string.Join(", ", listed.Bindings)}");
+
+        // Without force, each of these succeeds only if the one before has removed everything.
+        await calls.RunAsync(ExchangeOperations.DeleteQueue, new(Queue, host));
+        await calls.RunAsync(ExchangeOperations.Delete, new(Exchange, host));
+        await calls.RunAsync(ExchangeOperations.DeleteHost, new(host));
+    }
+}
