@@ -5,6 +5,7 @@ using Broker.Cli.Commands.Bundles;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
 using Broker.Cli.Commands.Dev;
+using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Commands.Groups;
 using Broker.Cli.Commands.Logs;
 using Broker.Cli.Commands.Perf;
@@ -71,6 +72,8 @@ internal static class CommandTree
             new AbortTransactionCommand(),
         },
         new QueueCommand(),
+        ExchangeCommands.Exchange(),
+        ExchangeCommands.VirtualHost(),
         SchemaCommand.Group(),
         new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
         {

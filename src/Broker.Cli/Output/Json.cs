@@ -28,6 +28,13 @@ internal static class Json
     public static JsonNode? ToJson(this IReadOnlyDictionary<string, string?> values) =>
         JsonValue.Create(values, JsonTypes.Default.IReadOnlyDictionaryStringString!);
 
+    /// <summary>The arguments of an exchange, queue or binding, including those whose value is null.</summary>
+    public static JsonNode? OfArguments(IReadOnlyDictionary<string, JsonElement>? values) =>
+        JsonValue.Create(values, JsonTypes.Default.IReadOnlyDictionaryStringJsonElement);
+
+    public static string Quote(string text) =>
+        $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+
     private static string Format(JsonNode? value, bool isIndented)
     {
         var bytes = new ArrayBufferWriter<byte>();

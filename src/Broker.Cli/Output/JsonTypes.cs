@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Cli.Commands.Cluster;
 using Broker.Storage.Inspection;
@@ -10,6 +11,7 @@ namespace Broker.Cli.Output;
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
+[JsonSerializable(typeof(IReadOnlyDictionary<string, JsonElement>))]
 [JsonSerializable(typeof(DumpedEntry))]
 [JsonSerializable(typeof(Leaver))]
 [JsonSerializable(typeof(VerifyReport))]

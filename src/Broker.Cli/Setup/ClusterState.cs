@@ -1,4 +1,5 @@
 using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -7,13 +8,14 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Setup;
 
 /// <summary>
-/// What several kinds need to know about a cluster, read once on first use. It uses only Kafka's APIs. Topics and
-/// groups outside the scope are read too, because dead letters can cross it.
+/// What several kinds need to know about a cluster, read once on first use. Except for exchanges, it uses only Kafka's
+/// APIs. Topics and groups outside the scope are read too, because dead letters can cross it.
 /// </summary>
 /// <param name="file">Null for an export.</param>
 internal sealed class ClusterState(BrokerClient client, SetupFile? file, CancellationToken token)
@@ -26,6 +28,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
     private Task<DescribeClusterResponse>? _description;
     private Task<Dictionary<string, TopicState>>? _topics;
     private Task<Dictionary<string, ConfigSet>>? _groups;
+    private Task<TopologyDefinitions>? _topology;
 
     public BrokerClient Client => client;
 
@@ -45,8 +48,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
         operations < 0 || (operations & (1 << (int)operation)) != 0;
 
     /// <summary>All that the file declares, also outside the scope.</summary>
-    public Dictionary<string, Resource> Declared(ResourceKind kind) =>
-        file?.Sections.GetValueOrDefault(kind)?.Resources ?? [];
+    public Dictionary<string, Resource> Declared(ResourceKind kind) => file?.Declared(kind) ?? [];
 
     public async Task<bool> AllowsAsync(AclOperation operation) =>
         Allows((await DescribeAsync()).ClusterAuthorizedOperations, operation);
@@ -66,6 +68,15 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
 
     /// <summary>The groups that have configs, belong to a queue, or are declared.</summary>
     public Task<Dictionary<string, ConfigSet>> GroupsAsync() => _groups ??= ReadGroupsAsync();
+
+    /// <summary>The resources of a section, of which those that belong to another one are marked.</summary>
+    public async Task<IEnumerable<Resource>> ReadAsync(ResourceKind kind)
+    {
+        IEnumerable<Resource> found = await kind.ReadAsync(this);
+        return kind == ResourceKinds.Queues ? await DeclaredQueueKind.ProtectAsync(this, found) : found;
+    }
+
+    public Task<TopologyDefinitions> TopologyAsync() => _topology ??= client.Exchanges.ListAsync(token: token);
 
     /// <summary>Runs a request for each change that has not failed, several at a time.</summary>
     public Task ForEachAsync(IEnumerable<Change> changes, Func<Change, Task> request) => Parallel.ForEachAsync(

@@ -55,6 +55,7 @@ internal static class PlanOutput
             {
                 null => "(default)",
                 "" => "\"\"",
+                _ when field?.Type.ReadNode is not null => value,
                 _ => field?.Type.Write(value).ToString() ?? value,
             };
         }

@@ -1,3 +1,4 @@
+using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Kinds;
 
 namespace Broker.Cli.Setup;
@@ -9,11 +10,19 @@ internal static class ResourceKinds
     public static readonly ResourceKind Topics = new TopicKind();
     public static readonly ResourceKind Queues = new QueueKind();
     public static readonly ResourceKind Groups = new GroupKind();
+    public static readonly ResourceKind Hosts = new VirtualHostKind();
+    public static readonly ResourceKind Exchanges = new ExchangeKind();
+    public static readonly ResourceKind DeclaredQueues = new DeclaredQueueKind();
+    public static readonly ResourceKind Bindings = new ExchangeBindingKind();
     public static readonly ResourceKind Teams = new TeamKind();
     public static readonly ResourceKind Quotas = new QuotaKind();
     public static readonly ResourceKind Users = new UserKind();
     public static readonly ResourceKind Acls = new AclKind();
 
     /// <summary>A kind follows those that it refers to. Deletions run in the opposite order.</summary>
-    public static readonly ResourceKind[] All = [Cluster, Brokers, Topics, Queues, Groups, Teams, Quotas, Users, Acls];
+    public static readonly ResourceKind[] All =
+    [
+        Cluster, Brokers, Topics, Queues, Groups, Hosts, Exchanges, DeclaredQueues, Bindings, Teams, Quotas, Users,
+        Acls,
+    ];
 }

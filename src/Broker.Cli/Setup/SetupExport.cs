@@ -26,7 +26,7 @@ internal sealed class SetupExport
         {
             try
             {
-                export.Add(kind, (await kind.ReadAsync(cluster)).Where(each => scope.Includes(kind.ScopeName(each))));
+                export.Add(kind, (await cluster.ReadAsync(kind)).Where(each => scope.Includes(kind.ScopeName(each))));
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e) && scope.Only is [])
             {

@@ -1,4 +1,5 @@
 using Broker.Cli.Setup.Files;
+using Broker.Cli.Setup.RabbitMq;
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Protocol;
@@ -30,6 +31,13 @@ internal sealed class SetupPlan
         BrokerClient client, SetupFile file, PlanOptions options, CancellationToken token)
     {
         SetupPlan plan = new(new(client, file, token), file, options);
+        if (file.Import is { } import)
+        {
+            if (file.Sections.ContainsKey(ResourceKinds.Acls))
+                import.ReadPermissions(await QueueTopics.ReadAsync(plan.Cluster));
+            plan.Notes.AddRange(import.Notes);
+        }
+
         plan.CheckScope();
         await plan.Cluster.BrokersAsync();
         foreach (ResourceKind kind in options.Scope.Kinds.Where(file.Sections.ContainsKey))
@@ -103,6 +111,12 @@ internal sealed class SetupPlan
                 ChangesOf(kind).Add(change);
         }
 
+        if (Options.Prune && File.Sections[kind].IsPartial)
+        {
+            Notes.Add($"section '{kind.Section}' is not pruned: the imported file describes only a part of it");
+            return;
+        }
+
         foreach (Resource extra in existing.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
             if (!Options.Prune || extra.IsImplicit || !Options.Scope.Includes(kind.ScopeName(extra)))
@@ -118,11 +132,13 @@ internal sealed class SetupPlan
     {
         try
         {
-            return (await kind.ReadAsync(Cluster)).ToDictionary(each => each.Name);
+            return (await Cluster.ReadAsync(kind)).ToDictionary(each => each.Name);
         }
         catch (RequestException e) when (ClusterState.IsUnavailable(e))
         {
-            if (isNeeded)
+            if (e.Code == ErrorCode.SecurityDisabled && File.Sections[kind].IsPartial)
+                Notes.Add("not imported: the permissions, because this cluster has no authorizer");
+            else if (isNeeded)
                 _problems.Add(File.Sections[kind].Line, $"{e.Message}. To skip this section, use --only.");
             else if (e.Code == ErrorCode.ClusterAuthorizationFailed)
                 Notes.Add($"section '{kind.Section}' is not pruned: {e.Message}");

@@ -15,7 +15,10 @@ internal sealed class AclResources
     private readonly Option<string[]> _subjects =
         new("--subject") { Description = "A schema registry subject, or '*' (repeatable)" };
 
-    public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _cluster];
+    private readonly Option<string[]> _exchanges =
+        new("--exchange") { Description = "An exchange with the prefix of its virtual host, or '*' (repeatable)" };
+
+    public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _exchanges, _cluster];
 
     public List<(AclResourceType Type, string Name)> Read(ParseResult parsed)
     {
@@ -26,6 +29,8 @@ internal sealed class AclResources
             .. Of(AclResourceType.TransactionalId, _transactionalIds),
             .. (parsed.GetValue(_subjects) ?? [])
                 .Select(name => (AclResourceType.Topic, AclBinding.SubjectPrefix + name)),
+            .. (parsed.GetValue(_exchanges) ?? [])
+                .Select(name => (AclResourceType.Topic, AclBinding.ExchangePrefix + name)),
         ];
         if (parsed.GetValue(_cluster))
             resources.Add((AclResourceType.Cluster, AclBinding.ClusterName));

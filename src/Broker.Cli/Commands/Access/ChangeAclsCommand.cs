@@ -67,7 +67,8 @@ internal sealed class ChangeAclsCommand : ClientCommand
         foreach ((AclResourceType type, string name) in _resources.Read(parsed))
         {
             bool isPrefix = parsed.GetValue(_prefixed) && type != AclResourceType.Cluster;
-            if (_adds && type == AclResourceType.Topic && name.Contains('*') && (isPrefix || name.Length > 1))
+            bool isAll = name is "*" or AclBinding.SubjectPrefix + "*" or AclBinding.ExchangePrefix + "*";
+            if (_adds && type == AclResourceType.Topic && name.Contains('*') && (isPrefix || !isAll))
                 throw new UsageException($"'{name}' would match no topic. Use '*' alone, or --prefixed without '*'.");
 
             acls.AddRange(OperationsOn(type, parsed).Select(each => new AclBinding(principal, each, type, name)
@@ -77,7 +78,10 @@ internal sealed class ChangeAclsCommand : ClientCommand
         }
 
         if (acls.Count == 0)
-            throw new UsageException("give --topic, --group, --transactional-id, --subject, --cluster or --role");
+        {
+            throw new UsageException(
+                "give --topic, --group, --transactional-id, --subject, --exchange, --cluster or --role");
+        }
 
         return acls.ConvertAll(acl => acl with
         {

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
 
 namespace Broker.Cli.Commands.Queues;
@@ -21,16 +23,31 @@ internal sealed class DeleteQueueCommand : ClientCommand
         Description = "Delete a queue even if it has unfinished jobs or dead letters",
     };
 
+    private readonly Option<string?> _host = new("--vhost")
+    {
+        Description = "Find the queue by its AMQP 0-9-1 name in this virtual host, and cancel its consumers",
+    };
+
     public DeleteQueueCommand()
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _format);
+        Options.AddAll(_topic, _force, _host, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
+        if (parsed.GetValue(_host) is { } host)
+        {
+            if (topic is not null)
+                throw new UsageException("use either --vhost or --topic");
+            bool existed = await client.Exchanges.DeleteQueueAsync(group, host, parsed.GetValue(_force), token);
+            ExitCode =
+                DeclarationOutput.PrintDeletion(parsed.GetValue(_format), TopologyNames.OfQueue(host, group), existed);
+            return;
+        }
+
         DeleteQueueResponse result = new(WasQueue: false);
         if (topic is null)
             result = await client.Queues.DeleteWithResultAsync(group, parsed.GetValue(_force), token);

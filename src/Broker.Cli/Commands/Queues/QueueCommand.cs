@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Commands.Groups;
 
 namespace Broker.Cli.Commands.Queues;
@@ -10,6 +11,7 @@ internal sealed class QueueCommand : Command
         : base("queue", "Create, inspect and consume work queues and share groups, and redrive their dead letters")
     {
         Add(new CreateQueueCommand());
+        Add(new DeclareQueueCommand());
         Add(new ListQueuesCommand());
         Add(new DescribeQueueCommand());
         Add(new ConfigureQueueCommand());

@@ -12,7 +12,8 @@ internal sealed class ApplyCommand : ClientCommand
 {
     private const int Drifted = 3;
 
-    private readonly Argument<string> _file = new("file") { Description = "A YAML or JSON file; - for standard input" };
+    private readonly Argument<string> _file =
+        new("file") { Description = "A YAML or JSON setup file, or RabbitMQ's definitions.json; - for standard input" };
     private readonly ScopeOptions _scope = new();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _yes = new("--yes") { Description = "Make the changes; otherwise only print them" };

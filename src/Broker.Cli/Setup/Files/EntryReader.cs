@@ -73,8 +73,9 @@ internal sealed class EntryReader(Problems problems)
 
     private void Set(Resource entry, Field field, Member member)
     {
-        string? text = field.Type.IsList && member.Value.Items is { } items && items.All(item => item.Text is not null)
-            ? string.Join(',', items.Select(item => item.Text))
+        string? text = field.Type.ReadNode is { } read ? read(member.Value)
+            : field.Type.IsList && member.Value.Items is { } items && items.All(item => item.Text is not null)
+                ? string.Join(',', items.Select(item => item.Text))
             : member.Value.Text;
         if (text is null || field.Type.Parse(text) is not { } value)
         {

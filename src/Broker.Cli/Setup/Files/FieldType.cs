@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Metadata;
@@ -30,6 +31,9 @@ internal sealed record FieldType(string Expected, Func<string, string?> Parse, s
         text => TopicNames.Check(text) is null ? text : null,
         """{"type":"string","pattern":"^[A-Za-z0-9._-]{1,249}$"}""");
 
+    public static readonly FieldType ShortText =
+        new("text of at most 255 bytes", text => Encoding.UTF8.GetByteCount(text) <= byte.MaxValue ? text : null);
+
     public static readonly FieldType Address = new(
         "an IP address or '*'",
         text => text == "*" || (IPAddress.TryParse(text, out IPAddress? ip) && (text.Contains(':') || $"{ip}" == text))
@@ -47,6 +51,9 @@ internal sealed record FieldType(string Expected, Func<string, string?> Parse, s
 
     /// <summary>Whether the file may give a list, whose items are then joined by commas.</summary>
     public bool IsList { get; init; }
+
+    /// <summary>For a structured value: turns it into text, or returns null if it is invalid.</summary>
+    public Func<Node, string?>? ReadNode { get; init; }
 
     public static FieldType Text(int maxLength) =>
         new($"1 to {maxLength} characters", text => text.Length > 0 && text.Length <= maxLength ? text : null);

@@ -63,7 +63,7 @@ internal sealed class JsonSyntax(string text)
         {
             JsonTokenType.StartObject => new(line) { Members = ReadMembers(ref reader) },
             JsonTokenType.StartArray => new(line) { Items = ReadItems(ref reader) },
-            JsonTokenType.String or JsonTokenType.Null => new(line) { Text = reader.GetString() },
+            JsonTokenType.String or JsonTokenType.Null => new(line) { Text = reader.GetString(), IsQuoted = true },
             _ => new(line) { Text = Encoding.UTF8.GetString(reader.ValueSpan) },
         };
     }

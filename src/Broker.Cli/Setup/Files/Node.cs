@@ -7,6 +7,9 @@ internal sealed record Node(int Line)
 
     public string? Text { get; init; }
 
+    /// <summary>Whether the text is a string even if it looks like a number or a boolean.</summary>
+    public bool IsQuoted { get; init; }
+
     public List<Node>? Items { get; init; }
 
     public List<Member>? Members { get; init; }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
+using Broker.Cli.Setup.RabbitMq;
 
 namespace Broker.Cli.Setup.Files;
 
@@ -15,6 +16,12 @@ internal sealed partial class SetupFile
 
     /// <summary>Only the sections that the file has.</summary>
     public Dictionary<ResourceKind, Section> Sections { get; } = [];
+
+    /// <summary>Null unless the file is RabbitMQ's definitions.json.</summary>
+    public DefinitionsImport? Import { get; private set; }
+
+    public Dictionary<string, Resource> Declared(ResourceKind kind) =>
+        Sections.GetValueOrDefault(kind)?.Resources ?? [];
 
     /// <param name="path">A file, or - for standard input.</param>
     public static SetupFile Load(string path)
@@ -41,8 +48,14 @@ internal sealed partial class SetupFile
         try
         {
             text = text.Replace("\r\n", "\n").Replace('\r', '\n').Replace("\n\uFEFF", "\n").Trim('\uFEFF', '\u001A');
-            foreach (Node document in ParseDocuments(path, CodeFence().Replace(text, "")))
-                file.Read(document, problems);
+            text = CodeFence().Replace(text, "");
+            List<Node> documents = ParseDocuments(path, text);
+            if (text.AsSpan().TrimStart() is not ['{' or '/', ..] || !documents.Exists(DefinitionsImport.Recognizes))
+                documents.ForEach(document => file.Read(document, problems));
+            else if (documents is [var definitions])
+                (file.Import = new(file, problems)).Read(definitions);
+            else
+                problems.Add(documents[1].Line, "RabbitMQ's definitions are one JSON object; apply each file alone");
         }
         catch (SyntaxException e)
         {
@@ -69,7 +82,11 @@ internal sealed partial class SetupFile
         }
         catch (SyntaxException) when (start[0] == '{' && !path.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
         {
-            return YamlSyntax.Parse(text);
+            // An import tolerates unknown keys, so it would accept what YAML makes of broken JSON.
+            List<Node> documents = YamlSyntax.Parse(text);
+            if (documents.Exists(DefinitionsImport.Recognizes))
+                throw;
+            return documents;
         }
     }
 
@@ -110,4 +127,8 @@ internal sealed partial class SetupFile
     }
 }
 
-internal sealed record Section(int Line, Dictionary<string, Resource> Resources);
+internal sealed record Section(int Line, Dictionary<string, Resource> Resources)
+{
+    /// <summary>Whether an import derived it from a part of the cluster, so that it must not prune.</summary>
+    public bool IsPartial { get; init; }
+}

@@ -23,10 +23,12 @@ internal static partial class YamlOutput
 
     private static IEnumerable<ParsingEvent> Events(JsonNode? node) => node switch
     {
+        null => [new Scalar("null")],
+        JsonValue table when table.GetValueKind() == JsonValueKind.Object => Events(JsonNode.Parse($"{table}")),
         JsonObject members =>
         [
             new MappingStart(),
-            .. members.SelectMany(member => Events(member.Value).Prepend(new Scalar(member.Key))),
+            .. members.SelectMany(member => Events(member.Key).Concat(Events(member.Value))),
             new MappingEnd(),
         ],
         JsonArray items =>
@@ -36,7 +38,7 @@ internal static partial class YamlOutput
             .. items.SelectMany(Events),
             new SequenceEnd(),
         ],
-        _ when node!.GetValueKind() == JsonValueKind.String && !PlainText().IsMatch($"{node}") =>
+        _ when node.GetValueKind() == JsonValueKind.String && !PlainText().IsMatch($"{node}") =>
             [new Scalar(default, default, $"{node}", ScalarStyle.DoubleQuoted, true, true)],
         _ => [new Scalar($"{node}")],
     };

@@ -94,7 +94,11 @@ internal sealed partial class YamlSyntax
             Scalar { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" } => new(line),
             Scalar { Style: ScalarStyle.Plain, Value: ['“' or '”' or '„' or '‘' or '’', ..] } =>
                 throw Error(start, "this text is in typographic quotes; use \" or '"),
-            Scalar scalar => new(line) { Text = scalar.Value },
+            Scalar scalar => new(line)
+            {
+                Text = scalar.Value,
+                IsQuoted = scalar.Style != ScalarStyle.Plain || scalar.Tag == "tag:yaml.org,2002:str",
+            },
             SequenceStart => new(line) { Items = ReadItems(depth + 1) },
             _ => new(line) { Members = ReadMembers(depth + 1) },
         };
@@ -120,7 +124,7 @@ internal sealed partial class YamlSyntax
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             (Node key, Node value) = (Read(depth), Read(depth));
-            if (key.Text != "<<")
+            if (key.Text != "<<" || key.IsQuoted)
             {
                 string name = key.Text ?? throw new SyntaxException(key.Line, "a key must be text");
                 members.Add(new(name, key.Line, value));

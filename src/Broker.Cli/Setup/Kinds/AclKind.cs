@@ -19,6 +19,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
     private static readonly (string Key, AclResourceType Type, string Prefix, string Description)[] Targets =
     [
         ("subject", AclResourceType.Topic, AclBinding.SubjectPrefix, "A schema registry subject, or *."),
+        ("exchange", AclResourceType.Topic, AclBinding.ExchangePrefix, "An exchange with its vhost's prefix, or *."),
         ("topic", AclResourceType.Topic, "", "A topic or queue, or *."),
         ("group", AclResourceType.Group, "", "A group, or *."),
         ("transactionalId", AclResourceType.TransactionalId, "", "A transactional id, or *."),
@@ -111,7 +112,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
         }
 
         if (!BindingsOf(entry).Any())
-            return "an ACL needs topic, group, transactionalId, subject, role or 'cluster: true'";
+            return "an ACL needs topic, group, transactionalId, subject, exchange, role or 'cluster: true'";
         if (entry["topic"] is { } topic && topic.Contains('*') && (topic != "*" || entry[Prefixed] == "true"))
             return $"'{topic}' matches no topic; use '*' alone, or 'prefixed: true' without '*'";
         return entry[Operations] is null ? "an ACL needs operations, such as [Read, Write]" : null;

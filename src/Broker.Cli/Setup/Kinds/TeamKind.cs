@@ -46,7 +46,8 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
     public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
     {
         ClusterState cluster = plan.Cluster;
-        Change[] topics = [.. plan.ChangesOf(ResourceKinds.Topics), .. plan.ChangesOf(ResourceKinds.Queues)];
+        ResourceKind[] stored = [ResourceKinds.Topics, ResourceKinds.Queues, ResourceKinds.DeclaredQueues];
+        Change[] topics = [.. stored.SelectMany(plan.ChangesOf)];
         await cluster.RequireAsync(AclOperation.Alter, changes);
         await cluster.ForEachAsync(changes.Where(change => change.Wanted is not null), async change =>
         {
@@ -83,7 +84,7 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
         TeamStatus usage, TeamLimits limits, Change[] topics)
     {
         (long total, string team) = (usage.Partitions, $"team '{limits.Prefix}'");
-        foreach (Change topic in topics.Where(each => Owns(limits.Prefix, each.Name)))
+        foreach (Change topic in topics.Where(each => Owns(limits.Prefix, each.Kind.ScopeName(each.Subject)!)))
         {
             long added = topic.NewPartitions.Values.Sum(count => (long)count);
             if (added > 0 && (total += added) > limits.MaxPartitions)

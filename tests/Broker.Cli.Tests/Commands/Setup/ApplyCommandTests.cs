@@ -18,7 +18,8 @@ public sealed class ApplyCommandTests(CliFixture cli)
         string file = blocks["yaml"].First();
         foreach (Match command in Regex.Matches(blocks["sh"].Single(), "broker ([^#\n]+)"))
             (await RunAsync(command.Groups[1].Value.Trim().Replace("cluster.yaml", "-"), file)).Success();
-        (await RunAsync("apply - --yes", blocks["yaml"].Last())).Success();
+        foreach (string example in blocks["yaml"].Skip(1))
+            (await RunAsync("apply - --yes", example)).Success();
 
         string shorter = file.Replace("30d", "1d");
         Assert.StartsWith(blocks["text"].Single(), (await RunAsync("apply -", shorter)).Success());

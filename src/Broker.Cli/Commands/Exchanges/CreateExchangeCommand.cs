@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Broker.Cli.Output;
+using Broker.Cli.Setup.Exchanges;
+using Broker.Client;
+using Broker.Metadata.Exchanges;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Commands.Exchanges;
+
+/// <summary><c>broker exchange create</c></summary>
+internal sealed class CreateExchangeCommand : ClientCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Argument<string> _name = DeclarationOptions.Exchange();
+    private readonly Option<string> _host = DeclarationOptions.VirtualHost();
+    private readonly Option<bool> _durable = DeclarationOptions.Durable();
+    private readonly Option<bool> _autoDelete = new("--auto-delete") { Description = "End with its last binding" };
+    private readonly Option<bool> _internal = new("--internal") { Description = "Only exchanges may route to it" };
+    private readonly Option<string[]> _arguments =
+        DeclarationOptions.Table("--arg", "An argument, such as alternate-exchange=unrouted");
+    private readonly Option<string> _type =
+        new("--type") { Description = "How it matches bindings", DefaultValueFactory = _ => "direct" };
+
+    public CreateExchangeCommand()
+        : base("create", "Create an exchange, unless an equivalent one exists")
+    {
+        _type.AcceptOnlyFromAmong(ExchangeKind.Types);
+        Arguments.Add(_name);
+        Options.AddAll(_type, _host, _durable, _autoDelete, _internal, _arguments, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
+        ExchangeDefinition exchange = new(
+            name, parsed.GetRequiredValue(_type), host, parsed.GetValue(_durable), parsed.GetValue(_autoDelete),
+            parsed.GetValue(_internal), parsed.GetTable(_arguments));
+        bool isNew = await client.Exchanges.DeclareAsync(exchange, token: token);
+        DeclarationOutput.PrintCreation(parsed.GetValue(_format), TopologyNames.OfExchange(host, name), isNew);
+    }
+}

@@ -1,0 +1,91 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Cli.Setup.Files;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Commands.Exchanges;
+
+/// <summary>Exchanges, declared queues and bindings as tables and as JSON.</summary>
+internal static class DeclarationOutput
+{
+    public static void PrintCreation(OutputFormat format, string subject, bool isNew)
+    {
+        if (format == OutputFormat.Json)
+            Json.Print(new JsonObject { ["created"] = isNew });
+        else
+            Console.WriteLine(isNew ? $"created {subject}" : $"{subject} already exists");
+    }
+
+    /// <summary>Returns the exit code: a typo must not look like a deletion.</summary>
+    public static int PrintDeletion(OutputFormat format, string subject, bool existed)
+    {
+        if (format == OutputFormat.Json)
+            Json.Print(new JsonObject { ["removed"] = existed });
+        else if (existed)
+            Console.WriteLine($"deleted {subject}");
+        if (!existed)
+            Console.Error.WriteLine($"broker: {subject} does not exist; see 'broker vhost list' and 'describe'");
+        return existed ? 0 : 1;
+    }
+
+    public static JsonObject JsonOfExchange(ExchangeDefinition exchange) => new()
+    {
+        ["virtualHost"] = exchange.VirtualHost,
+        ["name"] = exchange.Name,
+        ["type"] = exchange.Type,
+        ["durable"] = exchange.Durable,
+        ["autoDelete"] = exchange.AutoDelete,
+        ["internal"] = exchange.Internal,
+        ["arguments"] = Json.OfArguments(exchange.Arguments),
+    };
+
+    public static JsonObject JsonOfQueue(QueueDefinition queue) => new()
+    {
+        ["name"] = queue.Name,
+        ["topic"] = queue.Topic,
+        ["owner"] = queue.Owner,
+        ["durable"] = queue.Durable,
+        ["autoDelete"] = queue.AutoDelete,
+        ["exclusive"] = queue.Exclusive,
+        ["arguments"] = Json.OfArguments(queue.Arguments),
+        ["policy"] = Json.OfArguments(queue.Policy),
+    };
+
+    public static JsonObject JsonOfBinding(BindingDefinition binding) => new()
+    {
+        ["source"] = binding.Source,
+        ["destinationType"] = binding.DestinationType,
+        ["destination"] = binding.Destination,
+        ["routingKey"] = binding.RoutingKey,
+        ["arguments"] = Json.OfArguments(binding.Arguments),
+    };
+
+    public static void PrintExchanges(IEnumerable<ExchangeDefinition> exchanges) => TextTable.Print(
+        ["VHOST", "EXCHANGE", "TYPE", "FLAGS", "ARGUMENTS"],
+        exchanges.Select(string[] (each) =>
+        [
+            each.VirtualHost, each.Name, each.Type,
+            Flags(("durable", each.Durable), ("auto-delete", each.AutoDelete), ("internal", each.Internal)),
+            Text(each.Arguments),
+        ]));
+
+    public static void PrintQueues(IEnumerable<QueueDefinition> queues) => TextTable.Print(
+        ["QUEUE", "STORED IN", "FLAGS", "ARGUMENTS", "POLICY"],
+        queues.Select(string[] (each) =>
+        [
+            each.Name, each.Topic ?? $"memory of broker {each.Owner}",
+            Flags(("durable", each.Durable), ("auto-delete", each.AutoDelete), ("exclusive", each.Exclusive)),
+            Text(each.Arguments), Text(each.Policy),
+        ]));
+
+    public static void PrintBindings(IEnumerable<BindingDefinition> bindings) => TextTable.Print(
+        ["SOURCE", "TO", "DESTINATION", "ROUTING KEY", "ARGUMENTS"],
+        bindings.Select(string[] (each) =>
+            [each.Source, each.DestinationType, each.Destination, each.RoutingKey, Text(each.Arguments)]));
+
+    private static string Text(IReadOnlyDictionary<string, JsonElement>? table) => ArgumentTable.Format(table) ?? "-";
+
+    private static string Flags(params (string Name, bool IsSet)[] flags) =>
+        string.Join(',', flags.Where(flag => flag.IsSet).Select(flag => flag.Name).DefaultIfEmpty("-"));
+}

@@ -1,0 +1,25 @@
+using System.CommandLine;
+
+namespace Broker.Cli.Commands.Exchanges;
+
+/// <summary><c>broker exchange</c> and <c>broker vhost</c></summary>
+internal static class ExchangeCommands
+{
+    public static Command Exchange() => new("exchange", "Manage the exchanges and bindings of AMQP 0-9-1 clients")
+    {
+        new ListExchangesCommand(),
+        new DescribeExchangeCommand(),
+        new CreateExchangeCommand(),
+        new DeleteExchangeCommand(),
+        new BindCommand(binds: true),
+        new BindCommand(binds: false),
+    };
+
+    public static Command VirtualHost() => new("vhost", "Manage the virtual hosts of AMQP 0-9-1 clients")
+    {
+        new ListVirtualHostsCommand(),
+        new DescribeVirtualHostCommand(),
+        new ChangeVirtualHostCommand(creates: true),
+        new ChangeVirtualHostCommand(creates: false),
+    };
+}

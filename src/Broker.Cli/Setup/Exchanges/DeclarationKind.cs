@@ -1,0 +1,100 @@
+using Broker.Cli.Setup.Files;
+using Broker.Client.Exchanges;
+using Broker.Metadata.Exchanges;
+
+namespace Broker.Cli.Setup.Exchanges;
+
+/// <summary>A section whose resources are declared and deleted as in AMQP 0-9-1, and never changed.</summary>
+internal abstract class DeclarationKind(string section, string noun) : ResourceKind(section, noun)
+{
+    public const string Name = "name";
+    public const string Host = "vhost";
+    public const string Durable = "durable";
+    public const string AutoDelete = "autoDelete";
+    public const string Arguments = "arguments";
+
+    protected static readonly FieldType AnyName = new(
+        $"1 to {TopologyNames.MaxBytes} bytes without line breaks",
+        text => text == "" || text.AsSpan().ContainsAny('\r', '\n') ? null : FieldType.ShortText.Parse(text));
+
+    protected static readonly Field NameField = new(Name, AnyName, "The name.", FieldRole.Name);
+    protected static readonly Field HostField =
+        new(Host, AnyName, "The virtual host. Default: /.", FieldRole.Qualifier);
+    protected static readonly Field DurableField =
+        new(Durable, FieldType.Flag, "The flag that clients declare it with. Default: true.");
+
+    protected virtual string HowToChange => "correct the file, or delete it first";
+
+    public static string HostOf(Resource resource) => resource[Host] ?? TopologyNames.DefaultHost;
+
+    /// <summary>The name of an exchange's or queue's resource.</summary>
+    public static string Identify(string host, string name) => InHost(host, Escape(name));
+
+    /// <summary>Whether it ends with the clients that use it, so that no file manages it.</summary>
+    public static bool IsTemporary(Resource resource) => resource[Durable] == "false" && resource[AutoDelete] == "true";
+
+    public override string? ScopeName(Resource resource) => TopologyNames.PrefixOf(HostOf(resource)) + resource[Name];
+
+    public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
+    {
+        if (MistakeOf(entry) is not { } mistake)
+            return [Normalize(entry) with { Line = entry.Line }];
+        problems.Add(entry.Line, mistake);
+        return [];
+    }
+
+    public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
+    {
+        if (changes is [])
+            return;
+        PlannedTopology planned = await PlannedTopology.OfAsync(plan);
+        await plan.Cluster.ForEachAsync(changes, async change =>
+        {
+            if (change.Wanted is null)
+            {
+                change.Differences.Clear();
+                await ReviewDeletionAsync(planned, change);
+            }
+            else if (change.Current is not null)
+            {
+                (string key, string? from, _) = change.Differences[0];
+                change.Error = $"it exists with {key} {from ?? "unset"}, which cannot change; {HowToChange}";
+            }
+            else if (ReviewCreation(planned, change) && !planned.Creates(ResourceKinds.Hosts, HostOf(change.Wanted)))
+            {
+                // It may exist without being listed, like a queue that another protocol created.
+                change.IsApplied = !await CreateAsync(
+                    plan.Cluster.Client.Exchanges, change.Wanted, validateOnly: true, plan.Cluster.Token);
+            }
+        });
+        changes.RemoveAll(change => change.IsApplied);
+    }
+
+    public override Task ApplyAsync(SetupPlan plan, Change[] changes) => plan.Cluster.ForEachAsync(changes, change =>
+        change.Wanted is null
+            ? DeleteAsync(plan.Cluster.Client.Exchanges, change.Subject, plan.Cluster.Token)
+            : CreateAsync(plan.Cluster.Client.Exchanges, change.Wanted, validateOnly: false, plan.Cluster.Token));
+
+    /// <summary>A label puts quotes around a resource's name, so quotes also separate the parts of that name.</summary>
+    protected static string Escape(string text) => text.Replace("'", "''");
+
+    protected static string InHost(string host, string text) =>
+        host == TopologyNames.DefaultHost ? text : $"{text}' in vhost '{Escape(host)}";
+
+    protected static string? Unless(string standard, string value) => value == standard ? null : value;
+
+    protected virtual string? MistakeOf(Resource entry) => null;
+
+    /// <summary>Names the entry, and drops its default values.</summary>
+    protected abstract Resource Normalize(Resource entry);
+
+    /// <summary>Returns false if a dry run would need something that the plan has yet to create.</summary>
+    protected virtual bool ReviewCreation(PlannedTopology planned, Change change) => true;
+
+    protected virtual Task ReviewDeletionAsync(PlannedTopology planned, Change change) => Task.CompletedTask;
+
+    protected abstract Task<bool> CreateAsync(
+        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token);
+
+    protected abstract Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token);
+}

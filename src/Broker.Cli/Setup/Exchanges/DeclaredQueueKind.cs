@@ -1,0 +1,142 @@
+using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Files;
+using Broker.Cli.Setup.Kinds;
+using Broker.Client;
+using Broker.Client.Exchanges;
+using Broker.Client.Queues;
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Setup.Exchanges;
+
+/// <summary>Queues with the names, arguments and defaults of AMQP 0-9-1.</summary>
+internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "declared queue")
+{
+    public const string Policy = "policy";
+    public const string TypeArgument = "x-queue-type";
+
+    public override Field[] Fields { get; } =
+    [
+        NameField,
+        HostField,
+        DurableField,
+        new(AutoDelete, FieldType.Flag, "Whether it is deleted when its last consumer leaves."),
+        new(Arguments, ArgumentTable.Type, "Such as x-message-ttl. A client's declaration must have the same ones."),
+        new(Policy, ArgumentTable.Type, "Further arguments, which a client's declaration need not repeat."),
+    ];
+
+    protected override string HowToChange => "keep that in the file, and set a TTL or length limit with `broker queue "
+        + "configure`. Deleting the queue first would discard its messages";
+
+    public static QueueDeclaration DeclarationOf(Resource queue) => new(
+        HostOf(queue), queue[Name]!, queue[Durable] != "false", queue[AutoDelete] == "true",
+        ArgumentTable.ToFields(queue[Arguments]))
+    {
+        Policy = ArgumentTable.ToFields(queue[Policy]),
+    };
+
+    /// <summary>Keeps the section 'queues' from exporting, changing or pruning the topics of declared queues.</summary>
+    public static async Task<IEnumerable<Resource>> ProtectAsync(ClusterState cluster, IEnumerable<Resource> queues)
+    {
+        try
+        {
+            var declared = (await cluster.TopologyAsync()).Queues.ToLookup(at => at.Topic);
+            return queues.Select(queue => declared[queue.Name].FirstOrDefault() is { } definition
+                ? Protect(queue, definition, cluster.Declared(ResourceKinds.Queues).ContainsKey(queue.Name))
+                : queue);
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            return queues;
+        }
+    }
+
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
+        (await cluster.TopologyAsync()).Queues.Select(Describe);
+
+    protected override string? MistakeOf(Resource entry) =>
+        TopologyNames.IsReserved(entry.Name) ? "names that start with 'amq.' are reserved; choose another"
+        : IsTemporary(entry) ? "this queue would end with its broker; make it durable, or let its client declare it"
+        : DeclarationRules.Check(DeclarationOf(entry))
+            ?? ArgumentTable.CheckPolicy(ArgumentTable.Parse(entry[Policy]).Keys);
+
+    protected override Resource Normalize(Resource entry) => Describe(DefinitionOf(entry));
+
+    protected override bool ReviewCreation(PlannedTopology planned, Change change)
+    {
+        string topic = TopologyNames.TopicsFor(HostOf(change.Subject), change.Subject[Name]!).First();
+        change.NewPartitions[topic] = 1;
+        if (planned.FindEnd(TopologyNames.DefaultHost, BindingDefinition.Topic, topic).Change is
+            { Action: not ChangeAction.Update } other && other.Kind == ResourceKinds.Queues)
+        {
+            change.Error = $"it is the same as {other}; list it only under 'queues'";
+        }
+
+        return change.Error is null && !TeamKind.RaisesLimitOf(planned.Plan, topic);
+    }
+
+    protected override async Task ReviewDeletionAsync(PlannedTopology planned, Change change)
+    {
+        change.Loss = "its messages are deleted";
+        string topic = (await planned.Cluster.TopologyAsync()).Queues
+            .First(each => (each.VirtualHost, each.Name) == (HostOf(change.Subject), change.Subject[Name])).Topic!;
+        (QueueClient queues, CancellationToken token) = (planned.Cluster.Client.Queues, planned.Cluster.Token);
+        try
+        {
+            if (await queues.DescribeUsageAsync(topic, token) is { Consumers.Count: > 0 }
+                || (await queues.DescribeAsync(topic, token)).Members.Count > 0)
+            {
+                change.Blocker = "it has consumers; stop them before pruning it";
+            }
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.GroupIdNotFound)
+        {
+            // It has never had a consumer.
+        }
+    }
+
+    protected override Task<bool> CreateAsync(
+        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        client.DeclareQueueAsync(DefinitionOf(resource), validateOnly, token);
+
+    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+        client.DeleteQueueAsync(resource[Name]!, HostOf(resource), force: true, token);
+
+    private static Resource Protect(Resource queue, QueueDefinition definition, bool isListed)
+    {
+        Dictionary<string, string> implied = new(queue.Presets)
+        {
+            [TopicKind.Partitions] = "1",
+            [DeadLetters.Config] = "",
+            [ShareConfigTable.RetryBackoffMs] = "0",
+            [TopicConfigTable.MaxMessageBytes] = $"{17 << 20}",
+        };
+        foreach ((_, string config, string value) in DeclarationOf(Describe(definition)).Settings.ToConfigs())
+            implied[config] = value;
+        queue.Remarks.AddRange(
+            from each in queue.Values.Except(implied)
+            where each.Key is not (Name or TopicKind.ReplicationFactor) && !ConfigCatalog.IsOperational(each.Key)
+            select $"{each.Key}={each.Value} is not exported, because its declaration does not have it");
+        return queue with { IsImplicit = true, Denial = isListed ? "it belongs under 'declaredQueues'" : null };
+    }
+
+    private static QueueDefinition DefinitionOf(Resource queue) => new(
+        queue[Name]!, HostOf(queue), queue[Durable] != "false", queue[AutoDelete] == "true",
+        ArgumentTable.Parse(queue[Arguments]), ArgumentTable.Parse(queue[Policy]));
+
+    private static Resource Describe(QueueDefinition queue) => new(Identify(queue.VirtualHost, queue.Name))
+    {
+        [Name] = queue.Name,
+        [Host] = Unless(TopologyNames.DefaultHost, queue.VirtualHost),
+        [Durable] = queue.Durable ? null : "false",
+        [AutoDelete] = queue.AutoDelete ? "true" : null,
+
+        // RabbitMQ exports the default type, which the application may not declare.
+        [Arguments] = ArgumentTable.Format(queue.Arguments?.Where(each =>
+            (each.Key, $"{each.Value}") != (TypeArgument, "classic") || queue.Policy?.ContainsKey(each.Key) == true)),
+        [Policy] = ArgumentTable.Format(queue.Policy),
+        IsImplicit = queue.Owner is not null || TopologyNames.IsReserved(queue.Name),
+    };
+}

@@ -1,0 +1,49 @@
+using Broker.Cli.Setup.Files;
+using Broker.Client.Exchanges;
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+
+namespace Broker.Cli.Setup.Exchanges;
+
+internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
+{
+    public override Field[] Fields { get; } = [NameField];
+
+    public override string? ScopeName(Resource resource) => TopologyNames.PrefixOf(resource.Name);
+
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
+        from host in (await cluster.TopologyAsync()).VirtualHosts
+        select new Resource(host.Name) { [Name] = host.Name, IsImplicit = host.Name == TopologyNames.DefaultHost };
+
+    public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
+    {
+        await plan.Cluster.RequireAsync(AclOperation.Alter, changes);
+        await base.ValidateAsync(plan, changes);
+
+        // A dry run compares a prefix only with the virtual hosts that exist.
+        foreach (var alike in changes.Where(each => each.Current is null).GroupBy(each => ScopeName(each.Subject)))
+        {
+            foreach (Change later in alike.Skip(1))
+                later.Error = $"it would have the prefix '{alike.Key}' of {alike.First()}; choose another name";
+        }
+    }
+
+    protected override Resource Normalize(Resource entry) => entry;
+
+    protected override Task ReviewDeletionAsync(PlannedTopology planned, Change change)
+    {
+        change.Error = (
+            from kind in new[] { ResourceKinds.DeclaredQueues, ResourceKinds.Exchanges, ResourceKinds.Bindings }
+            from each in planned.Remaining(kind)
+            where HostOf(each) == change.Name && (!each.IsImplicit || kind == ResourceKinds.DeclaredQueues)
+            select $"it still has {kind.Label(each.Name)}; list the vhost, or remove that too").FirstOrDefault();
+        return Task.CompletedTask;
+    }
+
+    protected override Task<bool> CreateAsync(
+        ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
+        client.DeclareVirtualHostAsync(resource.Name, validateOnly, token);
+
+    protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
+        client.DeleteVirtualHostAsync(resource.Name, token);
+}

@@ -1,0 +1,118 @@
+using Broker.Cli.Setup.Exchanges;
+using Broker.Cli.Setup.Files;
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+
+namespace Broker.Cli.Setup.RabbitMq;
+
+/// <summary>
+/// Translates RabbitMQ's permissions into entries of 'acls'. Where no prefix fits an expression, or a prefix would
+/// reach beyond the virtual host, it grants the matching names of the file instead.
+/// </summary>
+internal sealed class PermissionImport(
+    SetupFile file, QueueTopics topics, Definition[] topicPermissions, Action<Definition, string> omit)
+{
+    /// <summary>The most names that are granted one by one for an expression.</summary>
+    private const int MaxNames = 200;
+
+    private static readonly (string Key, string Operations, string? OnGroup)[] Permissions =
+        [("configure", "Create,Delete", "AlterConfigs,Delete"), ("write", "Write", null), ("read", "Read", "Read")];
+
+    public List<Resource> Translate(Definition entry)
+    {
+        (string user, string host, List<Resource> acls) = (entry.Required("user"), entry.Host, []);
+        if (user is "" or "*")
+            entry.Report("user", "cannot be named in an ACL");
+        List<(string Key, string Gap)> gaps = [];
+        foreach ((string key, string operations, string? onGroup) in Permissions)
+        {
+            if (entry.Required(key) == "")
+                continue;
+            (string expression, Func<string, bool> matches) = (entry.Required(key), entry.Pattern(key));
+            var exchanges = Resolve(ResourceKinds.Exchanges, host, expression, matches, Restricted(user, host, key));
+            exchanges.Names.ForEach(name => Add("exchange", name, operations));
+
+            // The default exchange reaches every queue, and Broker checks the queue instead.
+            var queues = key == "write" && matches("amq.default")
+                ? Resolve(ResourceKinds.DeclaredQueues, host, ".*", _ => true, [])
+                : Resolve(ResourceKinds.DeclaredQueues, host, expression, matches, []);
+            queues.Names.ForEach(name => Add("topic", name, operations));
+            if (onGroup is not null)
+                queues.Names.ForEach(name => Add("group", name, onGroup));
+            gaps.AddRange(exchanges.Gaps.Union(queues.Gaps).Select(gap => (key, gap)));
+        }
+
+        foreach (var alike in gaps.GroupBy(each => each.Gap, each => $"{each.Key} '{entry.Text(each.Key)}'"))
+        {
+            string expressions = string.Join(", ", alike);
+            omit(entry, $"{expressions} of user '{user}' in vhost '{host}'{alike.Key}");
+        }
+
+        if (host == TopologyNames.DefaultHost && gaps.Count > 0)
+        {
+            omit(entry, $"user '{user}' may be refused the names that Celery, MassTransit or Spring generate; move it "
+                + $"to its own vhost, or open ALL topics to it: `broker acl add --principal User:{user} --topic '*' "
+                + "--group '*' --exchange '*' --operation All`");
+        }
+
+        return acls;
+
+        void Add(string field, NamePattern name, string operations) => acls.Add(new("")
+        {
+            Line = entry.Line,
+            ["principal"] = $"User:{user}",
+            [field] = name.Text,
+            ["prefixed"] = name.IsPrefix ? "true" : null,
+            ["operations"] = operations,
+        });
+    }
+
+    /// <summary>The exchanges on which the user is limited to some routing keys, which no ACL can express.</summary>
+    private string[] Restricted(string user, string host, string key)
+    {
+        Definition[] limits = Array.FindAll(topicPermissions, each => (each.Text("user"), each.Host) == (user, host)
+            && each.Text("exchange") is [_, ..] && each.Text(key) is { } keys
+            && (keys == "" || !NamePattern.Of(keys).Patterns.Contains(new("", IsPrefix: true))));
+        foreach (Definition each in limits)
+            omit(each, $"{key} of user '{user}' on exchange '{each.Text("exchange")}': ACLs cannot limit routing keys");
+        return [.. limits.Select(each => each.Required("exchange"))];
+    }
+
+    /// <returns>The names for ACLs, and what they lack.</returns>
+    private (List<NamePattern> Names, List<string> Gaps) Resolve(
+        ResourceKind kind, string host, string expression, Func<string, bool> matches, string[] excluded)
+    {
+        (string prefix, bool isQueue) = (TopologyNames.PrefixOf(host), kind == ResourceKinds.DeclaredQueues);
+        (NamePattern[] all, bool isExact) = NamePattern.Of(expression);
+        NamePattern[] usable = Array.FindAll(all, each => !excluded.Any(each.Covers) && (!each.IsPrefix
+            || (StaysInHost(prefix, prefix + each.Text) && (!isQueue || TopicNames.Check($"q{each.Text}") is null))));
+        NamePattern[] listed =
+        [
+            .. file.Declared(kind).Values.Where(each => DeclarationKind.HostOf(each) == host)
+                .Select(each => each[DeclarationKind.Name]!).Concat(isQueue ? [] : DefinitionsImport.BuiltInExchanges)
+                .Except([.. excluded, "*"]).Where(name => matches(name) && !usable.Any(each => each.Covers(name)))
+                .Select(name => new NamePattern(name, IsPrefix: false)),
+        ];
+        string? gap = listed.Length > MaxNames ? $": no prefix fits, and more than {MaxNames} names match"
+            : usable.Length < all.Length ? " for names outside this file, because a prefix would grant more"
+            : isExact ? null
+            : " for names outside this file, because an ACL takes only a name or a prefix";
+        List<NamePattern> names = [];
+        List<string> gaps = gap is null ? [] : [$"{gap}; see `broker acl add`"];
+        foreach (NamePattern name in usable.Concat(listed.Length > MaxNames ? [] : listed))
+        {
+            if ((isQueue && !name.IsPrefix ? topics.Find(host, name.Text) : prefix + name.Text) is { } full)
+                names.Add(name with { Text = full });
+            else
+                gaps.Add($" for queue '{name.Text}', whose topic name is taken; apply again once the queue exists");
+        }
+
+        return (names, gaps);
+    }
+
+    /// <summary>Whether a prefix leaves out other virtual hosts, and the broker's internal topics.</summary>
+    private bool StaysInHost(string own, string prefix) => prefix is not ("" or "_" or ['_', '_', ..])
+        && !file.Declared(ResourceKinds.Hosts).Keys.Union(topics.Hosts).Select(TopologyNames.PrefixOf).Any(other =>
+            other.Length > own.Length
+            && prefix.AsSpan().CommonPrefixLength(other) == Math.Min(prefix.Length, other.Length));
+}

@@ -1,0 +1,119 @@
+using Broker.Cli.Setup;
+using Broker.Cli.Tests.Setup.Files;
+using Broker.Cli.Tests.Setup.RabbitMq;
+using Broker.Client;
+using Broker.Testing;
+using Xunit;
+using static Broker.Cli.Tests.Setup.SetupRuns;
+
+namespace Broker.Cli.Tests.Setup.Exchanges;
+
+[Trait("Tier", "Default")]
+public sealed class DeclarationKindTests
+{
+    private const string Nothing =
+        "{topics: [], queues: [], vhosts: [], exchanges: [], declaredQueues: [], bindings: []}";
+
+    private const string Shop = """
+        topics: [{name: log}]
+        queues: [{name: jobs}]
+        vhosts: [{name: /}, {name: shop}]
+        exchanges:
+          - {name: "it's: #1", vhost: shop, type: headers, durable: false, internal: true}
+          - {name: e, vhost: /, durable: true, arguments: {alternate-exchange: "007"}}
+        declaredQueues:
+          - {name: "a:b", vhost: shop, arguments: {x-message-ttl: 9000}, policy: {x-max-length: 5}}
+          - {name: q, arguments: {x-dead-letter-exchange: e}}
+        bindings:
+          - {source: e, topic: log, routingKey: ""}
+          - {source: e, queue: jobs, routingKey: "#"}
+          - {source: "it's: #1", vhost: shop, queue: "a:b", arguments: {n: 1}}
+          - {source: "it's: #1", vhost: shop, queue: "a:b", arguments: {n: "1"}}
+          - {source: "it's: #1", vhost: shop, queue: "a:b", arguments: {n: 1.0, "<<": ~, "": [true, {z: 1, a: 2}]}}
+        """;
+
+    [Fact]
+    public async Task An_export_restores_what_was_pruned_and_temporary_queues_are_left_alone()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync(Shop);
+        string yaml = await client.ExportAsync();
+        await client.Exchanges.DeclareQueueAsync(new("reply", Durable: false, AutoDelete: true), token: Token);
+        await client.Exchanges.BindAsync(new("amq.direct", "reply"), token: Token);
+
+        SetupExport export = await SetupExport.ReadAsync(client, SetupScope.Everything, Token);
+        Assert.DoesNotContain(export.Notes, note => note.Contains("declaration"));
+        Assert.True(SetupSchemaTests.Accepts($"{export.ToDocument()}"));
+        Assert.Empty((await client.PlanAsync($"{export.ToDocument()}", Pruning)).Changes);
+        Assert.Empty((await client.PlanAsync("declaredQueues: [{name: jobs}]")).Changes);
+        Assert.Contains("dead letters of queue 'q'", (await client.PlanAsync("exchanges: []", Pruning)).Text());
+        Assert.Contains("6 to delete", await client.ApplyAsync(Nothing, Pruning with { Scope = new(["shop."], []) }));
+        await client.ApplyAsync("queues: []", Pruning);
+        Assert.Equal("log q", await client.TopicsAsync());
+        Assert.Contains("its messages are deleted", await client.ApplyAsync(Nothing, Pruning));
+
+        await client.ApplyAsync(yaml);
+        Assert.Equal(yaml, await client.ExportAsync());
+        Assert.Equal(6, (await client.Exchanges.ListAsync(token: Token)).Bindings.Count);
+    }
+
+    [Fact]
+    public async Task An_impossible_change_is_refused_before_any_other()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync(Shop);
+        (string File, string Error)[] cases =
+        [
+            ("exchanges: [{name: e, type: topic}]", "exists with type direct"),
+            ("exchanges: [{name: n, vhost: none}]", "none"),
+            ("exchanges: [{name: n}]\nbindings: [{source: n, queue: typo}]", "queue 'typo' does not exist"),
+            ("exchanges: [{name: n, type: headers}]\nbindings: [{source: n, queue: q, arguments: {x-match: 1}}]",
+                "invalid arg 'x-match'"),
+            ("declaredQueues: [{name: n, arguments: {x-expires: 1h}}]", "expected an integer"),
+            ("declaredQueues: [{name: n, policy: {expires: 1}}]", "'x-expires'"),
+            ("queues: [{name: n}]\ndeclaredQueues: [{name: n}]", "only under 'queues'"),
+            ("queues: [{name: q}]", "under 'declaredQueues'"),
+            ("bindings: [{source: e}]", "exactly one"),
+            ("topics: []\nbindings: [{source: e, topic: log}]", "the binding on line 2 needs it"),
+            ("exchanges: []", "uses it; remove that first"),
+            ("vhosts: []", "still has declared queue"),
+        ];
+
+        foreach ((string file, string error) in cases)
+            Assert.Contains(error, await client.RefusalAsync(file, Pruning));
+    }
+
+    [Fact]
+    public async Task An_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
+    {
+        await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        await admin.ApplyAsync(
+            "users: [{name: shop, passwordEnv: X}]\nacls: [{principal: 'User:a', exchange: '*', operations: Read}]");
+
+        await admin.ApplyAsync("topics: [{name: log}]\nbindings: [{source: amq.topic, topic: log}]");
+        Assert.Contains("0 to delete", await admin.ApplyAsync(DefinitionsImportTests.Sample, Pruning));
+
+        await using BrokerClient shop = BrokerClient.Create(
+            cluster.ClientOptions with { Sasl = new() { Username = "shop", Password = "secret-X" } });
+        Assert.False(await shop.Exchanges.DeclareQueueAsync(new("orders.new", "prod"), token: Token));
+        Assert.True(await shop.Exchanges.DeclareQueueAsync(new("orders.a:b", "prod"), token: Token));
+        await Assert.ThrowsAnyAsync<RequestException>(
+            () => shop.Exchanges.DeclareQueueAsync(new("orders.new"), token: Token));
+        Assert.Equal(60_000, (await admin.Queues.DescribeUsageAsync("prod.orders.new", Token))!.Policies!.TtlMs);
+
+        // The queue gets an alias, and its user must get neither the Kafka topic nor the other virtual host.
+        const string Taken = """
+            {
+              "queues": [{ "name": "log" }],
+              "permissions": [{ "user": "shop", "configure": "", "write": "^(log$|pro)", "read": "" }]
+            }
+            """;
+        SetupPlan first = await admin.PlanAsync(Taken);
+        Assert.DoesNotContain(first.Changes, change => change.Subject["topic"] is not null);
+        Assert.True(await first.ApplyAsync());
+        Assert.StartsWith("log-", Assert.Single((await admin.PlanAsync(Taken)).Changes).Subject["topic"]);
+    }
+}
