@@ -25,6 +25,8 @@ internal static class ApiDocument
         ["encoding"] = "`text` (default), `json`, `base64`, or `schema` to decode with the schema registry. "
             + "Bytes that do not fit fall back to text or base64.",
         ["original"] = "With the schema encoding: adds the stored bytes to every decoded key and value.",
+        ["virtualHost"] = "Default: all in a list, and otherwise `/`.",
+        ["builtIn"] = "Includes the `amq.` exchanges that every virtual host has.",
         ["deleted"] = "Includes soft-deleted subjects.",
         ["version"] = "A number, or `latest`.",
         ["isolation"] = "`read_committed` (default) or `read_uncommitted`.",

@@ -9,6 +9,7 @@ using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Restoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
@@ -67,6 +68,11 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<EntityQuotas>))]
 [JsonSerializable(typeof(Page<TeamInfo>))]
 [JsonSerializable(typeof(NewTeamLimits))]
+[JsonSerializable(typeof(Page<VirtualHostDefinition>))]
+[JsonSerializable(typeof(Page<ExchangeDefinition>))]
+[JsonSerializable(typeof(Page<QueueDefinition>))]
+[JsonSerializable(typeof(Page<BindingDefinition>))]
+[JsonSerializable(typeof(Declared))]
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]

@@ -42,6 +42,7 @@ internal static class ApiRoutes
         ConfigEndpoints.Map(api);
         GroupEndpoints.Map(api);
         QueueEndpoints.Map(api);
+        ExchangeEndpoints.Map(api);
         SubjectEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         BalancerEndpoints.Map(api);

@@ -33,6 +33,11 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["releaseJobs"] = "{}",
         ["changeBalancer"] = "{'paused':true}",
         ["purge"] = "{}",
+        ["createVirtualHost"] = "{'name':'new'}",
+        ["createExchange"] = "{'name':'new','type':'direct'}",
+        ["declareQueue"] = "{'name':'new'}",
+        ["bind"] = "{'source':'amq.direct','destination':'walk'}",
+        ["unbind"] = "{'source':'amq.direct','destination':'walk'}",
         ["setTeam"] = "{}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
     };

@@ -18,17 +18,18 @@ import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
 const TYPES = {
     Topic: "Topic", Group: "Group or queue", TransactionalId: "Transactional id", Cluster: "Cluster",
-    Subject: "Schema subject", Role: "Role membership",
+    Subject: "Schema subject", Exchange: "Exchange", Role: "Role membership",
 };
 
-/** A subject's ACLs are stored as those of a topic with this prefix. */
-const SUBJECT = "subject:";
+/** @type {Record<string, string>} The ACLs of these types are stored as those of a topic with a prefix. */
+const PREFIXES = { Subject: "subject:", Exchange: "exchange:" };
 
 /** @type {Record<string, string[]>} */
 const OPERATIONS = {
     Topic: ["Read", "Write", "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "All"],
     Group: ["Read", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
     Subject: ["Read", "Write", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
+    Exchange: ["Read", "Write", "Describe", "Create", "Delete", "All"],
     TransactionalId: ["Write", "Describe", "All"],
     Cluster: [
         "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "IdempotentWrite", "ClusterAction",
@@ -40,9 +41,11 @@ const OPERATIONS = {
 const isMembership = acl => acl.resourceType === "User" && acl.resourceName.startsWith("Role:");
 
 /** @param {Acl} acl */
-const resourceOf = ({ resourceType, resourceName }) => resourceType === "Topic" && resourceName.startsWith(SUBJECT)
-    ? { type: "Subject", name: resourceName.slice(SUBJECT.length) }
-    : { type: resourceType, name: resourceName };
+function resourceOf({ resourceType, resourceName }) {
+    const [type, prefix] = Object.entries(PREFIXES)
+        .find(([, start]) => resourceType === "Topic" && resourceName.startsWith(start)) ?? [resourceType, ""];
+    return { type, name: resourceName.slice(prefix.length) };
+}
 
 /** @param {Acl} acl */
 function describe(acl) {
@@ -62,7 +65,7 @@ function aclsOf({ type, name = "kafka-cluster", patternType, permission, host, .
     }
     const operations = OPERATIONS[type].filter(operation => operation in values);
     if (operations.length === 0) throw new Error("Select at least one operation.");
-    const [resourceType, resourceName] = type === "Subject" ? ["Topic", SUBJECT + name.trim()] : [type, name.trim()];
+    const [resourceType, resourceName] = [type in PREFIXES ? "Topic" : type, (PREFIXES[type] ?? "") + name.trim()];
     return operations.map(operation => ({
         principal, operation, resourceType, resourceName, patternType, permission, host: host.trim() || "*",
     }));

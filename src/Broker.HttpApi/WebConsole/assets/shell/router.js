@@ -4,6 +4,7 @@ import { balancerPage } from "../balancer/balancer.js";
 import { brokerPage } from "../brokers/broker.js";
 import { brokerListPage } from "../brokers/list.js";
 import { h, redraw } from "../core/dom.js";
+import { exchangesPage } from "../exchanges/exchanges.js";
 import { groupPage } from "../groups/group.js";
 import { groupListPage } from "../groups/list.js";
 import { queuePage } from "../groups/queue.js";
@@ -44,6 +45,7 @@ function open(lifetime, [section, name, part]) {
         case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
         case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
         case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "exchanges": return exchangesPage(lifetime, name, part);
         case "schemas": return name ? subjectPage(lifetime, name, part) : subjectListPage(lifetime);
         case "schema": return name ? schemaPage(lifetime, name) : subjectListPage(lifetime);
         case "brokers": return name ? brokerPage(lifetime, name, part) : brokerListPage(lifetime);

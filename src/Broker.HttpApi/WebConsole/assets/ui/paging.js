@@ -55,13 +55,14 @@ export class PagedList {
     #initialSearch;
 
     /** @param {AbortSignal} lifetime @param {string} route @param {Query} query */
-    constructor(lifetime, route, query = {}, interval = 3000) {
+    constructor(lifetime, route, query = {}, interval = 3000, parse = JSON.parse) {
         this.#query = query;
         this.#initialSearch = `${query.search ?? ""}`;
         /** @type {Poll<{ items: T[], total: number, next: string | null, page: number, unavailable?: number[] }>} */
         this.poll = new Poll(lifetime, interval, async signal => ({
             page: this.#cursors.length,
-            ...await get(withQuery(route, { ...this.#query, limit: PAGE_SIZE, after: this.#cursors.at(-1) }), signal),
+            ...await get(
+                withQuery(route, { ...this.#query, limit: PAGE_SIZE, after: this.#cursors.at(-1) }), signal, parse),
         }));
     }
 

@@ -1,0 +1,134 @@
+using System.ComponentModel;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Metadata.Exchanges;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Services;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Endpoints;
+
+/// <summary>The virtual hosts, exchanges, declared queues and bindings of AMQP 0-9-1.</summary>
+internal static class ExchangeEndpoints
+{
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder group = api.MapGroup("").WithTags("Exchanges");
+        group.MapGet("/vhosts", ListHostsAsync).WithName("listVirtualHosts").WithSummary("List virtual hosts");
+        group.MapPost("/vhosts", CreateHostAsync).Accepts<VirtualHostDefinition>(JsonBody.MediaType)
+            .WithName("createVirtualHost").WithSummary("Create a virtual host");
+        group.MapDelete("/vhosts/{name}", DeleteHostAsync).WithName("deleteVirtualHost")
+            .WithSummary("Delete a virtual host that has no declared queues, with its exchanges");
+        group.MapGet("/exchanges", ListExchangesAsync).WithName("listExchanges").WithSummary("List exchanges");
+        group.MapPost("/exchanges", CreateExchangeAsync).Accepts<ExchangeDefinition>(JsonBody.MediaType)
+            .WithName("createExchange").WithSummary("Create an exchange, unless an equivalent one exists");
+        group.MapDelete("/exchanges/{name}", DeleteExchangeAsync)
+            .WithName("deleteExchange").WithSummary("Delete an exchange; the source of a binding needs force");
+        group.MapGet("/declared-queues", ListQueuesAsync)
+            .WithName("listDeclaredQueues").WithSummary("List the queues of virtual hosts, including transient ones");
+        group.MapPost("/declared-queues", DeclareQueueAsync).Accepts<QueueDefinition>(JsonBody.MediaType)
+            .WithName("declareQueue").WithSummary("Create a queue with RabbitMQ's arguments and defaults");
+        group.MapDelete("/declared-queues/{name}", DeleteQueueAsync).WithName("deleteDeclaredQueue")
+            .WithSummary("Delete a queue; one that is transient or has messages needs force");
+        group.MapGet("/bindings", ListBindingsAsync).WithName("listBindings").WithSummary("List bindings");
+        group.MapPost("/bindings", BindAsync).Accepts<BindingDefinition>(JsonBody.MediaType)
+            .WithName("bind").WithSummary("Bind a queue, exchange or topic to an exchange");
+        group.MapPost("/bindings/delete", UnbindAsync).Accepts<BindingDefinition>(JsonBody.MediaType)
+            .WithName("unbind").WithSummary("Remove the binding with exactly these fields");
+    }
+
+    internal static async Task<Page<VirtualHostDefinition>> ListHostsAsync(
+        ApiCall call, string? search, string? after, int? limit) => Paging.Of(
+        (await ListAsync(call, null)).VirtualHosts.Where(each => Paging.Matches(each.Name, search)),
+        each => each.Name, after, limit);
+
+    internal static async Task<Page<ExchangeDefinition>> ListExchangesAsync(
+        ApiCall call, string? virtualHost, bool? builtIn, string? search, string? after, int? limit) => Paging.Of(
+        (await ListAsync(call, virtualHost)).Exchanges
+            .Where(each => (builtIn == true || !each.IsBuiltIn) && Paging.Matches(each.Name, search)),
+        each => KeyOf(each.VirtualHost, each.Name), after, limit);
+
+    internal static async Task<Page<QueueDefinition>> ListQueuesAsync(
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
+        (await ListAsync(call, virtualHost)).Queues.Where(each => Paging.Matches(each.Name, search)),
+        each => KeyOf(each.VirtualHost, each.Name), after, limit);
+
+    internal static async Task<Page<BindingDefinition>> ListBindingsAsync(
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
+        (await ListAsync(call, virtualHost)).Bindings
+            .Where(each => Paging.Matches(each.Source, search) || Paging.Matches(each.Destination, search)),
+        each => KeyOf(each.VirtualHost, each.Source, each.Destination, each.DestinationType, MatchOf(each)),
+        after, limit);
+
+    internal static async Task<Declared> CreateHostAsync(ApiCall call) => await DeclareAsync(
+        call, ExchangeOperations.DeclareHost, await JsonBody.ReadAsync(call, ApiJson.Default.VirtualHostDefinition));
+
+    internal static async Task<Declared> CreateExchangeAsync(ApiCall call) => await DeclareAsync(
+        call, ExchangeOperations.Declare, await JsonBody.ReadAsync(call, ApiJson.Default.ExchangeDefinition));
+
+    internal static async Task<Declared> DeclareQueueAsync(ApiCall call) => await DeclareAsync(
+        call, ExchangeOperations.DeclareQueue, await JsonBody.ReadAsync(call, ApiJson.Default.QueueDefinition));
+
+    internal static async Task<Declared> BindAsync(ApiCall call) => await DeclareAsync(
+        call, ExchangeOperations.Bind, await JsonBody.ReadAsync(call, ApiJson.Default.BindingDefinition));
+
+    internal static Task<NoContent> DeleteHostAsync(ApiCall call, string name) =>
+        DeleteAsync(call, ExchangeOperations.DeleteHost, new(name), $"vhost '{name}'");
+
+    internal static Task<NoContent> DeleteExchangeAsync(
+        ApiCall call, string name, bool? force, string virtualHost = "/") => DeleteAsync(
+        call, ExchangeOperations.Delete, new(name, virtualHost, force == true),
+        TopologyNames.OfExchange(virtualHost, name));
+
+    internal static Task<NoContent> DeleteQueueAsync(
+        ApiCall call, string name, bool? force, string virtualHost = "/") => DeleteAsync(
+        call, ExchangeOperations.DeleteQueue, new(name, virtualHost, force == true),
+        TopologyNames.OfQueue(virtualHost, name));
+
+    internal static async Task<NoContent> UnbindAsync(ApiCall call) => await DeleteAsync(
+        call, ExchangeOperations.Unbind, await JsonBody.ReadAsync(call, ApiJson.Default.BindingDefinition),
+        "binding with this source, destination, routing key and arguments");
+
+    private static string KeyOf(params string[] parts) => string.Join(',', parts.Select(Uri.EscapeDataString));
+
+    // Arguments can be too long for a URL.
+    private static string MatchOf(BindingDefinition binding) => binding.Arguments is null
+        ? $"={binding.RoutingKey}"
+        : Convert.ToHexString(
+            SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(binding, ApiJson.Default.BindingDefinition)), 0, 8);
+
+    private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host) =>
+        ExplainAsync(call.RunAsync(ExchangeOperations.List, new(host)));
+
+    private static async Task<Declared> DeclareAsync<T>(
+        ApiCall call, AdminOperation<DeclareRequest<T>, DeclarationResponse> operation, T definition)
+        where T : class => new((await ExplainAsync(call.RunAsync(operation, new(definition)))).Changed);
+
+    private static async Task<NoContent> DeleteAsync<T>(
+        ApiCall call, AdminOperation<T, DeclarationResponse> operation, T request, string subject)
+        where T : class => (await ExplainAsync(call.RunAsync(operation, request))).Changed
+        ? TypedResults.NoContent()
+        : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"There is no {subject}.");
+
+    // The operations report anything missing with the code of a topic, whose remedy would mislead.
+    private static async Task<T> ExplainAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation;
+        }
+        catch (AdminException missing) when (missing.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"Not found: {missing.Message}.");
+        }
+    }
+}
+
+internal sealed record Declared([property: Description("False if an equivalent one existed.")] bool Created);

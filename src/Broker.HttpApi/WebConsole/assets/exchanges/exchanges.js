@@ -1,0 +1,125 @@
+/** @import { Column } from "../ui/table.js" */
+import { path, send, withQuery } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { parseExact } from "../core/exact.js";
+import { clusterOperations } from "../shell/session.js";
+import { confirmDeletion, openForm } from "../ui/dialog.js";
+import { PagedList } from "../ui/paging.js";
+import { empty } from "../ui/states.js";
+import { table } from "../ui/table.js";
+import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
+import { declare, FORMS } from "./forms.js";
+
+/** @typedef {Record<string, any>} Item A virtual host, exchange, declared queue or binding. */
+
+/** @type {Record<string, string>} By route. */
+const TABS = {
+    exchanges: "Exchanges", bindings: "Bindings", "declared-queues": "Declared queues", vhosts: "Virtual hosts",
+};
+
+const FLAGS = { durable: "Durable", autoDelete: "Auto-delete", internal: "Internal", exclusive: "Exclusive" };
+
+/** @param {?object} values */
+const pairs = values => Object.entries(values ?? {})
+    .map(([name, value]) => h("div", {}, muted(`${name}=`), JSON.stringify(value)));
+
+/** @param {string} name */
+const bindingsLink = name => link(path`/exchanges/bindings/${name}`, name);
+
+/** @type {Record<string, Column<Item>>} */
+const SHARED = {
+    name: ["Name", item => bindingsLink(item.name)],
+    host: ["Virtual host", item => item.virtualHost],
+    flags: ["Flags", item => h("div.row", {}, Object.entries(FLAGS).map(([key, text]) => item[key] && badge(text)))],
+    arguments: ["Arguments", item => pairs(item.arguments)],
+};
+
+/** @type {Record<string, { noun: string, hint: string, loss: string, columns: Column<Item>[] }>} */
+const KINDS = {
+    exchanges: {
+        noun: "exchange",
+        hint: "An exchange routes the messages of RabbitMQ clients to queues, topics and other exchanges.",
+        loss: "Its bindings are removed, and publishing to it fails.",
+        columns: [SHARED.name, SHARED.host, ["Type", item => item.type], SHARED.flags, SHARED.arguments],
+    },
+    bindings: {
+        noun: "binding",
+        hint: "A binding sends the matching messages of an exchange to a queue, topic or exchange.",
+        loss: "Messages that match no other binding are dropped or returned.",
+        columns: [
+            ["Source", item => bindingsLink(item.source)],
+            SHARED.host,
+            ["Destination", ({ destination: name, destinationType: type }) =>
+                [badge(type), " ", type === "topic" ? link(path`/topics/${name}`, name) : bindingsLink(name)]],
+            ["Routing key", item => item.routingKey],
+            SHARED.arguments,
+        ],
+    },
+    "declared-queues": {
+        noun: "queue",
+        hint: "The queues that RabbitMQ clients declare appear here, including exclusive ones.",
+        loss: "Its messages and bindings are deleted, and its consumers are cancelled.",
+        columns: [
+            SHARED.name,
+            SHARED.host,
+            ["Stored in", ({ topic, owner }) =>
+                topic ? link(path`/queues/${topic}`, topic) : [brokerName(owner), muted(" (memory)")]],
+            SHARED.flags,
+            SHARED.arguments,
+            ["Policy", item => pairs(item.policy)],
+        ],
+    },
+    vhosts: {
+        noun: "virtual host",
+        hint: "A virtual host is a namespace for exchanges and queues.",
+        loss: "Its exchanges and bindings are deleted. It must have no declared queues.",
+        columns: [["Name", item => item.name], ["Prefix in topics and ACLs", item => item.prefix || muted("None")]],
+    },
+};
+
+/** @param {Item} item */
+const labelOf = item => item.name ?? `binding of ${item.source} to ${item.destination}`;
+
+/** @param {string} route @param {Item} item @param {() => Promise<void>} refresh */
+function remove(route, item, refresh) {
+    const { noun, loss } = KINDS[route];
+    if (route === "bindings") {
+        return openForm({
+            title: `Delete ${labelOf(item)}`,
+            fields: () => h("p", {}, loss),
+            action: "Delete",
+            confirmed: () => true,
+            submit: () => send("POST", "/bindings/delete", item).then(refresh),
+        });
+    }
+    const query = { virtualHost: item.virtualHost, force: route === "vhosts" ? null : true };
+    return confirmDeletion(noun, item.name, loss,
+        () => send("DELETE", withQuery(path`/${route}/${item.name}`, query)).then(refresh));
+}
+
+/** @param {AbortSignal} lifetime @param {string} [tab] @param {string} [search] */
+export function exchangesPage(lifetime, tab, search) {
+    const route = tab || "exchanges";
+    if (!Object.hasOwn(KINDS, route)) return () => empty("Page not found");
+    const title = TABS[route].toLowerCase();
+    /** @type {PagedList<Item>} A binding is deleted by its arguments, so their numbers must stay exact. */
+    const list = new PagedList(lifetime, `/${route}`, { search }, 3000, parseExact);
+    const refresh = () => list.poll.refresh();
+    return () => {
+        const permission = route === "vhosts" ? needs(clusterOperations(), "Alter") : {};
+        /** @param {Item} item */
+        const actions = item => !item.isBuiltIn && item.prefix !== "" && button("Delete",
+            () => remove(route, item, refresh),
+            { class: "danger", ...permission, "aria-label": `Delete ${labelOf(item)}` });
+        return [
+            heading("Exchanges",
+                button(FORMS[route].title, () => declare(route, refresh), { class: "primary", ...permission })),
+            tabs("/exchanges", TABS, route),
+            h("div.row", {},
+                list.search(`Search ${title}`), route === "exchanges" && list.toggle("Show built-in", "builtIn")),
+            h("div.stack", {}, list.view(
+                items => table(items, JSON.stringify, [...KINDS[route].columns, ["Actions", actions, "number"]]),
+                empty(`No ${title}`, KINDS[route].hint))),
+        ];
+    };
+}
