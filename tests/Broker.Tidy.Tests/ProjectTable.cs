@@ -120,7 +120,7 @@ internal static class ProjectTable
         ],
         ["Broker.Chaos"] = ["System.CommandLine", "YamlDotNet"],
         ["Broker.Chaos.Harness"] =
-            ["Confluent.Kafka", "librdkafka.redist", "Microsoft.Azure.Amqp", "System.CommandLine"],
+            ["Confluent.Kafka", "librdkafka.redist", "Microsoft.Azure.Amqp", "RabbitMQ.Client", "System.CommandLine"],
     };
 
     /// <summary>Rooms whose code runs in the simulator, so that clocks, threads and files are handed in.</summary>

@@ -48,7 +48,7 @@ internal sealed class SingleLink(HostAndPort broker, ClientOptions client)
     /// <summary>Drops the connection, as a crash does.</summary>
     public void Abort() => _connection?.Abort();
 
-    private static bool IsIssuedBy(string authorityFile, X509Certificate? certificate, SslPolicyErrors errors)
+    public static bool IsIssuedBy(string authorityFile, X509Certificate? certificate, SslPolicyErrors errors)
     {
         using X509Certificate2 authority = X509CertificateLoader.LoadCertificateFromFile(authorityFile);
         using X509Chain chain = new();

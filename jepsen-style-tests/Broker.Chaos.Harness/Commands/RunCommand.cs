@@ -43,7 +43,7 @@ internal sealed class RunCommand : RootCommand
         : base("Inject faults into a cluster of broker processes under load, and check the history.")
     {
         _flags = new RunFlags(this, ScenarioUse.Run, Defaults, "The workload duration [default: 1m]");
-        _client.AcceptOnlyFromAmong("native", "native-classic", "librdkafka", "amqp");
+        _client.AcceptOnlyFromAmong("native", "native-classic", "librdkafka", "amqp", "rabbitmq");
         Options.Add(_client);
         Options.Add(_broker);
         Subcommands.Add(new FailoverCommand());
@@ -67,14 +67,18 @@ internal sealed class RunCommand : RootCommand
             Report = options.Report ?? Tree.NewReportFolder(options.Workload),
             Command = _flags.Load.CommandLine(parsed, "scripts/chaos", options.Seed),
         };
-        bool usesAmqp = options.Client == "amqp";
-        if (usesAmqp && options.Workload != "share")
-            throw new ClusterException("--client amqp runs only the workload 'share'");
+        if (options.Client is "amqp" or "rabbitmq" && options.Workload != "share")
+            throw new ClusterException($"--client {options.Client} runs only the workload 'share'");
         await Requirements.CheckAsync(options.AllFaults, options.Network);
         Progress progress = new(Console.Out, !Console.IsOutputRedirected);
         Run run = new(options, connection => CreateLibrary(options, connection), progress)
         {
-            OverAmqp = usesAmqp ? (sdk, brokers) => new AmqpLibrary(sdk, brokers) : null,
+            OverAmqp = options.Client switch
+            {
+                "amqp" => (sdk, brokers) => new AmqpLibrary(sdk, brokers),
+                "rabbitmq" => (sdk, brokers) => new RabbitLibrary(sdk, brokers),
+                _ => null,
+            },
         };
         (Report report, string folder) = await run.PlayAsync(token);
         Summary.Write(Console.Out, report);

@@ -20,6 +20,9 @@ internal sealed record Grant(AclResourceType Type, string Name, IReadOnlyList<Ac
 
     public static Grant Subject(string name, params AclOperation[] operations) => Topic($"subject:{name}", operations);
 
+    public static Grant Exchange(string name, params AclOperation[] operations) =>
+        Topic(AclBinding.ExchangePrefix + name, operations);
+
     public IEnumerable<AclBinding> For(string user)
     {
         bool isPrefix = Name is [.., not ':', '*'];

@@ -25,6 +25,7 @@ public sealed class ShortRunTests
     [InlineData("bank", "native-classic", "namespaces", "kill,pause,isolate", "40s", "35")]
     [InlineData("share", "native", "namespaces", "kill,pause,isolate,power", "40s")]
     [InlineData("share", "amqp", "namespaces", "kill,pause,isolate", "40s")]
+    [InlineData("share", "rabbitmq", "namespaces", "kill,pause,isolate", "40s")]
     [InlineData("share-txn", "native", "namespaces", "kill,pause,isolate,power", "40s")]
     [Trait("Tier", "Full")]
     public async Task Broken_brokers_lose_nothing(

@@ -6,6 +6,9 @@ namespace Broker.Chaos.Clients;
 /// <summary>A protocol other than Kafka's, which addresses a queue by its name and knows no share groups.</summary>
 internal interface IQueueLinks
 {
+    /// <summary>Whether a sender can choose a partition. Otherwise the queue has only one.</summary>
+    bool ChoosesPartitions => true;
+
     IQueueReceiver CreateReceiver(string queue);
 }
 

@@ -19,7 +19,9 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         SchemaScenarios.SchemasAsync, AccessScenarios.UsersAsync, AccessScenarios.AclsAsync,
         AccessScenarios.QuotasAsync, AccessScenarios.BrokerConfigsAsync, QueuePolicyScenarios.QueuePoliciesAsync,
         QueuePolicyScenarios.ExclusiveConsumerAsync, QueuePolicyScenarios.SingleActiveConsumerAsync,
-        TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync,
+        TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync, ExchangeScenarios.ExchangesByCliAsync,
+        ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
+        ExchangeScenarios.RabbitClientsAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

@@ -24,7 +24,6 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
     internal const string Group = "workers";
 
     private const string DeadLetters = "jobs-dead";
-    private const int Partitions = 3;
     private const int Workers = 6;
     private static readonly TimeSpan StallLimit = TimeSpan.FromMinutes(1);
 
@@ -34,11 +33,14 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
 
     public string Name => inTransactions ? "share-txn" : "share";
 
+    private int Partitions { get; set; }
+
     /// <summary>A queue's group has the name of its topic.</summary>
     internal static string GroupOf(Stage stage) => stage.Names.ShareGroup(stage.Library.Links is null ? Group : Topic);
 
     public async Task PrepareAsync(Stage stage, CancellationToken token)
     {
+        Partitions = stage.Library.Links is { ChoosesPartitions: false } ? 1 : 3;
         Keys keys = new(await stage.CreateTopicAsync(stage.Names.Topic(Topic), Partitions, token));
         stage.Recorder.Record(Operation.Nemesis, OperationType.Info, Jobs.Queue, keys);
         await using BrokerClient client = BrokerClient.Create(stage.Library.Connection);
@@ -146,7 +148,7 @@ internal sealed class Share(bool inTransactions = false) : IWorkload
     }
 
     /// <summary>Gives up when the backlog stops shrinking. The checkers then report the remaining jobs.</summary>
-    private static async Task WaitUntilDrainedAsync(BrokerClient client, string group, CancellationToken token)
+    private async Task WaitUntilDrainedAsync(BrokerClient client, string group, CancellationToken token)
     {
         (long least, long since) = (long.MaxValue, Stopwatch.GetTimestamp());
         while (least > 0 && Stopwatch.GetElapsedTime(since) < StallLimit)

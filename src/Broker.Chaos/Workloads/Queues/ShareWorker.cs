@@ -92,7 +92,7 @@ internal sealed class ShareWorker(Stage stage, Random? dice)
         _process.DoAsync(function, job, async () => await held.AcknowledgeAsync(type) switch
         {
             AckResult.Confirmed => job,
-            AckResult.Unknown => throw new InDoubtException("the leader or the connection failed"),
+            AckResult.Unknown => throw new InDoubtException("the outcome was not confirmed"),
             var result => throw new RefusedException($"{result}"),
         });
 }
