@@ -30,13 +30,13 @@ public static class DeclarationRules
         ("x-overflow", null, Choice("drop-head", "reject-publish", "reject-publish-dlx")),
         ("x-single-active-consumer", null, value => value.AsBool is null ? "expected a boolean" : null),
         ("x-delivery-limit", Quorum, Number(long.MinValue)),
+        ("x-dead-letter-strategy", Quorum, Choice("at-most-once", "at-least-once")),
 
         // These tune RabbitMQ's storage and placement, and have no effect here.
         ("x-queue-mode", Classic, Choice("default", "lazy")),
         ("x-queue-version", Classic, Number(1, 2)),
         ("x-queue-master-locator", Classic, _ => null),
         ("x-queue-leader-locator", null, Choice("client-local", "balanced", "random", "least-leaders")),
-        ("x-dead-letter-strategy", Quorum, Choice("at-most-once", "at-least-once")),
         ("x-max-in-memory-length", Quorum, Number(0)),
         ("x-max-in-memory-bytes", Quorum, Number(0)),
         ("x-quorum-initial-group-size", Quorum, Number(1)),

@@ -77,6 +77,16 @@ public sealed record ExchangeTopology
     public bool Contains(BindingDeclaration binding) =>
         FindExchange(binding.VirtualHost, binding.Source)?.Bindings.Contains(binding) == true;
 
+    /// <summary>The stored form of a declaration, which is the same object until it is removed.</summary>
+    public TopologyRecord? Find(TopologyRecord? declaration) => declaration switch
+    {
+        ExchangeDeclaration exchange => FindExchange(exchange.VirtualHost, exchange.Name)?.Declaration,
+        QueueDeclaration queue => FindQueue(queue.Id),
+        BindingDeclaration binding when FindExchange(binding.VirtualHost, binding.Source) is { } source
+            && source.Bindings.TryGetValue(binding, out BindingDeclaration stored) => stored,
+        _ => null,
+    };
+
     /// <summary>The bindings to a queue or topic.</summary>
     public Bindings BindingsTo(TopicId target) => BindingsTo((target, "", ""));
 

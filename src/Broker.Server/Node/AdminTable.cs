@@ -114,8 +114,9 @@ internal static class AdminTable
         TopologyAccess access = new(services.Authorizer);
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         ReplicatedQueues replicated = new(
-            log, access, changes, deleter, new(router.Requests), services.TopicService, consumers, services.QueueUses,
-            services.LiveOptions);
+            log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
+            new(cluster, parts.Peers.Mesh, services.QueueUses, consumers), services.QueueUses, services.LiveOptions,
+            time);
         QueueCleanup cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);

@@ -50,11 +50,12 @@ internal sealed class AclIndex
     }
 
     /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
-    public bool AllowsAny(string[] principals, string host, AclResourceType type, AclOperation operation) =>
+    public bool AllowsAny(
+        string[] principals, string host, AclResourceType type, AclOperation operation, string prefix = "") =>
         _byType.TryGetValue(type, out Patterns? patterns)
         && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
             (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
-                & Bit(operation)) > 0);
+                & Bit(operation)) > 0 && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Whether every ACL matches both topics or neither.</summary>
     public bool MatchSamePatterns(string topic, string other)

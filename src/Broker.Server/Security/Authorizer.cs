@@ -113,11 +113,12 @@ internal sealed class Authorizer(
 
     /// <summary>Whether the operation is allowed on at least one possible topic.</summary>
     public bool AllowsAnyTopic(in CallContext call, AclOperation operation) =>
-        AllowsAny(call, operation, AclResourceType.Topic);
+        AllowsAny(call, operation, Resource.Topic(""));
 
-    public bool AllowsAny(in CallContext call, AclOperation operation, AclResourceType type) =>
-        Allows(call, operation, new(type, ""))
-        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, type, operation);
+    /// <summary>Likewise, for the names that start with a prefix.</summary>
+    public bool AllowsAny(in CallContext call, AclOperation operation, Resource prefix) =>
+        Allows(call, operation, prefix)
+        || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, prefix.Type, operation, prefix.Name);
 
     /// <summary>The allowed operations as a bit field indexed by <see cref="AclOperation"/> (KIP-430).</summary>
     public int OperationsOn(in CallContext call, Resource resource) =>

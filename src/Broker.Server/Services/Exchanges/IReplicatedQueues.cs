@@ -12,6 +12,9 @@ internal interface IReplicatedQueues
     /// <param name="ifEmpty">Fences the queue, and refuses if it has an unfinished message.</param>
     Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty);
 
+    /// <summary>Deletes a queue that no broker has seen in use since a timestamp, or else lets it expire.</summary>
+    Task AutoDeleteAsync(CallContext self, QueueDeclaration queue, long since);
+
     /// <summary>Restarts the wait for the queue's expiry.</summary>
     void Touch(QueueDeclaration queue);
 }

@@ -109,7 +109,7 @@ internal sealed class QueueCleanup(
     {
         try
         {
-            while (!await TryRemoveAsync(queue))
+            for (long since = time.GetTimestamp(); !await TryRemoveAsync(queue, since);)
                 await Task.Delay(RetryInterval, time, self.Cancellation);
         }
         catch (Exception stopped) when (stopped is OperationCanceledException or ObjectDisposedException)
@@ -124,18 +124,17 @@ internal sealed class QueueCleanup(
         }
     }
 
-    private async Task<bool> TryRemoveAsync(QueueDeclaration queue)
+    private async Task<bool> TryRemoveAsync(QueueDeclaration queue, long since)
     {
         try
         {
             await (queue.IsTransient
                 ? log.ChangeAsync(self, new DeclarationRemoved(queue))
-                : replicated.DeleteAsync(self, queue, ifEmpty: false));
+                : replicated.AutoDeleteAsync(self, queue, since));
             return true;
         }
         catch (ReplyException failure)
         {
-            // Any other code means that a replicated queue is in use again, and stays.
             return failure.Code != ReplyCode.InternalError;
         }
     }

@@ -47,7 +47,7 @@ internal sealed class QueueDeclarer(
                 continue;
             RequireOwner(current, connection, isStrict: true);
             ReplyException.ThrowIfInvalid(DeclarationRules.Compare(log.Image, current, wanted));
-            await log.PublishAsync(call);
+            await log.PublishAsync(call, current);
             return (current, false);
         }
 

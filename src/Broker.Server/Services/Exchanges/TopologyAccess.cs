@@ -21,6 +21,14 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     public static QueueDeclaration Absent(string host, string name) =>
         new(host, name) { Topic = TopologyNames.TopicsFor(host, name).First() };
 
+    public bool OwnsExchange(in CallContext call, string host, string name) =>
+        authorizer.IsEnabled && authorizer.Allows(call, AclOperation.Delete, ResourceOf(host, name));
+
+    /// <summary>Whether the caller has a permission on any name in a virtual host.</summary>
+    public bool MayEnter(in CallContext call, string host) => host == TopologyNames.DefaultHost
+        || AllowsAny(call, AclOperation.Describe, host) || AllowsAny(call, AclOperation.Create, host)
+        || authorizer.Allows(call, AclOperation.Create, Resource.Cluster);
+
     public void RequireExchange(in CallContext call, AclOperation operation, string host, string name)
     {
         if (authorizer.IsEnabled && Denial(call, operation, ResourceOf(host, name)) is { } denial)
@@ -80,16 +88,18 @@ internal sealed class TopologyAccess(Authorizer authorizer)
 
     /// <summary>
     /// No ACL can foresee a generated name. The creator may do anything with such a queue, and a user who was given
-    /// its random name may reply to it. Both must be allowed to read or write something else.
+    /// its random name may reply to it. Both must be allowed to read or write something else in its virtual host.
     /// </summary>
     private bool IsGranted(in CallContext call, AclOperation operation, QueueDeclaration queue) =>
         queue.Name.StartsWith(TopologyNames.GeneratedPrefix, StringComparison.Ordinal)
         && (queue.Id.IsEmpty || (queue.IsTransient && (operation is AclOperation.Write or AclOperation.Describe
             || (queue.Principal ?? $"{Principal.Anonymous}") == $"{call.Principal}")))
-        && (AllowsAny(call, AclOperation.Read) || AllowsAny(call, AclOperation.Write));
+        && (AllowsAny(call, AclOperation.Read, queue.VirtualHost)
+            || AllowsAny(call, AclOperation.Write, queue.VirtualHost));
 
-    private bool AllowsAny(in CallContext call, AclOperation operation) =>
-        authorizer.AllowsAnyTopic(call, operation) || authorizer.AllowsAny(call, operation, Resource.ExchangeType);
+    private bool AllowsAny(in CallContext call, AclOperation operation, string host) =>
+        authorizer.AllowsAny(call, operation, Resource.Topic(TopologyNames.PrefixOf(host)))
+        || authorizer.AllowsAny(call, operation, ResourceOf(host, ""));
 
     // As for topics, Create or Delete on the cluster covers every name. Any permission allows a passive declaration.
     private (ErrorCode, string?)? Denial(in CallContext call, AclOperation operation, Resource resource) =>

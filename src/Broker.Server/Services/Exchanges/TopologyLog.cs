@@ -90,17 +90,19 @@ internal sealed class TopologyLog(
                 throw refusal is null ? ReplyException.Of(code, message) : ReplyException.Of(refusal);
         }
 
-        await PublishAsync(call);
+        await PublishAsync(call, record);
         return plan.Records.Count > 0;
     }
 
     /// <summary>
     /// Waits until no broker routes with an older topology. A repeated declaration needs this too, because the first
-    /// one may still be in flight, but it calls no peer unless something has changed.
+    /// one may still be in flight, but it calls no peer once that is known to have arrived.
     /// </summary>
-    public async ValueTask PublishAsync(CallContext call)
+    public async ValueTask PublishAsync(CallContext call, TopologyRecord? declaration = null)
     {
         ClusterImage image = Image;
+        if (image.Topology.Find(declaration) is { } own && ReferenceEquals(own, _published?.Topology.Find(own)))
+            return;
         if (_published is { } last && ReferenceEquals(last.Topology, image.Topology)
             && image.Totals.HasSameTopicsAs(last.Totals))
         {

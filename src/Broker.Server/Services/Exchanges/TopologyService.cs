@@ -26,9 +26,17 @@ internal sealed class TopologyService(
         await log.RefreshAsync(call);
     }
 
+    /// <summary>For a connection, whose user needs a permission on some name in the virtual host.</summary>
+    public async Task<TopologySession> OpenAsync(CallContext call, string host) => access.MayEnter(call, host)
+        ? await OpenForAdminAsync(call, host)
+        : throw new ReplyException(
+            ReplyCode.NotAllowed,
+            $"access to vhost '{host}' refused for user '{call.Principal.Name}'; grant it names that start with "
+            + $"'{TopologyNames.PrefixOf(host)}' with 'broker acl add'");
+
     /// <param name="validateOnly">The session's declarations are checked, and change nothing.</param>
     /// <exception cref="ReplyException">The virtual host does not exist, or the feature level is too low.</exception>
-    public async Task<TopologySession> OpenAsync(CallContext call, string host, bool validateOnly = false)
+    public async Task<TopologySession> OpenForAdminAsync(CallContext call, string host, bool validateOnly = false)
     {
         await PrepareAsync(call);
         return log.Image.Topology.Hosts.ContainsKey(host)
@@ -39,20 +47,26 @@ internal sealed class TopologyService(
 
     /// <summary>
     /// Deletes a queue whose last consumer has left, or that has expired. It never fails, and continues in the
-    /// background after a timeout. A replicated queue stays if it has a consumer again.
+    /// background after a timeout. A replicated queue that may be in use is left to expire.
     /// </summary>
     public Task RemoveQueueAsync(QueueDeclaration queue) => cleanup.RemoveAsync(queue);
 
     /// <summary>Routes a message through the dead-letter exchange, which the queue must have.</summary>
     /// <exception cref="ReplyException">
-    /// The default exchange leads to a queue that the creator of this one may not write to.
+    /// The queue's creator may not write to the exchange, or to a queue that the default exchange selects.
     /// </exception>
     public RouteTarget[] RouteDeadLetter(QueueDeclaration queue, string routingKey, FieldTable headers)
     {
         (string host, string exchange) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
         RouteTarget[] targets = new RouteMatcher().Match(log.Image, host, exchange, routingKey, headers);
 
-        // The queue that the arguments name was authorized with the declaration.
+        // A queue from before logins were required keeps the destination that its arguments name.
+        if (access.IsEnabled && DeadLetterOwner.Decode(queue.Creator) is var user
+            && user.Principal != Principal.Anonymous)
+        {
+            access.RequireDeadLetters(user, log.Image, queue);
+        }
+
         QueueDeclaration? named =
             exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindQueue(host, key) : null;
         if (Array.FindAll(targets, each => each.IsByName && each.Id != named?.Id) is [_, ..] others)

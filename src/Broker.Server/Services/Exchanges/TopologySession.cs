@@ -192,8 +192,13 @@ internal sealed class TopologySession(
     {
         ReplyException.ThrowIfInvalid(DeclarationRules.CheckSizes(binding.Arguments, binding.RoutingKey));
         binding = binding with { Arguments = binding.Arguments.Normalize(), Principal = Charged };
-        AuthorizeExchange(binding.Source, AclOperation.Read);
         await RefreshAsync();
+
+        // A full destination holds up the exchange's publishers, so its owner may remove any binding.
+        if (!isBound && access.OwnsExchange(caller, host, binding.Source) && log.Image.Topology.Contains(binding))
+            return await log.ChangeAsync(caller, new DeclarationRemoved(binding), ValidateOnly);
+
+        AuthorizeExchange(binding.Source, AclOperation.Read);
         if (binding.Kind == BindingKind.Exchange)
             AuthorizeExchange(binding.Destination, AclOperation.Write);
         else if (binding.Kind == BindingKind.Topic)

@@ -1,4 +1,5 @@
 using Broker.Client;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
@@ -53,6 +54,42 @@ public sealed class TopologySessionTests
     }
 
     [Fact]
+    public async Task After_a_revocation_dead_letters_wait_and_the_owner_of_the_exchange_removes_the_binding()
+    {
+        await using TestCluster cluster = await StartSecuredAsync();
+        await using BrokerClient root = await cluster.ConnectAsync(Token);
+        TopologyService service = cluster[1].Node.Host!.Topology;
+        TopologySession red = await OpenAsync(cluster, "red");
+        TopologySession blue = await OpenAsync(cluster, "blue");
+        AclBinding grant = new("User:red", AclOperation.All, AclResourceType.Topic, "exchange:blue.x");
+        await root.Acls.CreateAsync([grant], Token);
+        await DeclareAsync(blue, "blue.x", default);
+        QueueSpec spec = new("red.q", false, IsExclusive: true, Arguments: Text("x-dead-letter-exchange", "blue.x"));
+        QueueDeclaration queue = (await red.DeclareQueueAsync(spec)).Queue;
+        await red.BindAsync("blue.x", BindingKind.Queue, "red.q", "", default);
+        Assert.Single(service.RouteDeadLetter(queue, "", default));
+
+        await root.Acls.CreateAsync([grant with { Permission = AclPermission.Deny }], Token);
+
+        await DeniedAsync(() => Task.FromResult(service.RouteDeadLetter(queue, "", default)));
+        Assert.Single((await ListAsync(cluster, "blue")).Bindings);
+        Assert.True(await blue.UnbindAsync("blue.x", BindingKind.Queue, "red.q", "", default));
+    }
+
+    [Fact]
+    public async Task A_virtual_host_admits_only_users_with_a_permission_in_it()
+    {
+        await using TestCluster cluster = await StartSecuredAsync();
+        await using BrokerClient root = await cluster.ConnectAsync(Token);
+        await root.Exchanges.DeclareVirtualHostAsync("red", token: Token);
+        TopologyService service = cluster[1].Node.Host!.Topology;
+
+        await (await service.OpenAsync(As("red"), "red")).DeclareQueueAsync(new("", false));
+        var refusal = await Assert.ThrowsAsync<ReplyException>(() => service.OpenAsync(As("blue"), "red"));
+        Assert.Equal(ReplyCode.NotAllowed, refusal.Code);
+    }
+
+    [Fact]
     public async Task A_server_named_queue_needs_no_ACL_and_other_users_can_only_reply()
     {
         await using TestCluster cluster = await StartSecuredAsync();
@@ -104,7 +141,7 @@ public sealed class TopologySessionTests
     }
 
     [Fact]
-    public async Task A_restored_queue_has_its_name_and_arguments_again()
+    public async Task A_restored_queue_has_its_name_and_arguments_again_and_a_copy_keeps_its_messages()
     {
         TestClusterOptions options = new()
         {
@@ -115,7 +152,9 @@ public sealed class TopologySessionTests
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         TopologySession session = await OpenAsync(cluster, "red");
-        QueueSpec spec = new("a:b", true, Arguments: Text("x-dead-letter-exchange", "failed"));
+        FieldValue hour = FieldValue.Of(3_600_000);
+        FieldTable arguments = Text("x-dead-letter-exchange", "x").With("x-expires", hour).With("x-message-ttl", hour);
+        QueueSpec spec = new("a:b", true, Arguments: arguments);
         string topic = (await session.DeclareQueueAsync(spec)).Queue.Topic;
         using var expiry = new CancellationTokenSource(Limit);
         while (await Record.ExceptionAsync(() => client.Restores.PlanAsync(new(topic) { NewName = "copy" }, Token))
@@ -125,10 +164,16 @@ public sealed class TopologySessionTests
         }
 
         await client.Exchanges.DeleteQueueAsync(spec.Name, token: Token);
-        await client.Restores.StartAsync(new(topic), Token);
+        var plan = await client.Restores.StartAsync(new(topic), Token);
 
         (QueueDeclaration restored, bool isNew) = await session.DeclareQueueAsync(spec);
         Assert.Equal((topic, false), (restored.Topic, isNew));
+
+        await client.Restores.StartAsync(new(topic) { NewName = "copy", Point = plan.Point }, Token);
+        ClusterImage image = cluster[1].Node.Host!.Cluster.Image;
+        Assert.Equal(FieldTable.Empty, image.FindQueue("/", "copy")!.Arguments);
+        Assert.Equal(-1, image.Topics["copy"].Settings.UnusedExpiryMs);
+        Assert.Null(image.ConfigsOfGroup("copy").GetValueOrDefault(ShareConfigTable.RecordTtlMs));
     }
 
     private static FieldTable Text(string name, string value) => FieldTable.Of((name, FieldValue.Of(value)));

@@ -34,7 +34,7 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
             ],
             [.. exchanges.Select(each => Describe(each.Declaration))],
             [.. queues.Select(Describe)],
-            [.. exchanges.SelectMany(each => each.Bindings).Where(SeesDestination).Select(Describe)]);
+            [.. exchanges.SelectMany(each => each.Bindings).Where(SeesBinding).Select(Describe)]);
 
         bool IsWanted(string host) => (request.VirtualHost ?? host) == host;
 
@@ -45,6 +45,9 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
         bool SeesQueue(QueueDeclaration queue) => queue.IsTransient && TopologyNames.IsReserved(queue.Name)
             ? queue.Principal == $"{call.Principal}" || (isOperator && authorizer.CanSeeTopic(call, queue.Topic))
             : authorizer.CanSeeTopic(call, queue.Topic);
+
+        bool SeesBinding(BindingDeclaration each) => SeesDestination(each)
+            || authorizer.Allows(call, AclOperation.Delete, TopologyAccess.ResourceOf(each.VirtualHost, each.Source));
 
         bool SeesDestination(BindingDeclaration binding) =>
             binding.Kind == BindingKind.Exchange ? SeesExchange(binding.VirtualHost, binding.Destination)

@@ -74,7 +74,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     private async Task<bool> DeclareAsync(CallContext call, ExchangeDefinition exchange, bool validateOnly)
     {
-        TopologySession session = await topology.OpenAsync(call, exchange.VirtualHost, validateOnly);
+        TopologySession session = await topology.OpenForAdminAsync(call, exchange.VirtualHost, validateOnly);
         return await session.DeclareExchangeAsync(
             exchange.Name, exchange.Type, exchange.Durable, exchange.AutoDelete, exchange.Internal,
             FieldJson.ToTable(exchange.Arguments));
@@ -82,7 +82,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     private async Task<bool> DeleteAsync(CallContext call, RemoveDeclarationRequest request)
     {
-        TopologySession session = await topology.OpenAsync(call, request.VirtualHost);
+        TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
         try
         {
             return await session.DeleteExchangeAsync(request.Name, ifUnused: !request.Force);
@@ -98,7 +98,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
     {
         if (queue.Name.AsSpan().Trim("\r\n").IsEmpty || queue.Exclusive)
             throw Invalid("only a connection can declare an exclusive queue, or one without a name");
-        TopologySession session = await topology.OpenAsync(call, queue.VirtualHost, validateOnly);
+        TopologySession session = await topology.OpenForAdminAsync(call, queue.VirtualHost, validateOnly);
         QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, FieldJson.ToTable(queue.Arguments))
         {
             Policy = FieldJson.ToTable(queue.Policy),
@@ -108,7 +108,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     private async Task<bool> DeleteQueueAsync(CallContext call, RemoveDeclarationRequest request)
     {
-        TopologySession session = await topology.OpenAsync(call, request.VirtualHost);
+        TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
         if (await session.LookUpAsync(request.Name, AclOperation.Delete) is not { } queue)
             return false;
         if (queue.IsTransient && !request.Force)
@@ -129,14 +129,14 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
 
     private async Task<bool> BindAsync(CallContext call, BindingDefinition binding, bool validateOnly)
     {
-        TopologySession session = await topology.OpenAsync(call, binding.VirtualHost, validateOnly);
+        TopologySession session = await topology.OpenForAdminAsync(call, binding.VirtualHost, validateOnly);
         return await session.BindAsync(
             binding.Source, KindOf(binding), binding.Destination, binding.RoutingKey, ArgumentsOf(log.Image, binding));
     }
 
     private async Task<bool> UnbindAsync(CallContext call, BindingDefinition binding)
     {
-        TopologySession session = await topology.OpenAsync(call, binding.VirtualHost);
+        TopologySession session = await topology.OpenForAdminAsync(call, binding.VirtualHost);
         return await session.UnbindAsync(
             binding.Source, KindOf(binding), binding.Destination, binding.RoutingKey, ArgumentsOf(log.Image, binding));
     }

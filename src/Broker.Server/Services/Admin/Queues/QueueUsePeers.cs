@@ -50,6 +50,15 @@ internal sealed partial class QueueUsePeers(
         }
     }
 
+    /// <summary>The time since any running broker saw the queue in use; 0 if one does not respond.</summary>
+    public async Task<long> IdleMsAsync(string name, CancellationToken stop)
+    {
+        long idleMs = long.MaxValue;
+        foreach (Task<long[]?> reply in Array.ConvertAll(Running, each => QueryAsync(each.Id, [name], stop)))
+            idleMs = Math.Min(idleMs, (await reply)?[0] ?? 0);
+        return idleMs;
+    }
+
     private async Task<long[]?> QueryAsync(BrokerId broker, string[] names, CancellationToken stop) =>
         broker == cluster.Self ? Describe(names) : (await mesh.SendAsync(broker, Call, names, Timeout, stop)).Value;
 

@@ -4,8 +4,9 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller.Messages;
-using Broker.Server.Messaging;
+using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
+using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Security;
 using Broker.Server.Services.Exchanges;
 using Broker.Server.Services.Share;
@@ -18,10 +19,15 @@ namespace Broker.Server.Services.Admin.Queues;
 /// </summary>
 internal sealed class ReplicatedQueues(
     TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
-    TopicService topics, ConsumerRegistry consumers, QueueUses uses, LiveOptions options) : IReplicatedQueues
+    ShareSubscriptions subscriptions, TopicService topics, QueueUsePeers peers, QueueUses uses, LiveOptions options,
+    TimeProvider time) : IReplicatedQueues
 {
     /// <summary>RabbitMQ's limit of 16 MiB for a body, and the properties.</summary>
     private const int MaxMessageBytes = 17 << 20;
+
+    /// <summary>A broker counts a new expiry as a use, and may apply it just after a brief consumer has left.</summary>
+    private const long UseToleranceMs = 250;
+    private const string AbandonedExpiryMs = "60000";
 
     public void Touch(QueueDeclaration queue) => uses.Touch(queue.Topic);
 
@@ -50,7 +56,7 @@ internal sealed class ReplicatedQueues(
         try
         {
             if (log.Image.FindTopic(queue.Id) is { } topic)
-                await deleter.DeleteQueueAsync(call, topic, !ifEmpty, call.IsAuthorized ? RequireUnusedAsync : null);
+                await deleter.DeleteQueueAsync(call, topic, force: !ifEmpty);
         }
         catch (AdminException failure) when (log.Image.FindTopic(queue.Id) is not null)
         {
@@ -67,12 +73,36 @@ internal sealed class ReplicatedQueues(
         }
 
         await log.PublishAsync(call);
+    }
 
-        // The broker's own deletion may have waited through an outage.
+    public async Task AutoDeleteAsync(CallContext self, QueueDeclaration queue, long since)
+    {
+        if (log.Image.FindTopic(queue.Id) is not { } topic)
+            return;
+        try
+        {
+            if (topic.Settings.UnusedExpiryMs < 0)
+            {
+                await changes.CommitAsync(
+                    self, QueueChanges.Configure(topic, new() { [QueueConfigs.UnusedExpiryMs] = AbandonedExpiryMs }));
+            }
+
+            await deleter.DeleteQueueAsync(self, topic, force: true, RequireUnusedAsync);
+            await log.PublishAsync(self);
+        }
+        catch (AdminException failure)
+        {
+            if (log.Image.FindTopic(queue.Id) is { Settings.UnusedExpiryMs: < 0 })
+                throw ReplyException.Of(failure.Code, failure.Message);
+        }
+
         async Task RequireUnusedAsync()
         {
-            if (await consumers.FindAsync(queue.Topic) is [_, ..])
-                throw new AdminException(ErrorCode.NonEmptyGroup, "it has consumers");
+            // Uses have a resolution of 1 ms, and 0 means that the queue has a consumer.
+            await Task.Delay(TimeSpan.FromMilliseconds(2), time, self.Cancellation);
+            double requiredMs = Math.Max(1, time.GetElapsedTime(since).TotalMilliseconds - UseToleranceMs);
+            if (await peers.IdleMsAsync(queue.Topic, self.Cancellation) < requiredMs)
+                throw new AdminException(ErrorCode.NonEmptyGroup, null);
         }
     }
 
@@ -105,6 +135,12 @@ internal sealed class ReplicatedQueues(
                 return true;
 
             await deleter.FinishAsync(call, name);
+            (string[] read, _, RouteError? error) = await subscriptions.DescribeAsync(authorized, name);
+            if (error is { Code: not ErrorCode.GroupIdNotFound })
+                throw new AdminException(error.Code, error.Message);
+            if (Array.Exists(read, other => other != name && image.FindTopic(other) is not null))
+                return false;
+
             await groups.CreateShareGroupAsync(authorized, name);
             await changes.CommitAsync(
                 call, new CreateTopics([spec], ValidateOnly: false), changes.ReplaceConfigs(name, ofGroup),

@@ -13,6 +13,23 @@ namespace Broker.Server.Services.Admin.Restoring;
 /// </summary>
 internal static class RestoredDeclarations
 {
+    private static readonly string[] ArgumentsOfOriginal =
+        ["x-dead-letter-exchange", "x-dead-letter-routing-key", "x-message-ttl", "x-expires"];
+
+    /// <summary>
+    /// Whether a declared queue is restored beside the original, and not in its place. A copy must neither lose its
+    /// messages by itself, nor send them to the original's dead-letter exchange.
+    /// </summary>
+    public static bool IsCopy(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
+        saved.Topology.FindQueue(source.Id) is { } old && (name != source.Name
+            || !current.Topology.Hosts.ContainsKey(old.VirtualHost)
+            || current.FindQueue(old.VirtualHost, old.Name) is not null);
+
+    /// <summary>An auto-delete queue gets its expiry again with its next consumer.</summary>
+    public static bool DropsExpiry(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
+        IsCopy(saved, current, source, name)
+        || saved.Topology.FindQueue(source.Id) is { IsAutoDelete: true, Settings.ExpiresMs: null };
+
     /// <summary>Null if the source was not a declared queue.</summary>
     public static QueueDeclaration? Plan(
         in CallContext call, Authorizer authorizer, ClusterImage saved, ClusterImage current, TopicImage source,
@@ -31,20 +48,17 @@ internal static class RestoredDeclarations
             Creator = DeadLetterOwner.Encode(call),
         };
         string? prefix = current.Topology.Hosts.GetValueOrDefault(old.VirtualHost);
-        if (copy.Name != source.Name || prefix is null || current.FindQueue(old.VirtualHost, old.Name) is not null)
+        if (IsCopy(saved, current, source, copy.Name))
         {
             queue = prefix is not null && copy.Name != prefix && copy.Name.StartsWith(prefix, StringComparison.Ordinal)
                 ? queue with { Name = copy.Name[prefix.Length..] }
                 : queue with { Name = copy.Name, VirtualHost = TopologyNames.DefaultHost };
-            notes.Add($"AMQP 0-9-1 clients find {copy.Name} as {queue}.");
+            notes.Add($"{copy.Name} is {queue}, without a TTL, an expiry, auto-delete or a dead-letter exchange.");
+            return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = Strip(old.Policy) };
         }
 
-        if (queue.Settings.DeadLetterExchange is not null && queue.VirtualHost != old.VirtualHost)
-        {
-            notes.Add($"{copy.Name} is outside its vhost, so it has no dead-letter exchange and drops rejected jobs.");
-            return queue with { Arguments = Strip(queue.Arguments), Policy = Strip(queue.Policy) };
-        }
-
+        if (old.Settings is not { MessageTtlMs: null, ExpiresMs: null })
+            notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
         try
         {
             new TopologyAccess(authorizer).RequireDeadLetters(call, current, queue);
@@ -57,5 +71,5 @@ internal static class RestoredDeclarations
     }
 
     private static FieldTable Strip(FieldTable arguments) =>
-        arguments.Without("x-dead-letter-exchange").Without("x-dead-letter-routing-key");
+        ArgumentsOfOriginal.Aggregate(arguments, (rest, name) => rest.Without(name));
 }

@@ -289,6 +289,9 @@ internal sealed class TopicRestorer(
             ?? authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         var configs = draft.Point.Image.ConfigsOfGroup(request.Topic).Remove(ShareConfigTable.DeadLetterOwner)
             .ToDictionary(each => each.Key, string? (each) => each.Value);
+        TopicImage source = draft.Point.Image.Topics[request.Topic];
+        if (RestoredDeclarations.IsCopy(draft.Point.Image, cluster.Image, source, name))
+            configs.Remove(ShareConfigTable.RecordTtlMs);
         ImmutableSortedDictionary<string, string> existing = cluster.Image.ConfigsOfGroup(name);
         string letters = configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic)
             ?? existing.GetValueOrDefault(ShareConfigTable.DeadLetterTopic, QueueConfigs.DeadLetterTopicOf(name));
@@ -364,6 +367,8 @@ internal sealed class TopicRestorer(
         var configs = source.Configs
             .Remove(TopicConfigTable.LeaderThrottledReplicas).Remove(TopicConfigTable.FollowerThrottledReplicas)
             .ToDictionary(each => each.Key, string? (each) => each.Value);
+        if (RestoredDeclarations.DropsExpiry(draft.Point.Image, cluster.Image, source, name))
+            configs.Remove(QueueConfigs.UnusedExpiryMs);
         long age = (long)(time.GetUtcNow() - draft.Point.Time).TotalMilliseconds;
         if (options.At(cluster.Image).Topics.Configs.SettingsOf(source) is { Deletes: true, RetentionMs: >= 0 } settings
             && age > settings.RetentionMs / 10 && request.Configs?.ContainsKey(TopicConfigTable.RetentionMs) != true)
