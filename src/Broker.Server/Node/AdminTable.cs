@@ -117,7 +117,7 @@ internal static class AdminTable
             log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
             new(cluster, parts.Peers.Mesh, services.QueueUses, consumers), services.QueueUses, services.LiveOptions,
             time);
-        QueueCleanup cleanup =
+        QueueRemover cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);
         parts.Log.Subscribe(cleanup);

@@ -15,7 +15,7 @@ namespace Broker.Server.Services.Exchanges;
 /// <summary>Declares and deletes the queues of virtual hosts. The caller refreshes the image. Thread-safe.</summary>
 internal sealed class QueueDeclarer(
     IClusterView cluster, MetadataWatch watch, TopologyLog log, TopologyAccess access, IReplicatedQueues replicated,
-    QueueCleanup cleanup, ProcessIncarnation process, RandomIds ids, TimeProvider time)
+    QueueRemover cleanup, ProcessIncarnation process, RandomIds ids, TimeProvider time)
 {
     /// <summary>An attempt fails if another client creates or deletes the queue meanwhile.</summary>
     private const int MaxAttempts = 5;

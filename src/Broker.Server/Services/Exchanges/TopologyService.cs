@@ -8,7 +8,7 @@ namespace Broker.Server.Services.Exchanges;
 
 /// <summary>A broker's entry point to virtual hosts, exchanges, declared queues and bindings. Thread-safe.</summary>
 internal sealed class TopologyService(
-    TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueCleanup cleanup)
+    TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueRemover cleanup)
 {
     /// <summary>Whether the image may be used for routing. Otherwise call <see cref="RefreshAsync"/> first.</summary>
     public bool IsCurrent => log.IsCurrent;

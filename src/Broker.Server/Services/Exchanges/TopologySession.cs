@@ -12,7 +12,7 @@ namespace Broker.Server.Services.Exchanges;
 /// <see cref="ReplyException"/>. A change returns whether it was needed, once all brokers route by it. Thread-safe.
 /// </summary>
 internal sealed class TopologySession(
-    CallContext caller, string host, TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueCleanup cleanup)
+    CallContext caller, string host, TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueRemover cleanup)
 {
     /// <summary>No open connection has this number, so a late exclusive queue is removed at once.</summary>
     private const long Closed = -1;

@@ -140,6 +140,45 @@ public sealed class DeclarationTests : IDisposable
         Assert.Equal(next, Image.FindQueue("/", "q"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_auto_delete_spares_a_queue_with_a_consumer_on_another_broker_until_that_has_left(bool isIsolated)
+    {
+        QueueDeclaration queue = Declare(_one, new("q", true, IsAutoDelete: true));
+        Destination topic = new(queue.Topic, queue.Id, 1, IsQueue: true);
+        _world.Produce(_one.Broker, topic, "job");
+        _world.Work(_other.Broker, topic, Settlement.Accept);
+        IDisposable consumer = _world.Run(_other.Broker, () => Task.FromResult(
+            _world.World.Seat(_other.Broker).Node!.Host!.Consumers.List("q", "amqp", RoutedWorld.Caller, false)));
+        if (isIsolated)
+            Isolate(_other, rejects: false);
+        _world.World.RunFor(TimeSpan.FromSeconds(10));
+        _world.Do(_one.Broker, () => _ = ServiceOf(_one.Broker).RemoveQueueAsync(queue));
+        _world.World.RunFor(TimeSpan.FromSeconds(30));
+        Assert.Equal(queue, Image.FindQueue("/", "q"));
+
+        _world.World.Network.MendAll();
+        _world.World.Metadata.Mend();
+        _world.Do(_other.Broker, consumer.Dispose);
+        _world.Until(() => Image.FindQueue("/", "q") is null);
+    }
+
+    [Fact]
+    public void A_declaration_leaves_the_share_group_of_another_topic_alone()
+    {
+        Destination orders = _world.Create("orders", isQueue: false);
+        var offsets = _world.World.Seats.Select(seat => (seat.Id, seat.Node!.Services!.ShareOffsetService));
+        Declare(_one, new("first", true));
+        Dictionary<TopicPartition, long> start = new() { [new(orders.Name, 0)] = 0 };
+        _world.World.RunFor(TimeSpan.FromSeconds(2));
+        foreach (var (broker, service) in offsets)
+            _world.Run(broker, () => service.AlterAsync(RoutedWorld.Caller, "billing", start));
+
+        Assert.StartsWith("billing-", Declare(_one, new("billing", true)).Topic);
+        Assert.Empty(Image.ConfigsOfGroup("billing"));
+    }
+
     [Fact]
     public void An_exclusive_queue_is_locked_until_its_broker_is_gone()
     {

@@ -12,7 +12,7 @@ namespace Broker.Server.Services.Exchanges;
 /// metadata log, so it also finds one whose declaration was committed after its connection closed. Thread-safe.
 /// </summary>
 /// <param name="self">The broker's own context. Its cancellation ends the retries.</param>
-internal sealed class QueueCleanup(
+internal sealed class QueueRemover(
     TopologyLog log, IReplicatedQueues replicated, CallContext self, ProcessIncarnation process, TimeProvider time)
     : IMetadataSubscriber
 {
