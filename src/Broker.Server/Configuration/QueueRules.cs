@@ -6,7 +6,11 @@ namespace Broker.Server.Configuration;
 /// <summary>The arguments of a declared queue, parsed for the code that moves messages. Null is no limit.</summary>
 internal sealed record QueueRules(Guid Id)
 {
+    /// <summary>How long a length limit spares the messages for which a consumer between fetches has credit.</summary>
+    public const int CreditGraceMs = 500;
+
     private const long ZeroTtlGraceMs = 1000;
+    private const int FullPage = 1000;
 
     public long? TtlMs { get; init; }
 
@@ -59,5 +63,11 @@ internal sealed record QueueRules(Guid Id)
     public static long ZeroTtlExpiry(long publishedAt, long consumedSince) =>
         consumedSince <= publishedAt ? Math.Min(publishedAt, long.MaxValue / 2) + ZeroTtlGraceMs : 0;
 
-    public bool IsExceededBy(long messages, long bytes) => messages > MaxLength || bytes > MaxBytes;
+    /// <summary>The credit that a consumer has left after a fetch. One that requests a full page has more.</summary>
+    public static int CreditAfter(int requested, int taken) =>
+        requested >= FullPage ? 10 * FullPage : requested - taken;
+
+    /// <param name="credit">So many of the messages are as good as delivered.</param>
+    public bool IsExceededBy(long messages, long bytes, long credit) =>
+        messages > credit && (messages - credit > MaxLength || bytes - (bytes / messages * credit) > MaxBytes);
 }

@@ -73,12 +73,12 @@ internal sealed class Consumer : IDisposable
         (_session, _source, _unsettled) = (session, source, unsettled);
         (_pageMemory, _tableMemory) = (new(client.Transit), client.State.NewPart());
         _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
-        if (!spec.TakesLocks)
+        if (spec is { TakesLocks: false, Timeout: null })
             return;
-        if (!spec.IsPassive)
+        if (spec is { TakesLocks: true, IsPassive: false })
             _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
         _watch = new(
-            client, spec.Group!, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));
+            client, spec, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));
     }
 
     public ConsumerSpec Spec { get; }
@@ -141,7 +141,7 @@ internal sealed class Consumer : IDisposable
     {
         using CancellationTokenRegistration registration = _stop.Register(_changed.Set);
         _client.Guard(EvictWhenRevokedAsync());
-        if (Spec.TakesLocks && (Spec.IsExclusive || Spec.StaysAttached))
+        if (Spec is { IsExclusive: true, TakesLocks: true } or { StaysAttached: true })
             _client.Guard(StayAttachedAsync());
         while (!IsStopped)
         {
@@ -294,7 +294,7 @@ internal sealed class Consumer : IDisposable
             await _client.DelayAsync(AttachInterval, _stop);
             if (IsStopped || _polling is not null)
                 continue;
-            RouteError? error = await Serial.Outside(() => _session.AttachAsync(Spec.Destination, Spec.Group!));
+            RouteError? error = await _source.AttachAsync(_stop);
             if (error?.Code == SoleConsumers.Refused && !IsStopped)
                 Evict(error);
         }

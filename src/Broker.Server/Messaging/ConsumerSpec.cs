@@ -24,8 +24,11 @@ internal sealed record ConsumerSpec(Destination Destination, string? Group)
     /// <summary>With locks: it takes messages only on request, and does not count as a consumer.</summary>
     public bool IsPassive { get; init; }
 
-    /// <summary>With locks: a new leader counts it as a consumer, even while it has no credit.</summary>
+    /// <summary>It counts as a consumer after a change of leader or lane, even while it has no credit.</summary>
     public bool StaysAttached { get; init; }
+
+    /// <summary>Replaces the group's consumer timeout, for a transient queue. Zero is no limit.</summary>
+    public TimeSpan? Timeout { get; init; }
 
     public bool TakesLocks => Group is not null && !Browses;
 }

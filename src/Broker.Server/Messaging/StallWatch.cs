@@ -5,7 +5,7 @@ namespace Broker.Server.Messaging;
 /// prefetch of slow jobs is no stall. It has no timer while the consumer holds nothing. Not thread-safe.
 /// </summary>
 internal sealed class StallWatch(
-    ClientContext client, string group, UnsettledMessages unsettled, Func<int> outstanding, Action<string> evict)
+    ClientContext client, ConsumerSpec spec, UnsettledMessages unsettled, Func<int> outstanding, Action<string> evict)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
@@ -37,11 +37,11 @@ internal sealed class StallWatch(
     private async Task<string?> WatchAsync(Delivery oldest)
     {
         StalledConsumers stalls = client.Consumers.Stalls;
-        StalledConsumers.Stall stall = stalls.Begin(group, client.Caller);
+        StalledConsumers.Stall stall = stalls.Begin(spec.Group ?? spec.Destination.Name, client.Caller);
         try
         {
             string? reason = null;
-            while (oldest.IsOutstanding && (reason = stalls.Check(stall, outstanding())) is null)
+            while (oldest.IsOutstanding && (reason = stalls.Check(stall, outstanding(), spec.Timeout)) is null)
                 await Task.Delay(Tick, client.Time);
             return reason;
         }

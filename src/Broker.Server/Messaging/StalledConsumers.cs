@@ -49,7 +49,8 @@ internal sealed class StalledConsumers(
     }
 
     /// <summary>Notes how many jobs the consumer holds. Returns why it must be evicted, or null.</summary>
-    public string? Check(Stall stall, int jobs)
+    /// <param name="own">Replaces the timeout of the group.</param>
+    public string? Check(Stall stall, int jobs, TimeSpan? own = null)
     {
         lock (_stalls)
         {
@@ -58,7 +59,7 @@ internal sealed class StalledConsumers(
                 return "An operator released this consumer's unsettled messages. Open a new consumer.";
         }
 
-        return timeoutOf(stall.Group) is { Ticks: > 0 } timeout && time.GetElapsedTime(stall.Since) >= timeout
+        return (own ?? timeoutOf(stall.Group)) is { Ticks: > 0 } timeout && time.GetElapsedTime(stall.Since) >= timeout
             ? $"The consumer did not settle its oldest message within {(long)timeout.TotalMilliseconds} ms. Open a new "
                 + "consumer, and raise share.consumer.timeout.ms if jobs take that long."
             : null;

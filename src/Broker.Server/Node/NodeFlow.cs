@@ -30,7 +30,8 @@ internal static class NodeFlow
     {
         QueueDirectory queues =
             new(router.Leaders, shares.States, consumers, topology, services.ConfigAlteration, services.Audit);
-        (FlowMonitor monitor, TransientQueues transient) = (new(services.Time), router.Transient);
+        var monitor = new FlowMonitor(services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+        TransientQueues transient = router.Transient;
         var watch = new QueueWatch(services.Cluster, queues.Exists, services.Time);
         var deadLetters = new DeadLetterRouter(router, topology, queues, monitor);
         var unwritten = new MemoryBudget(services.Options.Resources.Share(24, 256 << 20));

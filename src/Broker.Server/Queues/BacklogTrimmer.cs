@@ -50,11 +50,17 @@ internal static class BacklogTrimmer
         // A declared queue first serves the consumers that have credit. Their fetches schedule another check.
         if (IsDeclared(share) && share.HasFetches)
             return;
+        int credit = share.Reader.Credit;
+        if (credit > 0)
+            share.Indexer.Schedule();
         using (share.Enter(out DeliveryMachine? machine))
         {
+            if (credit > 0 && share.Limit - machine?.Cuts.NotWaiting <= credit)
+                return;
+
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
             if (share.Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
-                && machine?.Cuts.DropOldest(maxRecords, share.Limit) == true)
+                && machine?.Cuts.DropOldest(maxRecords + credit, share.Limit) == true)
             {
                 share.RefreshSoon();
             }

@@ -48,11 +48,18 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private volatile Task _oldestDownload = Task.CompletedTask;
 
     private readonly RecentReads _recent = new();
+    private int _credit;
+    private long _creditUntil;
 
     // Only the fetch that holds _turns uses these.
     private readonly BatchScanner _scanner = new(share, resources);
     private long _bytesPerOffset = 1 << 10;
     private (long Offset, long Since) _downloading = (-1, 0);
+
+    /// <summary>In a declared queue, the unused credit of the consumer that has just fetched.</summary>
+    public int Credit => share.Uptime < Volatile.Read(ref _creditUntil) && share.ConsumedSince < long.MaxValue
+        ? Volatile.Read(ref _credit)
+        : 0;
 
     /// <summary>As of the last <see cref="FindOldestAsync"/>.</summary>
     public long OldestAgeMs => _oldest.Timestamp is >= 0 and long time ? Math.Max(0, resources.Now - time) : 0;
@@ -109,6 +116,12 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         }
         finally
         {
+            if (fetch is { Count: > 0, NeverExpires: true } && share.Config.Rules is not null)
+            {
+                Volatile.Write(ref _credit, QueueRules.CreditAfter(maxRecords, fetch.Count));
+                Volatile.Write(ref _creditUntil, share.Uptime + QueueRules.CreditGraceMs);
+            }
+
             EndTurn();
         }
     }

@@ -145,7 +145,7 @@ public sealed class RoutedCallBytesTests : IDisposable
             new DeleteGroupCall(Caller, "g"),
             new AppendSchemasCall(Caller, Topic, At, batch),
             new ClaimLocksCall(Caller, Topic, At, "g", Holder, [unread]),
-            new CountCall(Caller, Topic, At, "g", AwaitsMarkers: true),
+            new CountCall(Caller, Topic, At, "g", AwaitsPending: true),
             new DetachCall(Caller, Topic, At, "g", Holder),
             new TransientAppendCall(Caller, Topic, At, batch),
             new TransientCall(Caller, Topic, At, Holder) { Limits = Limits, Acknowledgements = [unread] },

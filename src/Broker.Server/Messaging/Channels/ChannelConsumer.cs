@@ -71,6 +71,9 @@ internal sealed class ChannelConsumer(
             IsSequential = false,
             IsPassive = tag is null,
             StaysAttached = true,
+            Timeout = queue.IsTransient
+                ? TimeSpan.FromMilliseconds(Math.Min(queue.Settings.ConsumerTimeoutMs ?? 0, int.MaxValue))
+                : null,
         };
         try
         {
@@ -149,16 +152,17 @@ internal sealed class ChannelConsumer(
     }
 
     /// <param name="held">Its unacknowledged deliveries, which are requeued.</param>
-    public async Task CloseAsync(ConsumerEnd end, IEnumerable<Delivery> held)
+    public async Task CloseAsync(ConsumerEnd end, IEnumerable<Delivery> held, bool isError)
     {
         // A native queue has a low delivery limit and a backoff, which prefetched messages must not use up.
         await Waiting.FirstAsync(_running);
         bool counts = end == ConsumerEnd.Cancelled && !queue.IsNative;
-        foreach (Delivery delivery in end == ConsumerEnd.Lost || _consumer.Eviction is not null ? [] : held)
+        bool endsWithSession = !queue.IsTransient && (end == ConsumerEnd.Lost || _consumer.Eviction is not null);
+        foreach (Delivery delivery in endsWithSession ? [] : held)
             _consumer.Settle(delivery, counts ? Settlement.Release : Settlement.Interrupt);
 
         // A client whose broker stops has time to return before a replicated queue deletes itself.
-        await (_detaching ??= DetachAsync(mayDelete: end != ConsumerEnd.Interrupted));
+        await (_detaching ??= DetachAsync(mayDelete: isError || end != ConsumerEnd.Interrupted));
         await (_finishing ??= FinishAsync());
     }
 
@@ -175,6 +179,8 @@ internal sealed class ChannelConsumer(
             _encoded = _encoded with { Properties = (properties with { Headers = headers }).ToBytes() };
         }
 
+        if (_encoded.Properties.Length > connection.MaxPropertyBytes)
+            _encoded = _encoded.Shorten(connection.MaxPropertyBytes);
         return _encoded.Properties.Length + _encoded.Body.Length;
     }
 
@@ -211,7 +217,7 @@ internal sealed class ChannelConsumer(
             new(Flow.Router.Leaders, connection.Authorized.Caller, _destination, Flow.Router.Ids.NewGuid());
         var source = new TransientSource(owner, action, connection.Client.Time);
         if (!spec.IsPassive)
-            await source.AttachAsync();
+            MessagingException.ThrowIf(await source.AttachAsync(_stop.Token));
         return source;
     }
 

@@ -20,6 +20,9 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     private ulong _sequence;
     private bool _isClosing;
     private bool _isClosed;
+
+    /// <summary>Nothing can report a failure to the client any more.</summary>
+    private bool _hasLeft;
     private bool _hasFailed;
     private bool _hasFailedUnseen;
 
@@ -111,7 +114,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
                 continue;
             bytes += message.Size;
             if (message.IsRefused)
-                Monitor.Count(_isClosed ? FlowEvent.Abandoned : FlowEvent.Refused);
+                Monitor.Count(_hasLeft ? FlowEvent.Abandoned : FlowEvent.Refused);
             if (message.Confirm is not { } confirm || _isClosed)
                 continue;
             if (!message.IsRefused && confirm == _unconfirmed.First)
@@ -128,7 +131,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         }
 
         ConfirmOldest();
-        if (outbox.IsIdle && _outboxes.Remove(outbox.Target.Id))
+        if (outbox.Count == 0 && _outboxes.Remove(outbox.Target.Id))
             Writer.Release();
         if (_outboxes.Count == 0)
             _emptied.Set();
@@ -147,8 +150,8 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     {
         (bool isFirst, _hasFailed) = (!_hasFailed, true);
         _hasFailedUnseen |= _isClosing && isFirst;
-        if (_isClosed)
-            Monitor.ReportLoss("a queue refused them after their publisher had left; use publisher confirms");
+        if (_hasLeft)
+            Monitor.ReportLoss("a queue refused them after their publisher had left; use confirms", error.Message);
         else if (isFirst && !_isClosing)
             sink.OnFailed(error);
     }
@@ -162,11 +165,13 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     /// <param name="awaitsBlocked">Gives those the caller's timeout too.</param>
     public async Task<bool> CloseAsync(bool awaitsBlocked)
     {
-        _isClosing = true;
+        (_isClosing, _hasLeft) = (true, !awaitsBlocked);
         await Waiting.AllAsync(_outboxes.Values.Select(each => each.FlushAsync()));
         if (awaitsBlocked && _outboxes.Count > 0)
             await WhenEmpty().WithinAsync(connection.Client.Caller.Timeout, connection.Client.Time, default);
-        _isClosed = true;
+        _isClosed = _hasLeft = true;
+        foreach (Outbox blocked in _outboxes.Values)
+            Monitor.LogLeftBehind(blocked.Count, blocked.Target.Name);
         Writer.Release();
         return _outboxes.Count == 0 && !_hasFailedUnseen;
     }

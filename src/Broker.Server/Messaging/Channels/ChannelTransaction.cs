@@ -83,7 +83,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
 
     /// <summary>Markers follow the commit, and the client expects to get its messages at once.</summary>
     private async Task AwaitMarkerAsync(Target queue) => await Waiting.FirstAsync(Serial.Outside(
-        () => connection.Flow.Queues.CountAsync(connection.Authorized.Caller, queue.Topic, awaitsMarkers: true)));
+        () => connection.Flow.Queues.CountAsync(connection.Authorized.Caller, queue.Topic, awaitsPending: true)));
 
     /// <summary>A resolved destination, which nothing needs to keep alive.</summary>
     private sealed class Target(Destination topic) : IPublishSink

@@ -1,8 +1,10 @@
 using System.Text;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
+using Broker.Replication;
 using Broker.Server.Messaging.Messages;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
@@ -24,40 +26,41 @@ internal sealed class DeadLetterRouter(
     public async Task<string?> SendAsync(ExchangeLetters letters)
     {
         var self = CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
-        List<(Destination Target, OutgoingRecord Record)> copies;
-        try
-        {
-            await topology.RefreshAsync(self);
-            if (Topology.FindQueue(new(letters.Queue)) is not { } queue)
-                return "The queue was deleted.";
-            copies = await router.Decompression.RunAsync(() => Route(queue, letters));
-        }
-        catch (Exception failure) when (failure is ReplyException or ProtocolException or OperationCanceledException)
-        {
-            return failure.Message;
-        }
-
-        using ICallerSession session = router.Open(self);
         int width = Math.Max(1, MaxBytesInFlight / letters.Batches.Sum(each => each.Batch.Length));
-        for (int attempt = 0; ; attempt++)
+        using ICallerSession session = router.Open(self);
+        List<Letter>? pending = null;
+        string? cause = "The queue was deleted.";
+
+        // Each attempt routes again, so that unbinding a target which refuses the letters frees them.
+        for (int attempt = 0; Topology.FindQueue(new(letters.Queue)) is { } queue; attempt++)
         {
-            List<(Destination Target, OutgoingRecord Record, RouteError Error)> failed = [];
-            foreach (var targets in copies.GroupBy(each => each.Target, each => each.Record).Chunk(width))
+            try
             {
-                foreach (var write in Array.ConvertAll(targets, same => WriteAsync(session, same.Key, [.. same])))
-                    failed.AddRange(await write);
+                pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
+                await topology.RefreshAsync(self);
+                var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
+                foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
+                    await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
+                foreach (Letter done in pending.Where(each => each.Error is null))
+                    monitor.Count(done.Written.Count == 0 ? FlowEvent.Discarded : FlowEvent.Republished);
+                pending.RemoveAll(each => each.Error is null);
+                cause = pending.FirstOrDefault()?.Error;
+            }
+            catch (Exception error) when (error is ReplyException or ProtocolException or OperationCanceledException)
+            {
+                cause = error.Message;
             }
 
-            copies = failed.ConvertAll(each => (each.Target, each.Record));
-            string? cause = failed is [var (target, _, error), ..]
-                ? $"The dead-letter exchange cannot write to '{target.Name}': {error.Message}"
-                : null;
             if (cause is null || !letters.Retries(cause)
                 || !await router.Leaders.PauseAsync(attempt + 5, long.MaxValue, MaxPauseMs))
             {
-                return cause;
+                break;
             }
         }
+
+        if (cause is not null && Topology.FindQueue(new(letters.Queue)) is null)
+            monitor.ReportLoss("a queue was deleted while its dead letters waited; keep their targets writable");
+        return cause;
     }
 
     private static string? HeaderOf(IncomingRecord record, string name)
@@ -68,16 +71,10 @@ internal sealed class DeadLetterRouter(
         return found;
     }
 
-    /// <summary>Returns the copies that must be repeated.</summary>
-    private async Task<IEnumerable<(Destination, OutgoingRecord, RouteError)>> WriteAsync(
-        ICallerSession session, Destination target, OutgoingRecord[] records) =>
-        records.Zip(await session.ProduceAsync(target, records), (record, result) => (record, result.Error))
-            .Where(each => each.Error is not null && !queues.IsGone(target, each.Error))
-            .Select(each => (target, each.record, each.Error!));
-
-    private List<(Destination, OutgoingRecord)> Route(QueueDeclaration queue, ExchangeLetters letters)
+    private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)
     {
-        List<(Destination, OutgoingRecord)> copies = [];
+        List<Letter> decoded = [];
+        long now = router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeSeconds();
         using var reader = new RecordBatchReader(4 * router.Options.Own.Resources.DecompressionBytes);
         foreach ((byte[] batch, string? reason) in letters.Batches)
         {
@@ -85,35 +82,64 @@ internal sealed class DeadLetterRouter(
             while (reader.TryRead(out RecordView view))
             {
                 // The queue has counted a letter without content as lost.
-                var record = IncomingRecord.Of(view, 0);
-                if (reason is not null || HeaderOf(record, QueueHeaders.DeadLetterOmitted) is null)
-                    copies.AddRange(Route(queue, record, reason ?? HeaderOf(record, QueueHeaders.DeadLetterReason)!));
+                var dead = IncomingRecord.Of(view, 0);
+                if (reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
+                    continue;
+                string cause = reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
+                BasicMessage message = DeathHistory.Add(BasicRecord.Read(dead, queue.Name), queue, cause, now);
+                var properties = BasicProperties.Parse(message.Properties);
+                OutgoingRecord record = BasicRecord.Write(message, properties) with { Key = dead.Key };
+                decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
             }
         }
 
-        return copies;
+        return decoded;
     }
 
-    private IEnumerable<(Destination, OutgoingRecord)> Route(QueueDeclaration queue, IncomingRecord dead, string reason)
+    /// <summary>Returns the targets that lack the letter, and resets its error.</summary>
+    private IEnumerable<Destination> Route(QueueDeclaration queue, Letter letter)
     {
-        long now = router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeSeconds();
-        BasicMessage message = DeathHistory.Add(BasicRecord.Read(dead, queue.Name), queue, reason, now);
-        var properties = BasicProperties.Parse(message.Properties);
-        FieldTable headers = properties.Headers!.Value.With("BCC", message.HiddenKeys);
-        RouteTarget[] targets = topology.RouteDeadLetter(queue, message.RoutingKey, headers);
-        if (targets.Length == 0 && queue.Arguments["x-dead-letter-strategy"].AsText == "at-least-once")
+        (string exchange, letter.Error) = (queue.Settings.DeadLetterExchange!, null);
+        try
         {
-            throw new ReplyException(
-                ReplyCode.NotFound,
-                $"Exchange '{message.Exchange}' routes '{message.RoutingKey}' to no queue. Bind one.");
+            RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers);
+            if (targets.Length == 0 && queue.Arguments["x-dead-letter-strategy"].AsText == "at-least-once")
+                letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
+            else if (Topology.FindExchange(queue.VirtualHost, exchange) is null)
+                monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
+            return targets.Where(each => !letter.Written.Contains(each.Id))
+                .Where(each => each.Queue is null || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
+                .Select(QueueDirectory.DestinationOf);
         }
+        catch (ReplyException denial)
+        {
+            letter.Error = denial.Message;
+            return [];
+        }
+    }
 
-        if (Topology.FindExchange(queue.VirtualHost, message.Exchange) is null)
-            monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
-        targets = Array.FindAll(targets, each => each.Queue is null || !DeathHistory.IsCycle(headers, each.Queue.Name));
-        monitor.Count(targets.Length == 0 ? FlowEvent.Discarded : FlowEvent.Republished);
-        OutgoingRecord record = BasicRecord.Write(message, properties) with { Key = dead.Key };
-        return targets.Select(QueueDirectory.DestinationOf)
-            .Select(target => (target, BasicRecord.For(target, record, message.RoutingKey)));
+    private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
+    {
+        OutgoingRecord[] records = Array.ConvertAll(letters, each => BasicRecord.For(target, each.Record, each.Key));
+        foreach ((Letter letter, ProduceResult result) in letters.Zip(await session.ProduceAsync(target, records)))
+        {
+            // The writes to other targets complete on other threads.
+            lock (letter)
+            {
+                if (result.Error is { } error && !queues.IsGone(target, error))
+                    letter.Error = $"The dead-letter exchange cannot write to '{target.Name}': {error.Message}";
+                else
+                    letter.Written.Add(target.Id);
+            }
+        }
+    }
+
+    /// <param name="Headers">For routing, so including <c>BCC</c>.</param>
+    private sealed record Letter(string Key, FieldTable Headers, OutgoingRecord Record)
+    {
+        public HashSet<TopicId> Written { get; } = [];
+
+        /// <summary>Why the last attempt did not reach all targets.</summary>
+        public string? Error { get; set; }
     }
 }

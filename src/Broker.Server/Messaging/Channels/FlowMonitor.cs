@@ -2,6 +2,7 @@ using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Routing.Transient;
 using Broker.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Messaging.Channels;
 
@@ -23,7 +24,7 @@ internal enum FlowEvent
 }
 
 /// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
-internal sealed class FlowMonitor(TimeProvider time)
+internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
 
@@ -36,7 +37,18 @@ internal sealed class FlowMonitor(TimeProvider time)
     public void AddBlocked(int change) => Interlocked.Add(ref _blocked, change);
 
     /// <param name="cause">With its remedy. It names no queue, because health is not filtered by ACLs.</param>
-    public void ReportLoss(string cause) => _loss = new(cause, time.GetTimestamp());
+    /// <param name="detail">For the log, which gets a cause at most once a second.</param>
+    public void ReportLoss(string cause, string detail = "")
+    {
+        if (_loss is { } last && last.Cause == cause && time.GetElapsedTime(last.At).TotalSeconds < 1)
+            return;
+        _loss = new(cause, time.GetTimestamp());
+        LogLoss(cause, detail);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "A closed channel has {Count} unconfirmed message(s) for {Queue}, which refuses "
+        + "them. They are retried, and lost if this broker stops.")]
+    public partial void LogLeftBehind(long count, string queue);
 
     public void Register(HealthConditions health, BrokerMeter meter, TransientQueues transient, MemoryBudget unwritten)
     {
@@ -62,6 +74,9 @@ internal sealed class FlowMonitor(TimeProvider time)
         meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.Describe().Queues);
         meter.Gauge("broker.transient.memory", "By", "Messages in transient queues.", () => transient.Memory.Used);
     }
+
+    [LoggerMessage(LogLevel.Warning, "Messages were discarded: {Cause}. {Detail}")]
+    private partial void LogLoss(string cause, string detail);
 
     private sealed record Loss(string Cause, long At);
 }

@@ -141,10 +141,11 @@ internal sealed class MessageChannel
         .Append(_publisher.Flush(queue) ?? Task.CompletedTask);
 
     /// <summary>Finishes the writes and requeues the deliveries. It may be repeated, or overlap any method.</summary>
+    /// <param name="isError">The broker closes only this channel, so its consumers will not return.</param>
     /// <returns>False if messages without confirms are still unwritten, or were refused meanwhile.</returns>
-    public Task<bool> CloseAsync(ConsumerEnd end) => _closing ??= RunCloseAsync(end);
+    public Task<bool> CloseAsync(ConsumerEnd end, bool isError = false) => _closing ??= RunCloseAsync(end, isError);
 
-    private async Task<bool> RunCloseAsync(ConsumerEnd end)
+    private async Task<bool> RunCloseAsync(ConsumerEnd end, bool isError)
     {
         _deliveries.Consumers.ForEach(static each => each.Mute());
         await Task.Yield();
@@ -153,7 +154,8 @@ internal sealed class MessageChannel
         _transaction?.RollBack().ForEach(_deliveries.Add);
         var held = _deliveries.Take(0, multiple: true).ToLookup(each => each.Consumer, each => each.Delivery);
         Task<bool> writing = _publisher.CloseAsync(awaitsBlocked: end == ConsumerEnd.Cancelled);
-        await Waiting.AllAsync([writing, .. _deliveries.Consumers.Select(each => each.CloseAsync(end, held[each]))]);
+        await Waiting.AllAsync(
+            [writing, .. _deliveries.Consumers.Select(each => each.CloseAsync(end, held[each], isError))]);
         _closed(this);
         return await writing;
     }

@@ -42,6 +42,12 @@ internal sealed class MessageConnection(
     /// <summary>Why messages without confirms are waiting to be written again, or null.</summary>
     public string? BlockedReason => Window.BlockedReason;
 
+    /// <summary>Whether any of its messages is not written yet, also of a closed channel.</summary>
+    public bool HasUnwritten => !Window.IsEmpty;
+
+    /// <summary>The largest property list that fits into one of the client's frames.</summary>
+    public int MaxPropertyBytes { get; set; } = (128 << 10) - 20;
+
     /// <summary>The only <c>user-id</c> that its messages may have.</summary>
     public string UserName { get; set; } = client.Caller.Principal.Name;
 
@@ -90,7 +96,7 @@ internal sealed class MessageConnection(
     {
         QueueDeclaration? queue =
             await Serial.Outside(async () => await topology.TryFindQueueAsync(name, AclOperation.Delete));
-        if (queue is null || await CountAsync(queue) is not { } counts)
+        if (queue is null || await CountAsync(flow.Queues.DestinationOf(queue), awaitsPending: true) is not { } counts)
             return 0;
         ReplyException.ThrowIfInvalid(ifEmpty && counts.Messages > 0 ? $"{queue} not empty" : null);
         ReplyException.ThrowIfInvalid(ifUnused && counts.Consumers > 0 ? $"{queue} in use" : null);
@@ -117,9 +123,9 @@ internal sealed class MessageConnection(
     public ReplyException NotFound(string name) =>
         new(ReplyCode.NotFound, $"no {TopologyNames.OfQueue(topology.VirtualHost, name)}");
 
-    private async Task<QueueCounts?> CountAsync(Destination queue)
+    private async Task<QueueCounts?> CountAsync(Destination queue, bool awaitsPending = false)
     {
         await FlushAsync(queue.Id);
-        return await Serial.Outside(() => flow.Queues.CountAsync(Authorized.Caller, queue));
+        return await Serial.Outside(() => flow.Queues.CountAsync(Authorized.Caller, queue, awaitsPending));
     }
 }

@@ -24,12 +24,13 @@ internal sealed class Outbox(
     private readonly Signal _changed = new();
     private long _added;
     private long _completed;
+    private long? _failingSince;
     private bool _isRunning;
     private bool _isBlocked;
 
     public Destination Target => target;
 
-    public bool IsIdle => _completed == _added;
+    public long Count => _added - _completed;
 
     /// <summary>The log knows only the size of whole records, so publishers enforce this limit on bodies.</summary>
     private long? MaxBytes => queue is { IsTransient: false, Settings: { DropsHead: false, MaxLengthBytes: var max } }
@@ -68,7 +69,7 @@ internal sealed class Outbox(
             for (long bytes = batch[0].Size; _waiting.TryPeek(out var next) && (bytes += next.Size) <= MaxBatchBytes;)
                 batch.Add(_waiting.Dequeue());
             await connection.Copies.EnterAsync(SizeOf(batch));
-            if (batch[0].Confirm is null || MaxBytes is not null)
+            if (batch[0].Confirm is null || target.Owner is not null || MaxBytes is not null)
                 await WriteAsync(batch);
             else
                 connection.Client.Guard(WriteAsync(batch));
@@ -97,8 +98,9 @@ internal sealed class Outbox(
                 reason ??= repeats ? $"cannot write to '{target.Name}': {results[i].Error!.Message}" : null;
             }
 
-            (batch, _isBlocked, _completed) = (left, reason is not null, _completed + done.Count);
-            connection.Window.SetBlocked(this, reason);
+            (batch, _isBlocked, _completed) = (left, left is [{ Confirm: null }, ..], _completed + done.Count);
+            connection.Window.SetBlocked(this, _isBlocked ? reason : null);
+            _failingSince = results[0].Error is null ? null : _failingSince;
             owner.Complete(this, done);
             _changed.Set();
             if (reason is null)
@@ -115,13 +117,19 @@ internal sealed class Outbox(
             return false;
         bool isExpected = error.IsLengthLimit && queue is { Settings.DropsHead: false };
         bool isConfirmed = message.Confirm is not null;
-        if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
+        if (!isExpected && (isConfirmed ? AwaitsOwner(error) : !IsPermanent(error)) && owner.MayRetry)
             return true;
         message.IsRefused = true;
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
             owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"));
         return false;
     }
+
+    /// <summary>An unreachable owner returns or loses its queue soon, and neither needs a negative confirm.</summary>
+    private bool AwaitsOwner(RouteError error) =>
+        target.Owner is not null && error.Code is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException
+        && connection.Client is var client
+        && client.Time.GetElapsedTime(_failingSince ??= client.Time.GetTimestamp()) < client.Caller.Timeout;
 
     private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long free)
     {

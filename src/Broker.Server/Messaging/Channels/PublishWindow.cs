@@ -19,6 +19,8 @@ internal sealed class PublishWindow(ClientContext client, MemoryBudget budget, F
 
     public string? BlockedReason => _blocked.Count == 0 ? null : _blocked.Values.First();
 
+    public bool IsEmpty => _memory.Bytes == 0;
+
     public bool IsBudgetFull => _memory.IsBudgetFull;
 
     public void Add(long bytes)

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
@@ -46,11 +47,11 @@ internal sealed class QueueDirectory(
 
     /// <summary>Null if the queue is deleted.</summary>
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
-    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsMarkers = false)
+    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false)
     {
         PartResult[] parts = queue.Owner is null
             ? await leaders.RetryAsync(
-                new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsMarkers))
+                new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsPending))
             : [(await new TransientClient(leaders, call, queue).CallAsync(TransientAction.Count)).Result];
         QueueCounts sum = default;
         foreach (QueueResult part in parts.Cast<QueueResult>())
@@ -100,8 +101,11 @@ internal sealed class QueueDirectory(
     /// <summary>Call it after a consumer of a replicated auto-delete queue is no longer listed.</summary>
     public async Task DeleteIfUnusedAsync(QueueDeclaration queue)
     {
-        if (!consumers.HasLocal(queue.Topic) && await consumers.FindAsync(queue.Topic) is [])
-            await topology.RemoveQueueAsync(queue);
+        if (consumers.HasLocal(queue.Topic) || await consumers.FindAsync(queue.Topic) is not [])
+            return;
+        var self = CallContext.OfBroker(leaders.Cluster.Self, default);
+        await Waiting.FirstAsync(CountAsync(self, DestinationOf(queue), awaitsPending: true));
+        await topology.RemoveQueueAsync(queue);
     }
 
     private static ReplyException Unavailable(Destination queue, RouteError error) =>

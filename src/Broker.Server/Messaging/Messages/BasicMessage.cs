@@ -1,3 +1,4 @@
+using System.Text;
 using Broker.Metadata.Fields;
 
 namespace Broker.Server.Messaging.Messages;
@@ -12,4 +13,24 @@ internal sealed record BasicMessage(
 
     /// <summary>The broker wrote its <c>x-death</c> header. A publisher's own is not interpreted.</summary>
     public bool IsDeadLetter { get; init; }
+
+    /// <summary>
+    /// Leaves out the largest headers, and counts them in <c>x-omitted-headers</c>. Properties cannot span frames, and
+    /// a client that disconnects at an oversized one would get the message again for ever.
+    /// </summary>
+    public BasicMessage Shorten(int maxPropertyBytes)
+    {
+        const int FieldOverhead = 6, MarkBytes = 32;
+        var properties = BasicProperties.Parse(Properties);
+        FieldTable headers = properties.Headers ?? default;
+        long free = maxPropertyBytes - MarkBytes - (Properties.Length - headers.Encoded.Length);
+        List<(string, FieldValue)> kept =
+        [
+            .. headers.Fields.Where(each => FieldText.IsName(each.Name)).OrderBy(each => each.Value.Payload.Length)
+                .TakeWhile(each =>
+                    (free -= FieldOverhead + Encoding.UTF8.GetByteCount(each.Name) + each.Value.Payload.Length) >= 0),
+        ];
+        kept.Add(("x-omitted-headers", FieldValue.Of(headers.Fields.Count() - kept.Count)));
+        return this with { Properties = (properties with { Headers = FieldTable.Of(kept) }).ToBytes() };
+    }
 }

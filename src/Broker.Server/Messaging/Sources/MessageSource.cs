@@ -23,6 +23,9 @@ internal abstract class MessageSource
     public virtual Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
         Task.FromResult(new RouteError?[deliveries.Count]);
 
+    /// <summary>Keeps a consumer known to its queue while it does not fetch. Returns why it is not, or null.</summary>
+    public virtual Task<RouteError?> AttachAsync(CancellationToken stop) => Task.FromResult<RouteError?>(null);
+
     /// <summary>The consumer fetches no more, but may still settle.</summary>
     public virtual Task DetachAsync() => Task.CompletedTask;
 

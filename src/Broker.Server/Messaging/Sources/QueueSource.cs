@@ -17,6 +17,9 @@ internal sealed class QueueSource(ICallerSession caller, Destination topic, stri
     public override Task<RouteError?[]> SettleAsync(List<Delivery> deliveries, Settlement settlement) =>
         Serial.Outside(() => caller.AcknowledgeAsync(group, deliveries.ConvertAll(each => each.Receipt), settlement));
 
+    public override Task<RouteError?> AttachAsync(CancellationToken stop) =>
+        Serial.Outside(() => caller.AttachAsync(topic, group));
+
     public override Task DetachAsync() => Serial.Outside(() => caller.DetachAsync(topic, group));
 
     public override int FailuresOf(IncomingRecord record) => record.DeliveryCount - 1;

@@ -13,9 +13,8 @@ internal sealed class TransientSource(TransientClient queue, TransientAction rec
 {
     private static readonly TimeSpan MemoryPause = TimeSpan.FromMilliseconds(50);
 
-    /// <exception cref="MessagingException">The queue is gone, unreachable or in exclusive use.</exception>
-    public async Task AttachAsync() =>
-        MessagingException.ThrowIf((await Serial.Outside(() => queue.CallAsync(receive))).Result.Failure);
+    public override async Task<RouteError?> AttachAsync(CancellationToken stop) =>
+        (await Serial.Outside(() => queue.CallAsync(receive, stop: stop))).Result.Failure;
 
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
     {

@@ -21,7 +21,6 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// <summary>Nothing has failed, but the batch must be built and sent again.</summary>
     private const string Repeat = "";
 
-
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SkipPeriod = TimeSpan.FromSeconds(2);
 

@@ -46,7 +46,7 @@ internal readonly record struct CallFields(
         EndTransactionCall call => new(Commits: call.Commits, Transaction: call.Claim),
         DescribeGroupCall call => new(call.Group),
         DeleteGroupCall call => new(call.Group),
-        CountCall call => new(call.Group, ReadCommitted: call.AwaitsMarkers),
+        CountCall call => new(call.Group, ReadCommitted: call.AwaitsPending),
         DetachCall call => new(call.Group, call.Holder),
         TransientCall call => new(Holder: call.Holder, Limits: call.Limits, Acknowledgements: call.Acknowledgements),
         _ => throw new ArgumentException($"A {routed.Kind} call has no wire format.", nameof(routed)),

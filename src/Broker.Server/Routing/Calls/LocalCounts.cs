@@ -10,6 +10,7 @@ namespace Broker.Server.Routing.Calls;
 internal sealed class LocalCounts(ShareReplicas replicas, ConsumerLeaders consumers, TimeProvider time)
 {
     private const int MaxMarkerPauseMs = 256;
+    private const int MaxLetterPauseMs = 1024;
 
     public async ValueTask<RoutedResult> CountAsync(CountCall call)
     {
@@ -35,12 +36,15 @@ internal sealed class LocalCounts(ShareReplicas replicas, ConsumerLeaders consum
         if (Find(new(call.Topic, index), call.Group, out ErrorCode error) is not { } share)
             return new(index, error);
         long end = share.Partition.HighWatermark.Value;
-        for (int ms = 1; call.AwaitsMarkers && share.Limit < end && ms <= MaxMarkerPauseMs; ms *= 2)
+        for (int ms = 1; call.AwaitsPending && IsPending(ms); ms *= 2)
             await Task.Delay(TimeSpan.FromMilliseconds(ms), time);
         (long records, long bytes) = await BacklogTrimmer.CountAsync(share);
         return share.IsClosed
             ? new(index, ErrorCode.NotLeaderOrFollower)
             : new(index, ErrorCode.None) { Counts = new(records, bytes, consumers.Of(share).Count()) };
+
+        bool IsPending(int ms) => (share.Limit < end && ms <= MaxMarkerPauseMs)
+            || (ms <= MaxLetterPauseMs && share.Describe() is { PendingDeadLetters: > 0, DeadLetterError: null });
     }
 
     private SharePartition? Find(PartitionId id, string group, out ErrorCode error)

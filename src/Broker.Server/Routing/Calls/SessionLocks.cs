@@ -44,7 +44,7 @@ internal sealed class SessionLocks(QueueService queues)
             }
         }
 
-        queue.Release(holder);
+        queue.Release(holder, mayReturn: true);
     }
 
     public void Release(Guid holder)
@@ -52,7 +52,7 @@ internal sealed class SessionLocks(QueueService queues)
         TransientQueue? queue;
         lock (_gate)
             _transient.Remove(holder, out queue);
-        queue?.Release(holder);
+        queue?.Release(holder, mayReturn: Volatile.Read(ref _isClosed));
 
         HashSet<(string Group, PartitionId Partition)>? held;
         lock (_gate)

@@ -5,9 +5,9 @@ using Broker.Server.Security;
 namespace Broker.Server.Routing.Operations;
 
 /// <summary>Counts a group's waiting records and consumers, without a quorum. From feature level 11.</summary>
-/// <param name="AwaitsMarkers">First waits briefly for the end of the transactions that are open now.</param>
+/// <param name="AwaitsPending">First waits briefly for open transactions and pending dead letters.</param>
 internal sealed record CountCall(
-    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, bool AwaitsMarkers)
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, bool AwaitsPending)
     : RoutedCall(CallKind.Count, Caller, Topic, Partitions);
 
 /// <summary>The holder stops counting as a consumer, and keeps its locks. From feature level 11.</summary>

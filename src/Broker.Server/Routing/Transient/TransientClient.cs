@@ -55,7 +55,7 @@ internal sealed class TransientClient(LeaderCalls leaders, CallContext caller, D
 
             // The end of a lane has released the holder's messages and detached it.
             bool isMoot = action is TransientAction.Settle or TransientAction.Detach && attempt > 0;
-            if (isMoot || stop.IsCancellationRequested || !await leaders.PauseAsync(attempt + 3, deadline, maxMs: 500))
+            if (isMoot || !await leaders.PauseAsync(attempt + 3, deadline, maxMs: 500) || stop.IsCancellationRequested)
                 return (result with { Error = ErrorCode.LeaderNotAvailable }, []);
         }
     }

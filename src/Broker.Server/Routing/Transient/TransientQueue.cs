@@ -18,6 +18,9 @@ internal sealed class TransientQueue(
     private const int MaxTimerMs = 3_600_000;
     private const int MaxLetterBytes = 256 << 10;
 
+    /// <summary>The time that a consumer has to attach again after its lane has ended.</summary>
+    private const int ReturnMs = 5000;
+
     private readonly Lock _gate = new();
     private readonly long _createdAt = time.GetTimestamp();
     private readonly PriorityQueue<TransientMessage, (long, long)> _ready = new();
@@ -29,12 +32,18 @@ internal sealed class TransientQueue(
 
     /// <summary>In the order of their next turn.</summary>
     private readonly List<Receive> _waiting = [];
+
+    /// <summary>The unused credit of the consumers that are between fetches, if the length is limited.</summary>
+    private readonly Dictionary<Guid, (int Messages, long Until)> _credit = [];
     private ITimer? _timer;
     private long _timerDue = long.MaxValue;
     private long _sequence;
     private long _readyBytes;
     private long _size;
     private long _usedAt;
+    private long _awaitedUntil;
+    private long _lettersGiven;
+    private bool _wasConsumed;
     private bool _hasExclusive;
     private bool _isSendingLetters;
     private bool _isClosed;
@@ -44,6 +53,18 @@ internal sealed class TransientQueue(
 
     /// <summary>It has expired or lost its last consumer, and takes no new one.</summary>
     public bool IsUnused => _isUnused;
+
+    /// <summary>The number of dead letters so far, and of those that no longer wait.</summary>
+    public (long Given, long Finished) Letters
+    {
+        get
+        {
+            lock (_gate)
+                return (_lettersGiven, _lettersGiven - _letters.Count);
+        }
+    }
+
+    private long Credit => _credit.Count == 0 ? 0 : _credit.Values.Sum(each => each.Until > Now ? each.Messages : 0L);
 
     private long Now => (long)time.GetElapsedTime(_createdAt).TotalMilliseconds;
 
@@ -57,7 +78,7 @@ internal sealed class TransientQueue(
         for (int i = 0; i < messages.Count && !_isClosed; i++)
         {
             TransientMessage message = messages[i];
-            if (rules.Rejects && rules.IsExceededBy(_ready.Count + 1, _readyBytes + message.BodyBytes)
+            if (rules.Rejects && rules.IsExceededBy(_ready.Count + 1, _readyBytes + message.BodyBytes, Credit)
                 && !_waiting.Exists(CanTake))
             {
                 refused.Add(i);
@@ -85,7 +106,7 @@ internal sealed class TransientQueue(
         if (_isUnused || _hasExclusive || (isExclusive && _consumers.Count > 0))
             return false;
         _consumers.Add(holder);
-        _hasExclusive = isExclusive;
+        (_hasExclusive, _wasConsumed) = (isExclusive, true);
         return true;
     }
 
@@ -131,9 +152,12 @@ internal sealed class TransientQueue(
     }
 
     /// <summary>Ends a consumer, and requeues its messages.</summary>
-    public void Release(Guid holder)
+    /// <param name="mayReturn">Only its lane has ended, so the queue does not delete itself yet.</param>
+    public void Release(Guid holder, bool mayReturn = false)
     {
         using Change change = Begin();
+        if (mayReturn && _consumers.Contains(holder))
+            _awaitedUntil = Now + ReturnMs;
         RemoveConsumer(holder);
         _held.Remove(holder, out var held);
         foreach ((_, TransientMessage message) in held ?? [])
@@ -221,6 +245,7 @@ internal sealed class TransientQueue(
 
     private void GiveUp(TransientMessage message, string reason)
     {
+        _lettersGiven++;
         if (rules.HasDeadLetterExchange)
             _letters.Enqueue((message, reason));
         else
@@ -231,7 +256,8 @@ internal sealed class TransientQueue(
     {
         _waiting.RemoveAll(each => each.Holder == holder && each.Done.TrySetResult());
         if (_consumers.Remove(holder) && _consumers.Count == 0)
-            (_hasExclusive, _usedAt, _isUnused) = (false, Now, rules.AutoDeletes);
+            (_hasExclusive, _usedAt) = (false, Now);
+        _credit.Remove(holder);
     }
 
     private bool CanTake(Receive receive) =>
@@ -245,7 +271,7 @@ internal sealed class TransientQueue(
                 GiveUp(Dequeue(), ExchangeLetters.Expired);
             else if (_waiting.Find(CanTake) is { } receive)
                 Assign(Dequeue(), receive);
-            else if (!rules.Rejects && rules.IsExceededBy(_ready.Count, _readyBytes))
+            else if (!rules.Rejects && rules.IsExceededBy(_ready.Count, _readyBytes, Credit))
                 GiveUp(Dequeue(), ExchangeLetters.Overflow);
             else
                 return;
@@ -258,6 +284,8 @@ internal sealed class TransientQueue(
             _held[receive.Holder] = held = [];
         held.Add(message.Sequence, message);
         receive.Add(message);
+        if ((rules.MaxLength ?? rules.MaxBytes) is not null)
+            _credit[receive.Holder] = (receive.Credit, Now + QueueRules.CreditGraceMs);
         _waiting.Remove(receive);
         _waiting.Add(receive);
     }
@@ -267,9 +295,14 @@ internal sealed class TransientQueue(
     {
         Dispatch();
         _waiting.RemoveAll(each => (each.Batches.Count > 0 || _isClosed) && each.Done.TrySetResult());
-        long unusedAt = _consumers.Count == 0 && !_isUnused && rules.ExpiresMs is { } ms ? _usedAt + ms : long.MaxValue;
+        long? endsAt = _consumers.Count > 0 || _isUnused ? null
+            : rules.AutoDeletes && _wasConsumed ? 0
+            : _usedAt + rules.ExpiresMs;
+        long unusedAt = Math.Max(endsAt ?? long.MaxValue, _awaitedUntil);
         _isUnused |= unusedAt <= Now;
         long due = Math.Min(unusedAt, _ready.TryPeek(out TransientMessage? head, out _) ? head.ExpiresAt : unusedAt);
+        if (!rules.Rejects && rules.IsExceededBy(_ready.Count, _readyBytes, credit: 0))
+            due = Math.Min(due, Now + QueueRules.CreditGraceMs);
         if (due < Math.Min(_timerDue, long.MaxValue / 2) && !_isClosed)
         {
             _timerDue = due;
@@ -302,6 +335,8 @@ internal sealed class TransientQueue(
 
         /// <summary>The sequence and the earlier deliveries of each message.</summary>
         public List<AcquiredRange> Ranges { get; } = [];
+
+        public int Credit => QueueRules.CreditAfter(limits.MaxRecords, Batches.Count);
 
         public bool HasRoom => Batches.Count < limits.MaxRecords && _bytes < limits.MaxBytes;
 

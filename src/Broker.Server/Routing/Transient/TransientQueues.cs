@@ -116,6 +116,8 @@ internal sealed class TransientQueues(
                 break;
             case TransientAction.Settle:
                 queue.Settle(call.Holder, call.Acknowledgements);
+                if (call.Acknowledgements.Any(static each => each.Type == AcknowledgeType.Reject))
+                    await AwaitLettersAsync(entry, call.Caller.Timeout);
                 break;
             case TransientAction.Detach:
                 queue.Detach(call.Holder);
@@ -178,7 +180,7 @@ internal sealed class TransientQueues(
         if (Find(queue.Rules.Id) is not { } entry)
             return;
         if (queue.TakeLetters() is { } letters)
-            _ = entry.Sending = SendLettersAsync(entry, letters);
+            _ = SendLettersAsync(entry, letters);
         if (queue.IsUnused && entry.TryBeginDeletion())
             _ = DeleteAsync(entry);
     }
@@ -196,11 +198,19 @@ internal sealed class TransientQueues(
         entry.Queue.FinishLetters(entry.LetterError is null ? letters.Count : 0);
     }
 
+    /// <summary>A client may delete its queue, or leave, right after it has rejected messages.</summary>
+    private async Task AwaitLettersAsync(Entry entry, TimeSpan timeout)
+    {
+        (long start, long given) = (time.GetTimestamp(), entry.Queue.Letters.Given);
+        for (int ms = 1; IsPending() && time.GetElapsedTime(start) < timeout; ms = Math.Min(2 * ms, 64))
+            await Task.Delay(TimeSpan.FromMilliseconds(ms), time);
+
+        bool IsPending() => entry.Queue.Letters.Finished < given && entry.LetterError is null;
+    }
+
     private async Task DeleteAsync(Entry entry)
     {
-        // The last consumer may have rejected messages just before it left.
-        while (entry is { Sending: { IsCompleted: false } sending, LetterError: null })
-            await sending.WithinAsync(RetryDelay, time, CancellationToken.None);
+        await AwaitLettersAsync(entry, WarningTime);
         Guid id = entry.Queue.Rules.Id;
         for (int attempt = 0; Find(id) is not null && declared(id) is { } queue; attempt++)
         {
@@ -220,8 +230,6 @@ internal sealed class TransientQueues(
         public bool IsDeclared => isDeclared;
 
         public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task Sending { get; set; } = Task.CompletedTask;
 
         public string? LetterError { get; set; }
 

@@ -157,14 +157,15 @@ public sealed class ChannelConsumerTests : IDisposable
     public void A_standby_takes_over_from_a_lost_single_active_consumer(bool isDurable)
     {
         _owner.Declare("q", isDurable, ("x-single-active-consumer", true));
+        _client.Do(channel => channel.SetPrefetch(2, isShared: false));
         _client.Consume("q");
         _client.Expect("");
         _owner.Consume("q");
-        _owner.Send("q", "a b");
+        _owner.Send("q", "a b c");
         _client.Expect("a b");
         _owner.Expect("");
         _client.Close(ConsumerEnd.Lost);
-        _owner.Expect("a* b*");
+        _owner.Expect("a* b* c");
     }
 
     [Theory]

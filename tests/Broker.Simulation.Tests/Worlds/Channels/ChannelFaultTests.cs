@@ -132,6 +132,7 @@ public sealed class ChannelFaultTests
         using var world = new RoutedWorld();
         ChannelClient owner = new(world, 0), client = new(world, 1);
         owner.Declare("q", isDurable: false);
+        client.Do(channel => channel.SelectConfirms());
         client.Consume("q");
         client.Send("q", "a");
         client.Expect("a");
@@ -148,6 +149,22 @@ public sealed class ChannelFaultTests
         client.Send("q", "c");
         client.Expect("a c");
         client.Close();
+        Assert.Equal([true, true, true], client.Confirmed.Values);
+    }
+
+    [Fact]
+    public void A_transient_queue_and_its_consumer_outlast_a_reset_lane()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient owner = new(world, 0), client = new(world, 1);
+        owner.Declare("q", isDurable: false);
+        client.Do(channel => channel.SetPrefetch(1, isShared: false));
+        client.Consume("q");
+        client.Send("q", "a b");
+        client.Expect("a");
+        world.World.Network.Reset(client.Id);
+        world.World.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal((2, 1), owner.Count("q"));
     }
 
     private static void Isolate(RoutedWorld world, BrokerId broker)

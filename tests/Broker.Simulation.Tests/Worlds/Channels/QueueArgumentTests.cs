@@ -62,8 +62,9 @@ public sealed class QueueArgumentTests : IDisposable
         _owner.Declare("q", isDurable, ("x-max-length", 1));
         _client.Consume("q");
         _client.Expect("");
-        _client.Send("q", "a b c d");
-        _client.Expect("a b c d");
+        string burst = string.Join(' ', Enumerable.Range(0, 3000));
+        _client.Send("q", burst);
+        _client.Expect(burst);
     }
 
     [Theory]
@@ -169,6 +170,50 @@ public sealed class QueueArgumentTests : IDisposable
         }
 
         _world.Until(() => _client.Find("q") is null);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Rejected_messages_outlive_the_deletion_of_their_queue(bool isDurable)
+    {
+        _owner.Declare("dead", isDurable: true);
+        _owner.Declare("q", isDurable, DeadLettersTo("dead"));
+        _client.Send("q", string.Join(' ', Enumerable.Repeat(new string('x', 200_000), 10)));
+        _client.Consume("q");
+        _world.Until(() => _client.Received.Count == 10);
+        _client.Do(channel => channel.Nack(0, multiple: true, requeue: false));
+        _client.Run(() => _client.Connection.DeleteQueueAsync("q", ifUnused: false, ifEmpty: false));
+        Assert.Equal((10, 0), _client.Count("dead"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Unbinding_a_target_that_refuses_dead_letters_frees_the_later_ones(bool isDurable)
+    {
+        _owner.Declare("q", isDurable, ("x-message-ttl", 10), ("x-dead-letter-exchange", "amq.fanout"));
+        _owner.Declare("full", isDurable: false, ("x-max-length", 0), ("x-overflow", "reject-publish"));
+        _owner.Declare("free", isDurable: false);
+        Array.ForEach(["full", "free"], queue => _owner.BindFanout(queue));
+        _client.Consume("free");
+        _client.Send("q", "a");
+        _client.Expect("a");
+        _client.Send("q", "b");
+        _world.Run(_owner.Id, () => _owner.Connection.Topology.UnbindAsync("amq.fanout", default, "full", "", default));
+        _client.Expect("a b");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_consumer_timeout_closes_the_channel(bool isDurable)
+    {
+        _owner.Declare("q", isDurable, ("x-consumer-timeout", 2000));
+        _client.Send("q", "a");
+        _client.Consume("q");
+        _world.Until(() => _client.Events.Contains("failed PreconditionFailed"));
+        _client.Close();
     }
 
     private static (string, object)[] DeadLettersTo(string queue) =>

@@ -2,7 +2,7 @@ using Broker.Server.Messaging.Channels;
 using Broker.Storage;
 using Xunit;
 
-namespace Broker.Server.Tests.Routing;
+namespace Broker.Server.Tests.Messaging.Channels;
 
 public sealed class CopyGateTests
 {

@@ -7,7 +7,7 @@ using Broker.Server.Routing;
 using Broker.Server.Services.Exchanges;
 using Xunit;
 
-namespace Broker.Server.Tests.Routing;
+namespace Broker.Server.Tests.Messaging.Messages;
 
 public sealed class BasicRecordTests
 {
@@ -70,6 +70,13 @@ public sealed class BasicRecordTests
             OutgoingRecord letter = BasicRecord.Write(dead, BasicProperties.Parse(dead.Properties));
             Assert.True(Read([.. letter.Headers!]).IsDeadLetter);
         }
+    }
+
+    [Fact]
+    public void Headers_that_fit_no_frame_are_left_out_and_counted()
+    {
+        BasicMessage read = Read([new("large", new byte[5000]), new("small", [(byte)'s'])]).Shorten(4076);
+        Assert.Equal("small=s, x-omitted-headers=1", $"{BasicProperties.Parse(read.Properties).Headers}");
     }
 
     [Theory]
