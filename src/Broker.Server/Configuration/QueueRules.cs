@@ -47,7 +47,7 @@ internal sealed record QueueRules(Guid Id)
         Rejects = !queue.Settings.DropsHead,
         MaxPriority = queue.Settings.MaxPriority,
         MaxDeliveries = queue.Settings.MaxDeliveries,
-        HasOwnDeliveryLimit = !queue.Arguments["x-delivery-limit"].IsMissing,
+        HasOwnDeliveryLimit = !queue.Settings["x-delivery-limit"].IsMissing,
         HasDeadLetterExchange = queue.Settings.DeadLetterExchange is not null,
         HasSingleActiveConsumer = queue.Settings.HasSingleActiveConsumer,
         AutoDeletes = queue.IsAutoDelete,

@@ -103,7 +103,7 @@ internal sealed class DeadLetterRouter(
         try
         {
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers);
-            if (targets.Length == 0 && queue.Arguments["x-dead-letter-strategy"].AsText == "at-least-once")
+            if (targets.Length == 0 && queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once")
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
