@@ -89,7 +89,7 @@ public sealed class DecisionQueueTests
         Assert.Equal([3, 3, 4, 4], (await Task.WhenAll(replies)).Select(reply => reply.Index));
     });
 
-    private static Decision Add(ClusterImage image, string group) => image.GroupConfigs.ContainsKey(group)
+    internal static Decision Add(ClusterImage image, string group) => image.GroupConfigs.ContainsKey(group)
         ? new([], new(ControllerStatus.Refused))
         : new([new GroupConfigsChanged(group, image.ConfigsOfGroup(group).Add("a", "b"))], new(ControllerStatus.Done));
 

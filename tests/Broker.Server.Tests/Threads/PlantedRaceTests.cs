@@ -23,6 +23,16 @@ public sealed class PlantedRaceTests
         "data race|Values differ", CoordinatorRaceTests.BudgetAsync, new MissingLock("StateBudget.Add"));
 
     [Fact]
+    public void Finds_a_claim_that_overlaps_an_acquisition() => HarnessTests.AssertFinds(
+        "Assert.Single",
+        QueueRaceTests.CompeteAsync,
+        new IgnoredCheck("PartitionConsumers.Reserve", "IsHeldByOthers", false));
+
+    [Fact]
+    public void Finds_a_batch_that_takes_a_request_without_the_lock() => HarnessTests.AssertFinds(
+        "data race|InvalidOperation|differ", DecisionRaceTests.DecideAsync, new MissingLock("DecisionQueue.TryExtend"));
+
+    [Fact]
     public void Finds_a_lost_update_of_a_counter() => HarnessTests.AssertFinds(
         "Values differ", NetworkRaceTests.ContentionAsync, new NonAtomicUpdate("RequestMemory.TryReserve"));
 

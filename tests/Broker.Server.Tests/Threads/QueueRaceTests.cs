@@ -7,6 +7,7 @@ using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Queues;
 using Broker.Server.Tests.Handlers;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -26,22 +27,7 @@ public sealed class QueueRaceTests
     {
         var bench = new LeaderBench(run);
         var budgets = new StateBudgets();
-        var replica = new ShareReplica(bench.Partition, "jobs", new QueueResources
-        {
-            Cluster = new FakeCluster(),
-            Options = LeaderBench.Options.Groups.Share,
-            Limits = ResourceLimits.Unlimited,
-            Deadlines = bench.Deadlines,
-            Decompression = bench.Reads,
-            DeadLetters = null!,
-            Traffic = new QueueTraffic(10, "other"),
-            Logger = NullLogger.Instance,
-            Budgets = budgets,
-        });
-        bench.Lead(replica);
-        replica.Find("workers", create: true, out SharePartition? found);
-        SharePartition share = found!;
-        await bench.CommitUntil(share.Replace(0));
+        (ShareReplica replica, SharePartition share) = await LeadAsync(bench, budgets);
         var memory = new MemoryBudget(1 << 24);
         ConcurrentQueue<long> accepted = [];
         await bench.CommitUntil(Task.WhenAll(Enumerable.Range(0, Records)
@@ -68,6 +54,53 @@ public sealed class QueueRaceTests
             accepted.Enqueue(offset);
         }
     }, seeds: 60);
+
+    [Fact]
+    public void Only_one_of_the_competing_consumers_acquires() => Interleavings.Explore(CompeteAsync, seeds: 100);
+
+    /// <summary>Two exclusive consumers claim the partition while an ordinary one starts to acquire.</summary>
+    internal static async Task CompeteAsync(Run run)
+    {
+        var bench = new LeaderBench(run);
+        (ShareReplica replica, SharePartition share) = await LeadAsync(bench, new StateBudgets());
+        var consumers = new PartitionConsumers(share);
+        ConcurrentQueue<string> acquiring = [];
+
+        await bench.CommitUntil(run.Together(() => Fetch("a", true), () => Fetch("b", true), () => Fetch("c", false)));
+
+        Assert.Single(acquiring);
+        replica.Close();
+
+        void Fetch(string member, bool isExclusive)
+        {
+            var presence = consumers.Enter(member, new(ConsumerLifetime.Session, isExclusive), default);
+            if (isExclusive && consumers.Reserve(new(member, true, true), expected: null, 1) is { } version)
+                consumers.Confirm(version);
+            if (consumers.Admits(presence, begins: true))
+                acquiring.Enqueue(member);
+        }
+    }
+
+    private static async Task<(ShareReplica, SharePartition)> LeadAsync(LeaderBench bench, StateBudgets budgets)
+    {
+        var replica = new ShareReplica(bench.Partition, "jobs", new QueueResources
+        {
+            Cluster = new FakeCluster(),
+            Options = LeaderBench.Options.Groups.Share,
+            Limits = ResourceLimits.Unlimited,
+            Deadlines = bench.Deadlines,
+            Decompression = bench.Reads,
+            DeadLetters = null!,
+            Traffic = new QueueTraffic(10, "other"),
+            Logger = NullLogger.Instance,
+            Budgets = budgets,
+        });
+        bench.Lead(replica);
+        replica.Find("workers", create: true, out SharePartition? found);
+        SharePartition share = found!;
+        await bench.CommitUntil(share.Replace(0));
+        return (replica, share);
+    }
 
     private static async Task<long> ReceiveAsync(SharePartition share, string member, MemoryBudget memory)
     {
