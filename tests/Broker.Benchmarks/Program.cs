@@ -50,9 +50,11 @@ if (args is ["sdk", "throughput", string servers, string count])
 if (args is ["sdk", "failover", string brokers, .. string[] processIds])
     return await FailoverComparison.RunAsync(brokers, [.. processIds.Select(int.Parse)]);
 
-// Load for RabbitMQ: started by scripts/bench.
+// Load from RabbitMQ's clients: started by scripts/bench.
 if (args is ["rabbitmq", .. string[] rabbit])
     return await RabbitLoad.RunAsync(rabbit);
+if (args is ["declarations", string declared, string repetitions, string amqpPort])
+    return Declarations.Run(declared, int.Parse(repetitions), int.Parse(amqpPort));
 
 // Load over AMQP 1.0, for this broker and RabbitMQ: started by scripts/bench.
 if (args is ["amqp", string url, string address, string messages])

@@ -11,17 +11,25 @@ internal sealed class QuorumQueue : IRabbitQueue
 
     private readonly SortedSet<int> _unconfirmed = [];
     private readonly int _port;
-    private readonly string _name;
+    private readonly string _exchange;
+    private readonly string[] _names;
     private readonly IModel _publisher;
     private readonly IBasicProperties _persistent;
 
     /// <param name="leaderPort">The node that declares a queue becomes its leader.</param>
-    public QuorumQueue(int leaderPort, int port, string name, Action<int> confirmed)
+    /// <param name="copies">Above 1, a fanout exchange feeds this many queues.</param>
+    public QuorumQueue(int leaderPort, int port, string name, int copies, Action<int> confirmed)
     {
-        (_port, _name) = (port, name);
-        Connect(leaderPort).QueueDeclare(
-            name, durable: true, exclusive: false, autoDelete: false,
-            new Dictionary<string, object> { ["x-queue-type"] = "quorum" });
+        (_port, _exchange) = (port, copies > 1 ? name : "");
+        _names = [.. Enumerable.Range(0, copies).Select(copy => $"{name}-{copy}")];
+        IModel leader = Connect(leaderPort);
+        Array.ForEach(_names, queue => Declare(leader, queue));
+        if (copies > 1)
+        {
+            leader.ExchangeDeclare(_exchange, ExchangeType.Fanout, durable: true);
+            Array.ForEach(_names, queue => leader.QueueBind(queue, _exchange, ""));
+        }
+
         _publisher = Connect(port);
         _publisher.ConfirmSelect();
         _publisher.BasicAcks += (_, ack) => Confirm((int)ack.DeliveryTag - 1, ack.Multiple, confirmed);
@@ -38,7 +46,7 @@ internal sealed class QuorumQueue : IRabbitQueue
             _unconfirmed.Add(id);
         }
 
-        _publisher.BasicPublish("", _name, _persistent, body);
+        _publisher.BasicPublish(_exchange, _names[0], _persistent, body);
         return ValueTask.CompletedTask;
     }
 
@@ -53,11 +61,15 @@ internal sealed class QuorumQueue : IRabbitQueue
                 channel.BasicAck(message.DeliveryTag, multiple: true);
             received();
         };
-        channel.BasicConsume(_name, autoAck: false, consumer);
+        Array.ForEach(_names, queue => channel.BasicConsume(queue, autoAck: false, consumer));
         return Task.CompletedTask;
     }
 
-    private static IModel Connect(int port) =>
+    public static void Declare(IModel channel, string name) => channel.QueueDeclare(
+        name, durable: true, exclusive: false, autoDelete: false,
+        new Dictionary<string, object> { ["x-queue-type"] = "quorum" });
+
+    public static IModel Connect(int port) =>
         new ConnectionFactory { HostName = "127.0.0.1", Port = port, AutomaticRecoveryEnabled = false }
             .CreateConnection().CreateModel();
 

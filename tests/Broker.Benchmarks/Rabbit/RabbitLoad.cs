@@ -5,10 +5,12 @@ using System.Text.Json.Nodes;
 
 namespace Broker.Benchmarks.Rabbit;
 
-/// <summary>Runs one workload of scripts/bench on RabbitMQ, after a warm-up, and prints its figures as JSON.</summary>
-internal sealed class RabbitLoad(int count)
+/// <summary>Runs one workload of scripts/bench with a RabbitMQ client, after a warm-up, and prints JSON.</summary>
+/// <param name="copies">The queues that get each message.</param>
+internal sealed class RabbitLoad(int count, int copies)
 {
     private const int PacedRate = 1000;
+    private const int FanOut = 10;
     private const int Size = 1024;
 
     private readonly double[] _confirmedAt = new double[count];
@@ -29,16 +31,18 @@ internal sealed class RabbitLoad(int count)
 
         async Task<JsonObject> MeasureAsync(string mode, int messages)
         {
-            var load = new RabbitLoad(messages);
+            int queues = mode == "fan-out" ? FanOut : 1;
+            var load = new RabbitLoad(messages, queues);
             string name = $"bench-{Guid.NewGuid():N}";
             IRabbitQueue queue = arguments[0] == "stream"
                 ? await RabbitStream.CreateAsync(numbers[1], name, load.Confirmed)
-                : new QuorumQueue(numbers[1], numbers[2], name, load.Confirmed);
+                : new QuorumQueue(numbers[1], numbers[2], name, queues, load.Confirmed);
             return await (mode switch
             {
                 "bulk" => load.BulkAsync(queue),
-                "end-to-end" => load.EndToEndAsync(queue),
+                "end-to-end" or "fan-out" => load.EndToEndAsync(queue),
                 "paced" => load.PacedAsync(queue),
+                "paced-consumed" => load.PacedWithConsumerAsync(queue),
                 "failover" => load.FailoverAsync(queue, numbers[3]),
                 _ => throw new ArgumentException($"Unknown mode {mode}.", nameof(arguments)),
             });
@@ -69,6 +73,14 @@ internal sealed class RabbitLoad(int count)
         double started = await PublishAsync(queue, paced: true);
         double[] latencies = [.. _confirmedAt.Select((at, id) => at - started - (id / (double)PacedRate)).Order()];
         return new() { ["p50_ms"] = 1e3 * latencies[count / 2], ["p99_ms"] = 1e3 * latencies[(count - 1) * 99 / 100] };
+    }
+
+    private async Task<JsonObject> PacedWithConsumerAsync(IRabbitQueue queue)
+    {
+        Task consumed = await StartConsumerAsync(queue);
+        JsonObject latencies = await PacedAsync(queue);
+        await consumed;
+        return latencies;
     }
 
     private async Task<JsonObject> FailoverAsync(IRabbitQueue queue, int leaderProcess)
@@ -116,7 +128,7 @@ internal sealed class RabbitLoad(int count)
         {
             if (++received == 1)
                 first = Now;
-            if (received == count)
+            if (received == count * copies)
                 done.SetResult((first, Now));
         });
         return done.Task;
