@@ -21,12 +21,12 @@ internal static class ExchangeScenarios
         string host = run.Name;
         await run.CliAsync($"vhost create {host}", Cluster(Alter));
         await run.CliAsync($"exchange create x --vhost {host}", OnExchange(run, Create));
-        await run.CliAsync($"queue declare q --vhost {host}", OnQueue(run, Create, AlterConfigs));
+        await run.CliAsync($"queue declare q --vhost {host}", ToDeclareQueue(run));
         await run.CliAsync($"exchange bind x --queue q --vhost {host}", ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
         await run.CliAsync($"exchange unbind x --queue q --vhost {host}", ToBind(run));
         await run.CliAsync($"exchange delete x --vhost {host}", OnExchange(run, Delete));
-        await run.CliAsync($"queue delete q --vhost {host}", OnQueue(run, Delete, Delete));
+        await run.CliAsync($"queue delete q --vhost {host}", ToDeleteQueue(run));
         await run.CliAsync($"vhost delete {host}", Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }
@@ -37,13 +37,12 @@ internal static class ExchangeScenarios
         var binding = new { source = "x", destination = "q", virtualHost };
         await run.HttpAsync("POST vhosts", new { name = virtualHost }, Cluster(Alter));
         await run.HttpAsync("POST exchanges", new { name = "x", type = "topic", virtualHost }, OnExchange(run, Create));
-        await run.HttpAsync(
-            "POST declared-queues", new { name = "q", virtualHost }, OnQueue(run, Create, AlterConfigs));
+        await run.HttpAsync("POST declared-queues", new { name = "q", virtualHost }, ToDeclareQueue(run));
         await run.HttpAsync("POST bindings", binding, ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
         await run.HttpAsync("POST bindings/delete", binding, ToBind(run));
         await run.HttpAsync($"DELETE exchanges/x?virtualHost={virtualHost}", null, OnExchange(run, Delete));
-        await run.HttpAsync($"DELETE declared-queues/q?virtualHost={virtualHost}", null, OnQueue(run, Delete, Delete));
+        await run.HttpAsync($"DELETE declared-queues/q?virtualHost={virtualHost}", null, ToDeleteQueue(run));
         await run.HttpAsync($"DELETE vhosts/{virtualHost}", null, Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }
@@ -54,13 +53,12 @@ internal static class ExchangeScenarios
         BindingDefinition binding = new("x", "q", VirtualHost: host);
         await run.RunAsync(ExchangeOperations.DeclareHost, new(new(host), false), Cluster(Alter));
         await run.RunAsync(ExchangeOperations.Declare, new(new("x", "fanout", host), false), OnExchange(run, Create));
-        await run.RunAsync(
-            ExchangeOperations.DeclareQueue, new(new("q", host), false), OnQueue(run, Create, AlterConfigs));
+        await run.RunAsync(ExchangeOperations.DeclareQueue, new(new("q", host), false), ToDeclareQueue(run));
         await run.RunAsync(ExchangeOperations.Bind, new(binding), ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
         await run.RunAsync(ExchangeOperations.Unbind, binding, ToBind(run));
         await run.RunAsync(ExchangeOperations.Delete, new("x", host), OnExchange(run, Delete));
-        await run.RunAsync(ExchangeOperations.DeleteQueue, new("q", host), OnQueue(run, Delete, Delete));
+        await run.RunAsync(ExchangeOperations.DeleteQueue, new("q", host), ToDeleteQueue(run));
         await run.RunAsync(ExchangeOperations.DeleteHost, new(host), Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }
@@ -121,8 +119,11 @@ internal static class ExchangeScenarios
 
     private static Grant OnExchange(AdminScenario run, AclOperation operation) => Exchange($"{run.Name}.x", operation);
 
-    private static Grant[] OnQueue(AdminScenario run, AclOperation onTopic, AclOperation onGroup) =>
-        [Topic($"{run.Name}.q", onTopic), Group($"{run.Name}.q", onGroup)];
+    private static Grant[] ToDeclareQueue(AdminScenario run) =>
+        [Topic($"{run.Name}.q", Create), Group($"{run.Name}.q", AlterConfigs)];
+
+    private static Grant[] ToDeleteQueue(AdminScenario run) =>
+        [Topic($"{run.Name}.q", Delete), Group($"{run.Name}.q", Delete, AlterConfigs)];
 
     private static Grant[] ToBind(AdminScenario run) => [OnExchange(run, Read), Topic($"{run.Name}.q", Write)];
 
