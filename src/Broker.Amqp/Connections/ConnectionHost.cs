@@ -9,6 +9,7 @@ using Broker.Server.Network.Secure;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Security.Sasl;
+using Broker.Storage;
 
 namespace Broker.Amqp.Connections;
 
@@ -33,6 +34,7 @@ internal sealed class ConnectionHost
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _inputEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _ended = new();
+    private MemoryBudget _inboundBudget;
     private IProtocolConnection? _protocol;
     private Task _sending = Task.CompletedTask;
     private Task? _closing;
@@ -46,7 +48,7 @@ internal sealed class ConnectionHost
     {
         (_transport, Services, IdleTimeout) = (transport, services, services.IdleTimeout);
         Stream = new FrameStream(transport, services);
-        (State, Inbound) = (new Lease(services.State), new Lease(services.Transit));
+        (State, Inbound) = (new Lease(services.State), new Lease(_inboundBudget = services.Transit));
         Memory = State.NewPart();
     }
 
@@ -70,24 +72,30 @@ internal sealed class ConnectionHost
     public Lease Memory { get; }
 
     /// <summary>The messages that were received and are not stored yet.</summary>
-    public Lease Inbound { get; }
+    public Lease Inbound { get; private set; }
 
     /// <summary>Zero: the client need not send heartbeats.</summary>
     public TimeSpan IdleTimeout { get; set; }
 
     public bool IsClosing { get; private set; }
 
+    /// <summary>The close frame is sent, and what the client sent before it saw that is still handled.</summary>
+    public bool IsDraining { get; private set; }
+
     // Senders that wait for a quota or a leader leave half of the budget to deliveries.
     private bool IsBacklogged => Stream.Backlog + Inbound.Bytes > MaxBacklogBytes
-        || (Inbound.Bytes > 0 && Services.Transit.Used >= Services.Transit.Capacity / 2);
+        || (Inbound.Bytes > 0 && _inboundBudget.Used >= _inboundBudget.Capacity / 2);
+
+    private bool KeepsReading => !IsClosing && (IsDraining || !_sending.IsCompleted);
 
     public void Start() => _serial.Post(() => _ = RunAsync());
 
-    public void Shutdown() => Post(() => BeginClose(
-        LinkEnd.Interrupted,
-        new AmqpFault(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.")));
+    public void Shutdown() => Post(() => _ = GuardAsync(ShutDownAsync()));
 
     public void Abort() => _transport.Abort();
+
+    /// <summary>Replaces the budget of <see cref="Inbound"/>, before its first use.</summary>
+    public void ChargeInputTo(MemoryBudget budget) => Inbound = new Lease(_inboundBudget = budget);
 
     /// <param name="protocol">The name under which its consumers are listed.</param>
     public ClientContext CreateClient(string clientId, string protocol)
@@ -166,7 +174,7 @@ internal sealed class ConnectionHost
         if (IsClosing)
             return;
         IsClosing = true;
-        _closing = CloseAsync(end, fault);
+        _closing = CloseAsync(IsDraining ? LinkEnd.Interrupted : end, fault);
     }
 
     /// <summary>Any thread. An exception closes this connection, where it would otherwise end the process.</summary>
@@ -221,19 +229,36 @@ internal sealed class ConnectionHost
 
             // The publishers now submit what these frames brought, and other connections get the thread.
             await Task.Yield();
-            while (!IsClosing && !_sending.IsCompleted && IsBacklogged)
+            while (KeepsReading && IsBacklogged)
                 await Stream.Progress.WaitAsync();
-            if (IsClosing || _sending.IsCompleted)
+            if (!KeepsReading)
                 return;
             await Stream.ReceiveAsync(readsAhead: _protocol.IsOpen);
         }
     }
 
+    private async Task ShutDownAsync()
+    {
+        AmqpFault fault = new(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.");
+
+        // Other clients get their outcomes first, and send the rest again. This one would not know what to repeat.
+        if (!IsClosing && _protocol is RabbitConnection { PublishesUnconfirmed: true })
+        {
+            IsDraining = true;
+            _protocol.WriteClose(fault);
+            Stream.End();
+            await Task.Delay(Linger, Services.Time);
+        }
+
+        BeginClose(LinkEnd.Interrupted, fault);
+    }
+
     private void Watch()
     {
         TimeProvider time = Services.Time;
+        bool isTransitFull = Services.Transit.Used >= Services.Transit.Capacity;
         if (Stream.SendingSince is { } sending
-            && time.GetElapsedTime(sending) >= (Inbound.IsBudgetFull ? Tick : Services.StallTimeout))
+            && time.GetElapsedTime(sending) >= (isTransitFull ? Tick : Services.StallTimeout))
         {
             Fail(new AmqpFault(AmqpFault.ResourceLimitExceeded, "The client does not read its connection."));
             Abort();
@@ -255,7 +280,9 @@ internal sealed class ConnectionHost
             BeginClose(LinkEnd.Interrupted, new AmqpFault(AmqpFault.ConnectionForced, RouteError.CutOff.Message));
         }
 
-        if (_heartbeat > TimeSpan.Zero && time.GetElapsedTime(Stream.LastSend) >= _heartbeat)
+        // A blocked publisher is not read, so only a failing send shows that it has left.
+        bool isBlocked = _protocol is RabbitConnection && IsBacklogged;
+        if (isBlocked || (_heartbeat > TimeSpan.Zero && time.GetElapsedTime(Stream.LastSend) >= _heartbeat))
             _protocol!.SendHeartbeat();
     }
 

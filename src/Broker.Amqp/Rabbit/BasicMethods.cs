@@ -9,12 +9,18 @@ namespace Broker.Amqp.Rabbit;
 /// <summary>Translates the classes basic, confirm and tx of an open channel.</summary>
 internal sealed class BasicMethods
 {
+    private const int MemoryAttempts = 600;
+
+    private static readonly TimeSpan MemoryPause = TimeSpan.FromMilliseconds(50);
+
     private readonly RabbitChannel _channel;
     private readonly ConnectionHost _host;
     private readonly ChannelSink _sink;
     private readonly MessageChannel _messages;
     private readonly DeclareMethods _declarations;
     private readonly IncomingContent _content;
+    private bool _hasConfirms;
+    private bool _isTransactional;
 
     public BasicMethods(RabbitChannel channel)
     {
@@ -37,7 +43,9 @@ internal sealed class BasicMethods
 
         if (frame.Kind == FrameKind.Method)
             return HandleAsync(frame.Method, frame.Fields);
-        return _content.Add(frame) is { } message ? PublishAsync(message) : Task.CompletedTask;
+        return frame.Kind == FrameKind.Header && !_content.TryAllocate(frame)
+            ? WaitForMemoryAsync(frame with { Payload = frame.Payload.ToArray() })
+            : AddContentAsync(frame);
     }
 
     /// <inheritdoc cref="MessageChannel.CloseAsync"/>
@@ -88,10 +96,12 @@ internal sealed class BasicMethods
                 break;
             case Method.ConfirmSelect:
                 _messages.SelectConfirms();
+                _hasConfirms = true;
                 _channel.Reply(Method.ConfirmSelectOk, noWait: fields.Bits()[0]);
                 break;
             case Method.TxSelect:
                 _messages.SelectTransactions();
+                _isTransactional = true;
                 _channel.Reply(Method.TxSelectOk);
                 break;
             case Method.TxCommit:
@@ -118,12 +128,45 @@ internal sealed class BasicMethods
 
     private async Task WaitForWritesAsync()
     {
-        while (_channel.Connection.Messages.IsFull && !_host.IsClosing)
-            await _sink.WhenProgress();
+        MessageConnection connection = _channel.Connection.Messages;
+        while (connection.IsFull && !_host.IsClosing && !_channel.HasFailed)
+        {
+            Task progress = _sink.WhenProgress();
+
+            // The client's own acknowledgements may be all that can drain the queue that blocks it.
+            if (connection.BlockedReason is not null && !_isTransactional)
+            {
+                foreach (RabbitFrame settlement in _channel.Waiting.TakeSettlements())
+                    await HandleAsync(settlement.Method, settlement.Fields);
+            }
+
+            await progress;
+        }
     }
+
+    // Other connections hold the memory only while their messages arrive, and do not signal its release.
+    private async Task WaitForMemoryAsync(RabbitFrame header)
+    {
+        bool isAllocated = false;
+        _host.Inbound.Add(header.Payload.Count);
+        for (int i = 0; i < MemoryAttempts && !isAllocated && !(_host.IsClosing && _channel.Waiting.IsEmpty); i++)
+        {
+            await Task.Delay(MemoryPause, _host.Services.Time);
+            isAllocated = _content.TryAllocate(header);
+        }
+
+        _host.Inbound.Add(-header.Payload.Count);
+        if (!isAllocated)
+            throw new ReplyException(ReplyCode.ContentTooLarge, "the broker has no memory for this message now; retry");
+        await AddContentAsync(header);
+    }
+
+    private Task AddContentAsync(in RabbitFrame frame) =>
+        _content.Add(frame) is { } message ? PublishAsync(message) : Task.CompletedTask;
 
     private async Task PublishAsync(BasicMessage message)
     {
+        _channel.Connection.PublishesUnconfirmed |= !_hasConfirms && !_isTransactional;
         await _messages.PublishAsync(message, _content.IsMandatory);
         Interlocked.Increment(ref _host.Services.Counts.Accepted);
     }

@@ -14,7 +14,7 @@ internal sealed class ChannelSink(RabbitChannel channel) : IChannelSink
     private readonly ConnectionHost _host = channel.Connection.Host;
     private readonly RabbitHandshake _terms = channel.Connection.Terms;
 
-    public bool IsWritable => !_host.IsClosing && _host.Stream.Backlog < MaxOutputBytes;
+    public bool IsWritable => _host is { IsClosing: false, IsDraining: false } && _host.Stream.Backlog < MaxOutputBytes;
 
     public Task WhenProgress() => _host.Stream.Progress.WaitAsync();
 

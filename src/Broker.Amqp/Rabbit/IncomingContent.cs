@@ -11,6 +11,8 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
     /// <summary>A channel's own cost covers a message of this size, which therefore needs no budget.</summary>
     public const int PrepaidBytes = 2 << 10;
 
+    private const int PropertiesAt = 12;
+
     private string _exchange = "";
     private string _routingKey = "";
 
@@ -35,7 +37,7 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
     /// <summary>Takes a frame of the expected kind, and returns the message if that completes it.</summary>
     public BasicMessage? Add(in RabbitFrame frame)
     {
-        ReadOnlySpan<byte> part = frame.Kind == FrameKind.Header ? Allocate(frame) : frame.Payload;
+        ReadOnlySpan<byte> part = frame.Payload.AsSpan(frame.Kind == FrameKind.Header ? PropertiesAt : 0);
         if (!part.TryCopyTo(_bytes.AsSpan(_filled)))
             throw RabbitFrames.Malformed("a body is longer than its content header declares");
         if ((_filled += part.Length) < _bytes.Length)
@@ -51,8 +53,8 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
         memory.Set(0);
     }
 
-    /// <returns>The properties.</returns>
-    private ReadOnlySpan<byte> Allocate(RabbitFrame header)
+    /// <summary>Prepares for a content header, before it is added. False if there is no memory for it now.</summary>
+    public bool TryAllocate(RabbitFrame header)
     {
         if (BinaryPrimitives.ReadUInt16BigEndian(header.Payload) != RabbitFrames.ContentClass)
             throw new ReplyException(ReplyCode.UnexpectedFrame, "expected content header for class 60");
@@ -65,15 +67,10 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
                 $"message size {size} is larger than configured max size {maxBodyBytes}; see amqp.max.message.bytes");
         }
 
-        (_bodyAt, Expected) = (fields.Rest.Length, FrameKind.Body);
-        int total = _bodyAt + (int)size;
+        int total = fields.Rest.Length + (int)size;
         if (total > PrepaidBytes && !memory.TryTake(total))
-        {
-            throw new ReplyException(
-                ReplyCode.ContentTooLarge, $"the broker has no memory for a message of {size} bytes now; retry");
-        }
-
-        _bytes = GC.AllocateUninitializedArray<byte>(total);
-        return fields.Rest;
+            return false;
+        (_bytes, _bodyAt, Expected) = (GC.AllocateUninitializedArray<byte>(total), fields.Rest.Length, FrameKind.Body);
+        return true;
     }
 }

@@ -12,10 +12,8 @@ namespace Broker.Amqp.Rabbit;
 internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
 {
     private const int Cost = IncomingContent.PrepaidBytes + 2048;
-    private const int WaitingFrameCost = 64;
 
     private readonly ConnectionHost _host = connection.Host;
-    private readonly Queue<RabbitFrame> _waiting = [];
 
     /// <summary>Null unless the channel is open.</summary>
     private BasicMethods? _methods;
@@ -27,6 +25,10 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     private bool _awaitsCloseOk;
 
     public RabbitConnection Connection => connection;
+
+    public WaitingFrames Waiting { get; } = new(connection.Host);
+
+    public bool HasFailed => _failure is not null;
 
     public FrameWriter Write(Method method) => new(_host.Stream, number, method);
 
@@ -40,8 +42,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     {
         if (_isBusy)
         {
-            _waiting.Enqueue(frame with { Payload = frame.Payload.ToArray() });
-            _host.Inbound.Add(WaitingFrameCost + frame.Payload.Count);
+            Waiting.Add(frame);
             return;
         }
 
@@ -57,6 +58,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     public void Fail(ReplyException error, Method cause)
     {
         _failure ??= (error, cause);
+        _host.Stream.Progress.Set();
         if (!_isBusy)
             _ = _host.GuardAsync(ContinueAsync(Task.CompletedTask));
     }
@@ -80,28 +82,17 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
         try
         {
             await FinishAsync(step);
-            while (TryTake(out RabbitFrame frame))
+            while (Waiting.TryTake(out RabbitFrame frame))
                 await FinishAsync(Start(frame));
         }
         finally
         {
-            _host.Inbound.Add(-_waiting.Sum(frame => WaitingFrameCost + frame.Payload.Count));
-            _waiting.Clear();
-            _waiting.TrimExcess();
+            Waiting.Clear();
             _isBusy = false;
             _host.Stream.Progress.Set();
             if (_methods is null && !_awaitsCloseOk)
                 connection.Forget(number);
         }
-    }
-
-    private bool TryTake(out RabbitFrame frame)
-    {
-        if (!_waiting.TryDequeue(out frame))
-            return false;
-        _host.Inbound.Add(-WaitingFrameCost - frame.Payload.Count);
-        _host.Stream.Progress.Set();
-        return true;
     }
 
     private Task Start(in RabbitFrame frame)
@@ -142,7 +133,9 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
 
         // The code that reported the failure may still be on the stack.
         await Task.Yield();
-        await CloseAsync(ConsumerEnd.Interrupted);
+        await CloseAsync(!endsConnection ? ConsumerEnd.Cancelled
+            : error.Code == ReplyCode.InternalError ? ConsumerEnd.Interrupted
+            : ConsumerEnd.Lost);
         (_failure, _awaitsCloseOk) = (null, true);
         if (cause == Method.BasicPublish)
             Interlocked.Increment(ref _host.Services.Counts.Rejected);

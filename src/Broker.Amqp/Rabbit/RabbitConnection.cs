@@ -27,6 +27,9 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     public bool IsOpen { get; private set; }
 
+    /// <summary>Whether the client has published without confirms or a transaction.</summary>
+    public bool PublishesUnconfirmed { get; set; }
+
     /// <summary>Available once the connection is open.</summary>
     public TopologySession Topology { get; private set; } = null!;
 
@@ -44,6 +47,9 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
                 return;
             Messages = host.Services.Flow.Connect(client, Topology, OnFlowChanged);
             (Messages.UserName, Messages.Refine) = (Terms.Login.UserName, BasicTypes.Refine);
+
+            // Blocked publishers must not take the memory that consumers need to drain their queue.
+            host.ChargeInputTo(host.Services.Flow.Unwritten);
             IsOpen = true;
             Write(Method.ConnectionOpenOk).ShortString("").Send();
         }
@@ -119,9 +125,9 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     private RabbitChannel ChannelOf(ushort number) => _channels.TryGetValue(number, out RabbitChannel? channel)
         ? channel
-        : number <= Terms.MaxChannel ? _channels[number] = new RabbitChannel(this, number)
+        : _channels.Count < Terms.MaxChannel ? _channels[number] = new RabbitChannel(this, number)
         : throw new ReplyException(
-            ReplyCode.NotAllowed, $"channel {number} exceeds the negotiated channel_max ({Terms.MaxChannel})");
+            ReplyCode.NotAllowed, $"the open channels have reached the negotiated channel_max ({Terms.MaxChannel})");
 
     private void Handle(in RabbitFrame frame)
     {
@@ -134,6 +140,9 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
             case Method.ConnectionClose:
                 _isClosedByClient = true;
                 host.BeginClose(LinkEnd.SessionEnded);
+                break;
+            case Method.ConnectionCloseOk when host.IsDraining:
+                host.BeginClose(LinkEnd.Interrupted);
                 break;
             case Method.ConnectionUpdateSecret when _renewal.IsCompleted:
                 _renewal = host.GuardAsync(RenewAsync(Encoding.UTF8.GetString(frame.Fields.LongString())));

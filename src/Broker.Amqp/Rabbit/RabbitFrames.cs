@@ -44,12 +44,12 @@ internal static class RabbitFrames
         bool isValid = (FrameKind)header[0] switch
         {
             FrameKind.Method or FrameKind.Header => size >= sizeof(int),
-            FrameKind.Heartbeat => header is [_, 0, 0, ..] && size == 0,
+            FrameKind.Heartbeat => size == 0,
             var kind => kind == FrameKind.Body,
         };
         return size > maxBytes ? throw Malformed($"a frame has {size} bytes, and frame_max is {maxBytes}")
             : isValid ? (int)size + Overhead
-            : throw Malformed($"a frame of type {header[0]} has an invalid type, channel or size");
+            : throw Malformed($"a frame of type {header[0]} has an invalid type or size");
     }
 
     /// <param name="frame">A whole frame whose header passed <see cref="SizeOf"/>.</param>

@@ -72,11 +72,11 @@ internal sealed class RabbitLogin
         _host.LogIn(login, _sasl.Lifetime);
     }
 
-    /// <summary>Extends the login with a new token or password of the same user.</summary>
+    /// <summary>Replaces a token with another of the same user. As in RabbitMQ, other logins ignore it.</summary>
     /// <exception cref="ReplyException">The secret is refused.</exception>
     public async Task RenewAsync(string secret)
     {
-        if (_sasl is null)
+        if (_sasl is null || _login is not { Source: LoginSource.Token })
             return;
         Login login = await CheckAsync(_sasl, secret) ?? throw new ReplyException(
             ReplyCode.NotAllowed, "New secret was refused. For details see the broker's audit log.");
