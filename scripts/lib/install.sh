@@ -101,6 +101,12 @@ need_minio() {
     command -v minio >/dev/null || unavailable "minio on the PATH, or micromamba to install it"
 }
 
+need_rabbitmq() {
+    . "$ROOT/scripts/lib/conda.sh"
+    need_conda "$STATE/rabbitmq" rabbitmq-server=4.2.5 || true
+    [ -f "$STATE/rabbitmq/installed" ] || unavailable "RabbitMQ from conda-forge, and micromamba to install it"
+}
+
 # Debian's Node.js is too old for Azurite and for some stock clients.
 need_recent_node() {
     . "$ROOT/scripts/lib/conda.sh"
@@ -175,7 +181,7 @@ optional() {
 # What the default tier needs from Debian. Tests of the full tier install the rest themselves.
 install_test_tools() {
     optional need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
-        python3-qpid-proton librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
+        python3-qpid-proton python3-pika python3-celery librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
     optional need_chromium
     optional need_chaos_tools
     optional need_postgresql
