@@ -37,7 +37,7 @@ internal static class BasicTypes
         into.End(map, count);
     }
 
-    /// <summary>Adds the types and fields of an AMQP 1.0 message. Its user-id is left out: nothing checked it.</summary>
+    /// <summary>Adds the types and fields of an AMQP 1.0 message, except its unvalidated user-id.</summary>
     public static BasicProperties Refine(IncomingRecord record, BasicProperties properties)
     {
         Envelope envelope = default;

@@ -49,10 +49,10 @@ internal sealed class BasicMethods
     }
 
     /// <inheritdoc cref="MessageChannel.CloseAsync"/>
-    public Task<bool> CloseAsync(ConsumerEnd end)
+    public Task<bool> CloseAsync(ConsumerEnd end, bool isError)
     {
         _content.Clear();
-        return _messages.CloseAsync(end);
+        return _messages.CloseAsync(end, isError);
     }
 
     private static void Require(bool isSupported, string text)

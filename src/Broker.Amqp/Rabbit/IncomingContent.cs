@@ -11,7 +11,8 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
     /// <summary>A channel's own cost covers a message of this size, which therefore needs no budget.</summary>
     public const int PrepaidBytes = 2 << 10;
 
-    private const int PropertiesAt = 12;
+    /// <summary>The position of the properties in a content header.</summary>
+    public const int PropertiesAt = 12;
 
     private string _exchange = "";
     private string _routingKey = "";

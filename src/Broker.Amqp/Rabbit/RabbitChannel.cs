@@ -133,9 +133,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
 
         // The code that reported the failure may still be on the stack.
         await Task.Yield();
-        await CloseAsync(!endsConnection ? ConsumerEnd.Cancelled
-            : error.Code == ReplyCode.InternalError ? ConsumerEnd.Interrupted
-            : ConsumerEnd.Lost);
+        await CloseAsync(ConsumerEnd.Interrupted, isError: error.Code != ReplyCode.InternalError);
         (_failure, _awaitsCloseOk) = (null, true);
         if (cause == Method.BasicPublish)
             Interlocked.Increment(ref _host.Services.Counts.Rejected);
@@ -178,22 +176,18 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     }
 
     /// <returns>False if the client must not take its messages for stored.</returns>
-    private async Task<bool> CloseAsync(ConsumerEnd end)
+    private async Task<bool> CloseAsync(ConsumerEnd end, bool isError = false)
     {
         if (_methods is not { } methods)
             return true;
         _methods = null;
         Interlocked.Decrement(ref _host.Services.Counts.Channels);
-        Task<bool> closed = methods.CloseAsync(end);
+        Task<bool> closed = methods.CloseAsync(end, isError);
         _host.Stream.Progress.Set();
         bool isStored = await closed;
         _host.Memory.Add(-Cost);
         if (!isStored && end == ConsumerEnd.Cancelled)
-        {
-            const string Text = "some published messages may not be stored; check 'broker cluster health'";
-            connection.Fail(new(ReplyCode.InternalError, Text), Method.BasicPublish);
-        }
-
+            connection.ReportUnstored();
         return isStored;
     }
 }

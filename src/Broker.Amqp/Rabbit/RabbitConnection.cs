@@ -47,6 +47,7 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
                 return;
             Messages = host.Services.Flow.Connect(client, Topology, OnFlowChanged);
             (Messages.UserName, Messages.Refine) = (Terms.Login.UserName, BasicTypes.Refine);
+            Messages.MaxPropertyBytes = Terms.MaxFrameBytes - RabbitFrames.Overhead - IncomingContent.PropertiesAt;
 
             // Blocked publishers must not take the memory that consumers need to drain their queue.
             host.ChargeInputTo(host.Services.Flow.Unwritten);
@@ -92,6 +93,8 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         _isStopped = false;
         await Waiting.AllAsync(_channels.Values.ToList().ConvertAll(each => host.GuardAsync(each.StopAsync(end))));
         _isStopped = true;
+        if (_isClosedByClient && Messages.HasUnwritten)
+            ReportUnstored();
         await Serial.Outside(Topology.CloseAsync);
     }
 
@@ -111,6 +114,10 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         _failure ??= (error, cause);
         host.Fail(new AmqpFault(AmqpFault.NotAllowed, error.Message));
     }
+
+    public void ReportUnstored() => Fail(
+        new(ReplyCode.InternalError, "some published messages may not be stored; check 'broker cluster health'"),
+        Method.BasicPublish);
 
     public void Forget(ushort channel) => _channels.Remove(channel);
 
