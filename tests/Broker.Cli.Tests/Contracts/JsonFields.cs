@@ -105,6 +105,8 @@ internal sealed class JsonFields(CliSource source)
                 return [new(path, "array"), .. Describe(value.At(map.Arguments[^1].Value), $"{path}[]")];
             case IInvocationOperation { TargetMethod.Name: nameof(Json.ToJson) }:
                 return [new(path, "object"), new($"{path}.*", "string")];
+            case IInvocationOperation { TargetMethod.Name: nameof(Json.OfArguments) }:
+                return [new(path, "object")];
             case IInvocationOperation { Arguments: [_, { Value: IFieldReferenceOperation info }, ..] }:
                 object? typeInfo = typeof(JsonTypes).GetProperty(info.Field.Name)!.GetValue(JsonTypes.Default);
                 return Serialized(((JsonTypeInfo)typeInfo!).Type, path);
