@@ -20,7 +20,7 @@ internal sealed class DevCommand : Command
 
     private readonly Option<ushort> _amqpPort = new("--amqp-port")
     {
-        Description = "The first broker's AMQP 1.0 port; the others use the following ports. 0: free ports",
+        Description = "The first broker's AMQP port; the others use the following ports. 0: free ports",
         DefaultValueFactory = _ => 5672,
     };
 
