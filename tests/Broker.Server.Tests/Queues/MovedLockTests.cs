@@ -69,6 +69,25 @@ public sealed class MovedLockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Closing_an_idle_session_does_not_release_an_accepted_job_whose_lock_has_moved_there()
+    {
+        await CreateAsync(isQueue: true, partitions: 1, jobs: 3);
+        await using var worker = Join();
+        var held = await ReceiveAsync(worker, 3);
+        BrokerId first = await ChangeLeaderAsync(stops: false);
+        Assert.Equal(AckResult.Confirmed, await held[0].AcceptAsync(Token));
+        await ChangeLeaderAsync(stops: false, to: first);
+
+        // Another client waits for the leader, so that the worker's metadata stays outdated.
+        await using BrokerClient observer = await _cluster.ConnectAsync(Token);
+        Assert.Equal(2, (await observer.Queues.ListOffsetsAsync(Name, Token))[0].Backlog);
+        held[1].Accept();
+        await worker.DisposeAsync();
+
+        Assert.Equal(1, (await observer.Queues.ListOffsetsAsync(Name, Token))[0].Backlog);
+    }
+
+    [Fact]
     public async Task Busy_workers_run_each_job_once_through_transfers_and_a_rolling_restart()
     {
         await CreateAsync(isQueue: true, partitions: 3, jobs: 0);
@@ -162,7 +181,8 @@ public sealed class MovedLockTests : IAsyncLifetime
         return jobs;
     }
 
-    private async Task ChangeLeaderAsync(bool stops, int partition = 0)
+    /// <summary>Returns the former leader.</summary>
+    private async Task<BrokerId> ChangeLeaderAsync(bool stops, int partition = 0, BrokerId? to = null)
     {
         PartitionId id = new((await _client.Admin.DescribeTopicAsync(Name, Token)).Id, partition);
         while (true)
@@ -175,12 +195,12 @@ public sealed class MovedLockTests : IAsyncLifetime
             if (leader is not null && stops)
             {
                 await leader.RestartAsync(Token);
-                return;
+                return new(leader.Id);
             }
 
-            if (leader is not null
-                && await leader.Node.Replicas!.Host.Find(id)!.TransferLeadershipAsync(null, Token))
-                return;
+            if (leader is not null && (leader.Id == to?.Value
+                || await leader.Node.Replicas!.Host.Find(id)!.TransferLeadershipAsync(to, Token)))
+                return new(leader.Id);
             await Task.Delay(20, Token);
         }
 

@@ -82,7 +82,7 @@ internal sealed class ShareFetcher(
                 Maintain(now);
             state.LastDeliveries.Step(_sessions.Values, now);
             Send(now);
-            if (state.IsClosed && _sessions.Values.Count(session => session.Close(now)) == _sessions.Count)
+            if (state.IsClosed && CloseSessions(now))
                 return null;
 
             _nextTick = Math.Min(_nextTick, now + Deadlines.Ticks(options, Tick));
@@ -90,6 +90,14 @@ internal sealed class ShareFetcher(
             return options.Clock.GetElapsedTime(now, next) + TimeSpan.FromMilliseconds(1);
         }
     }
+
+    /// <summary>
+    /// True once all are closed. Closing a session also releases the locks that have just moved to its broker, so none
+    /// is closed while an acknowledgement may still have to follow its lock.
+    /// </summary>
+    private bool CloseSessions(long now) =>
+        !(state.MovesLocks && Partitions.Any(each => each.Held.Any(held => held.IsAcknowledged && held.Result is null)))
+        && _sessions.Values.Count(session => session.Close(now)) == _sessions.Count;
 
     private void Route(long now)
     {
