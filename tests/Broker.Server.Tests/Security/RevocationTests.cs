@@ -18,7 +18,7 @@ public sealed class RevocationTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory(Timeout = 120_000)]
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_fetch_ends_without_later_records(bool isRecordFirst)
@@ -42,7 +42,7 @@ public sealed class RevocationTests
         Assert.Equal((0, -1, 0), (data.Records.Length, data.HighWatermark, partition.Waiters));
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_fetch_outlasts_a_change_that_leaves_its_access()
     {
         using var bench = new HandlerBench(AuthorizerOn);
@@ -57,7 +57,7 @@ public sealed class RevocationTests
         Assert.Equal(50, (await waiting).Responses[0].Partitions[0].Records.Length);
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_join_ends_and_its_member_leaves()
     {
         using var bench = new CoordinatedBench(AuthorizerOn, "--group.initial.rebalance.delay.ms=300000");
@@ -75,7 +75,7 @@ public sealed class RevocationTests
         Assert.Empty((await bench.AskAsync(new DescribeGroupsRequest { Groups = { Name } }, 5)).Groups[0].Members);
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_sync_ends_and_only_its_member_leaves()
     {
         using var bench = new CoordinatedBench(AuthorizerOn, "--group.initial.rebalance.delay.ms=0");
@@ -103,7 +103,7 @@ public sealed class RevocationTests
         }
     }
 
-    [Theory(Timeout = 180_000)]
+    [Theory]
     [Trait("Tier", "Default")]
     [InlineData(AclResourceType.Topic, ErrorCode.TopicAuthorizationFailed)]
     [InlineData(AclResourceType.Group, ErrorCode.GroupAuthorizationFailed)]

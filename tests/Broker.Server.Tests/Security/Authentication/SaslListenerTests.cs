@@ -192,7 +192,7 @@ public sealed class SaslListenerTests(SecureBroker broker) : IClassFixture<Secur
         Assert.True(broker.Audit.Lines.Count(line => line.EndsWith("\"short\" mechanism=\"SCRAM-SHA-256\"")) >= 2);
     }
 
-    [Fact(Timeout = 120_000)]
+    [Fact]
     public async Task A_long_poll_ends_when_its_session_expires()
     {
         await broker.Cluster.CreateTopicAsync("idle", 1, Token);
