@@ -24,6 +24,8 @@ internal static class RemoteValues
         (@"queue .*\.state", Literals("src/Broker.Server/Groups/Share", @"(?<=string State => .*)""(\w+)""")),
         (@"group list .*\.type",
             Literals("src/Broker.Server/Groups", @"const string (?:Classic|Consumer|Type) = ""(\w+)""")),
+        (@"(exchange|vhost) .*\.type",
+            Literals("src/Broker.Metadata/Exchanges", @"const string (?:Direct|Fanout|Topic|Headers) = ""(\w+)""")),
         (@"log dump \.entry\.kind", Names("Broker.Storage", "EntryKind")),
         (@"user list .*\.mechanism", Literals("src/Broker.Protocol/Security", @"""(SCRAM-SHA-\d+)""")),
         (@"perf .* \.mode", [.. PerfCommand.Group().Subcommands.Select(command => command.Name)]),
