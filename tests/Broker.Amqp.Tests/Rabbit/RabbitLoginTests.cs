@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Broker.Amqp.Rabbit;
 using Broker.Client;
+using Broker.Model.Acls;
 using Broker.Server.Network;
 using Broker.Testing;
 using static Broker.Amqp.Tests.Rabbit.RawClient;
@@ -110,6 +111,41 @@ public sealed class RabbitLoginTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_transient_queues_of_one_user_leave_memory_for_another()
+    {
+        await StartAsync((Protocol, "SASL_PLAINTEXT"), (Mechanisms, "PLAIN"));
+        await using BrokerClient admin = await _cluster.ConnectAsync(Token);
+        await admin.Acls.CreateAsync([new("User:*", AclOperation.All, AclResourceType.Topic, "*")], Token);
+        RawClient greedy = await LogInAsync("greedy"), other = await LogInAsync("other");
+
+        foreach (int size in (int[])[1_000_000, 100_000])
+        {
+            for (int queues = 0; await FitsNewQueueAsync(greedy, size); queues++)
+                Assert.InRange(queues, 0, 20);
+        }
+
+        Assert.True(await FitsNewQueueAsync(other, 500_000));
+
+        async Task<RawClient> LogInAsync(string user)
+        {
+            await admin.Users.SetPasswordAsync(user, "correct-horse", token: Token);
+            RawClient client = await DialAsync();
+            await client.LogInAsync("PLAIN", $"\0{user}\0correct-horse");
+            await client.OpenAsync();
+            await client.CallAsync(Method.ConfirmSelect, NoBits);
+            return client;
+        }
+
+        static async Task<bool> FitsNewQueueAsync(RawClient client, int size)
+        {
+            string queue = $"{Guid.NewGuid()}";
+            Assert.Equal(Method.QueueDeclareOk, (await client.DeclareAsync(queue, bits: 4)).Method);
+            await client.PublishAsync("", queue, new byte[size]);
+            return (await client.ReadAsync()).Method == Method.BasicAck;
+        }
+    }
+
+    [Fact]
     public async Task An_older_feature_level_is_refused_with_the_remedy()
     {
         await StartAsync(("metadata.founding.level", "10"));
@@ -156,6 +192,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
             Settings = { ["amqp.bind"] = "127.0.0.1:0" },
             ConfigureEnvironment = (_, environment) => environment.WithAmqp() with
             {
+                Limits = new(128 << 20, 4096),
                 Listen = named =>
                 {
                     IClientListener listener = environment.Listen(named);

@@ -209,7 +209,7 @@ internal sealed class ChannelConsumer(
     private async Task<MessageSource> AttachAsync(ConsumerSpec spec)
     {
         if (IsForReplies)
-            Flow.Transient.AddUndeclared(queue.Id.Value);
+            Flow.Transient.AddUndeclared(queue.Id.Value, connection.Topology.Charged);
         TransientAction action = spec.IsPassive ? TransientAction.Get
             : spec.IsExclusive ? TransientAction.ConsumeExclusively
             : TransientAction.Consume;

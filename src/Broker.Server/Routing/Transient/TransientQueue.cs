@@ -51,6 +51,16 @@ internal sealed class TransientQueue(
 
     public QueueRules Rules => rules;
 
+    /// <summary>The memory of its messages, including the unacknowledged ones and dead letters.</summary>
+    public long Size
+    {
+        get
+        {
+            lock (_gate)
+                return _size;
+        }
+    }
+
     /// <summary>It has expired or lost its last consumer, and takes no new one.</summary>
     public bool IsUnused => _isUnused;
 
@@ -68,11 +78,13 @@ internal sealed class TransientQueue(
 
     private long Now => (long)time.GetElapsedTime(_createdAt).TotalMilliseconds;
 
+    /// <param name="heldByUser">What counts against its creator, if that is more than its own size.</param>
     /// <returns>The positions that the length limit refused; null if none was added for lack of memory.</returns>
-    public List<int>? Append(IReadOnlyList<TransientMessage> messages)
+    public List<int>? Append(IReadOnlyList<TransientMessage> messages, long heldByUser = 0)
     {
         using Change change = Begin();
-        if (!FairShare.Allows(memory.Capacity, memory.Used, _size, messages.Sum(each => each.Size), isExisting: true))
+        long held = Math.Max(_size, heldByUser);
+        if (!FairShare.Allows(memory.Capacity, memory.Used, held, messages.Sum(each => each.Size), isExisting: true))
             return null;
         List<int> refused = [];
         for (int i = 0; i < messages.Count && !_isClosed; i++)

@@ -2,6 +2,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
@@ -48,10 +49,10 @@ internal sealed class TransientQueues(
     }
 
     /// <summary>Adds a queue that is not in the metadata, until <see cref="Remove"/>.</summary>
-    public void AddUndeclared(Guid id)
+    public void AddUndeclared(Guid id, string? user)
     {
         lock (_gate)
-            _queues[id] = new(new(new(id), memory, time, OnChanged), isDeclared: false);
+            _queues[id] = new(new(new(id), memory, time, OnChanged), user, isDeclared: false);
     }
 
     public void Remove(Guid id)
@@ -96,7 +97,7 @@ internal sealed class TransientQueues(
         ];
         if (messages.Exists(each => each.Size > memory.Capacity))
             return new(0, ErrorCode.MessageTooLarge, $"Transient queues hold at most {memory.Capacity} bytes.");
-        if (entry.Queue.Append(messages) is { } refused)
+        if (entry.Queue.Append(messages, HeldByUser(entry, messages.Sum(each => each.Size))) is { } refused)
             return Ok with { Ranges = refused.ConvertAll(index => new AcquiredRange(index, index, 0)) };
         lock (_gate)
             _refusedAt = time.GetTimestamp();
@@ -153,6 +154,18 @@ internal sealed class TransientQueues(
         return Ok with { Records = new(receive.Batches), Ranges = receive.Ranges };
     }
 
+    /// <summary>A user's queues count together, so that many small ones cannot take the reserve of others.</summary>
+    private long HeldByUser(Entry entry, long growth)
+    {
+        if (entry.User is null || memory.Used + growth <= memory.Capacity)
+            return 0;
+        Entry[] others;
+        lock (_gate)
+            others = [.. _queues.Values.Where(each => each != entry && each.User == entry.User)];
+        long[] sizes = Array.ConvertAll(others, each => each.Queue.Size);
+        return FairShare.HeldByPrincipal(entry.Queue.Size + sizes.Sum(), sizes.DefaultIfEmpty().Max(), growth);
+    }
+
     private Entry? Find(Guid id)
     {
         lock (_gate)
@@ -161,7 +174,8 @@ internal sealed class TransientQueues(
                 return entry;
             return _isClosed || declared(id) is not { } queue
                 ? null
-                : entry ?? (_queues[id] = new(new(QueueRules.Of(queue), memory, time, OnChanged), isDeclared: true));
+                : entry ?? (_queues[id] =
+                    new(new(QueueRules.Of(queue), memory, time, OnChanged), queue.Principal, isDeclared: true));
         }
     }
 
@@ -221,11 +235,14 @@ internal sealed class TransientQueues(
         Remove(id);
     }
 
-    private sealed class Entry(TransientQueue queue, bool isDeclared)
+    private sealed class Entry(TransientQueue queue, string? user, bool isDeclared)
     {
         private bool _isDeleting;
 
         public TransientQueue Queue => queue;
+
+        /// <summary>Its creator; null if that is anonymous.</summary>
+        public string? User => user;
 
         public bool IsDeclared => isDeclared;
 

@@ -32,7 +32,8 @@ internal sealed class TopologySession(
     /// <inheritdoc cref="TopologyService.IsCurrent"/>
     public bool IsCurrent => log.IsCurrent;
 
-    private string? Charged => TopicService.ChargedPrincipal(caller, log.Image);
+    /// <summary>The user whom budgets charge; null for an anonymous one.</summary>
+    public string? Charged => TopicService.ChargedPrincipal(caller, log.Image);
 
     /// <inheritdoc cref="TopologyService.RefreshAsync"/>
     public ValueTask RefreshAsync() => log.RefreshAsync(caller);
