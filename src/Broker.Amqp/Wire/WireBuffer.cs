@@ -1,12 +1,20 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Broker.Storage;
 
 namespace Broker.Amqp.Wire;
 
 /// <summary>A growing, pooled buffer that encodes AMQP values. It holds no memory until it is written to.</summary>
 internal sealed class WireBuffer
 {
+    /// <summary>The runtime's pool keeps dozens of arrays of each size, whatever the heap limit.</summary>
+    private const int MaxRuntimePoolBytes = 512 << 10;
+
     private byte[] _bytes = [];
+
+    /// <summary>Owns the array, if that is too large for the runtime's pool.</summary>
+    private SharedBuffer? _large;
 
     public int Length { get; set; }
 
@@ -15,14 +23,7 @@ internal sealed class WireBuffer
     public Span<byte> Append(int count)
     {
         if (count > _bytes.Length - Length)
-        {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(Length + count, 1024));
-            int length = Length;
-            Written.AsSpan().CopyTo(larger);
-            Release();
-            (_bytes, Length) = (larger, length);
-        }
-
+            Grow(Length + count);
         Length += count;
         return _bytes.AsSpan(Length - count, count);
     }
@@ -30,9 +31,11 @@ internal sealed class WireBuffer
     /// <summary>Empties the buffer and returns its memory to the pool.</summary>
     public void Release()
     {
-        if (_bytes.Length > 0)
+        if (_large is not null)
+            _large.Release();
+        else if (_bytes.Length > 0)
             ArrayPool<byte>.Shared.Return(_bytes);
-        (_bytes, Length) = ([], 0);
+        (_bytes, _large, Length) = ([], null, 0);
     }
 
     public void Raw(params ReadOnlySpan<byte> bytes) => bytes.CopyTo(Append(bytes.Length));
@@ -73,6 +76,18 @@ internal sealed class WireBuffer
     {
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(start), Length - start - 4);
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(start + 4), count);
+    }
+
+    private void Grow(int needed)
+    {
+        int length = Length;
+        SharedBuffer? large = needed > MaxRuntimePoolBytes ? SharedBuffer.Rent(Math.Max(needed, length / 2 * 3)) : null;
+        byte[] larger = large is not null && MemoryMarshal.TryGetArray<byte>(large.Memory, out var rented)
+            ? rented.Array!
+            : ArrayPool<byte>.Shared.Rent(Math.Max(needed, 1024));
+        Written.AsSpan().CopyTo(larger);
+        Release();
+        (_bytes, _large, Length) = (larger, large, length);
     }
 
     private Span<byte> Fixed(byte code, int width)
