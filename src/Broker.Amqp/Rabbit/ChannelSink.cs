@@ -47,7 +47,7 @@ internal sealed class ChannelSink(RabbitChannel channel) : IChannelSink
     public void OnCancelled(string consumerTag)
     {
         if (_terms.NotifiesCancel)
-            channel.Write(Method.BasicCancel).ShortString(consumerTag).Bit(true).Send();
+            channel.NotifyCancelled(consumerTag);
     }
 
     public void OnFailed(ReplyException error) => channel.Fail(error, Method.None);

@@ -18,6 +18,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     /// <summary>Null unless the channel is open.</summary>
     private BasicMethods? _methods;
     private (ReplyException Error, Method Cause)? _failure;
+    private List<string>? _cancelled;
     private Method _current;
     private bool _isBusy;
 
@@ -38,6 +39,15 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
             Write(method).Send();
     }
 
+    /// <summary>As in RabbitMQ, it follows the channel's own delete-ok: clients close at a cancellation.</summary>
+    public void NotifyCancelled(string consumerTag)
+    {
+        if (_isBusy && _current == Method.QueueDelete)
+            (_cancelled ??= []).Add(consumerTag);
+        else
+            WriteCancel(consumerTag);
+    }
+
     public void Receive(in RabbitFrame frame)
     {
         if (_isBusy)
@@ -48,7 +58,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
 
         _isBusy = true;
         Task step = Start(frame);
-        if (step.IsCompletedSuccessfully && _failure is null && _methods is not null)
+        if (step.IsCompletedSuccessfully && _failure is null && _cancelled is null && _methods is not null)
             _isBusy = false;
         else
             _ = _host.GuardAsync(ContinueAsync(step));
@@ -75,6 +85,8 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
             _ => ConsumerEnd.Cancelled,
         });
     }
+
+    private void WriteCancel(string consumerTag) => Write(Method.BasicCancel).ShortString(consumerTag).Bit(true).Send();
 
     private async Task ContinueAsync(Task step)
     {
@@ -125,6 +137,8 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
             _failure ??= (refusal, _current);
         }
 
+        _cancelled?.ForEach(WriteCancel);
+        (_cancelled, _current) = (null, Method.None);
         if (_failure is not var (error, cause))
             return;
         bool endsConnection = error.Code is ReplyCode.ConnectionForced or >= ReplyCode.FrameError;

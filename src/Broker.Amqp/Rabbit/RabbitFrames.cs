@@ -18,7 +18,8 @@ internal readonly record struct RabbitFrame(FrameKind Kind, ushort Channel, Arra
         Kind == FrameKind.Method ? (Method)BinaryPrimitives.ReadInt32BigEndian(Payload) : Method.None;
 
     /// <summary>What follows the ids of a method, or the class and weight of a content header.</summary>
-    public FieldReader Fields => new(Payload.AsSpan(sizeof(int)));
+    /// <remarks>Not public, because the generated ToString cannot print a ref struct.</remarks>
+    internal FieldReader Fields => new(Payload.AsSpan(sizeof(int)));
 }
 
 /// <summary>Finds the frames of AMQP 0-9-1. A malformed one is a <see cref="ReplyException"/>.</summary>

@@ -87,6 +87,23 @@ public sealed class RabbitConnectionTests(AmqpCluster cluster) : IClassFixture<A
         Assert.Equal(Method.QueueDeclareOk, (await client.DeclareAsync(queue)).Method);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(4)]
+    public async Task A_channel_that_deletes_its_queue_gets_the_reply_before_the_cancellation(byte bits)
+    {
+        using RawClient client = await ConnectAsync(Port);
+        for (int i = 0; i < 3; i++)
+        {
+            await client.DeclareAsync($"deleted-{bits}", bits);
+            await client.ConsumeAsync("");
+
+            Reply first = await client.CallAsync(Method.QueueDelete, Reserved, "", NoBits);
+
+            Assert.Equal((Method.QueueDeleteOk, Method.BasicCancel), (first.Method, (await client.ReadAsync()).Method));
+        }
+    }
+
     [Fact]
     public async Task A_full_queue_blocks_a_publisher_and_loses_nothing()
     {
