@@ -90,19 +90,22 @@ internal sealed class LogRetention(LogFiles files, LogState state, RecordTimes t
             if (start <= first.FirstOffset || start >= first.NextOffset)
                 return null;
             least = reserve.IsShort ? 2 * MinBytes : Math.Max(MinBytes, Size() / RewriteShare);
+            if (first.Length < least && first.KnownStart.Offset == start)
+                return null;
         }
 
-        if (first.Length < least || files.TryLoadIndex(first, state) is not { } index)
+        if (files.TryLoadIndex(first, state) is not { } index)
             return null;
 
         lock (state.Gate)
         {
+            // Deleted records that stay in the file must not count towards a limit.
+            int at = index.FloorByOffset(start);
+            first.KnownStart = (start, at < 0 ? 0 : index[at].Position);
+
             // Control entries survive a rewrite, and must not cause another.
-            if (index.FloorByOffset(start) is not (> 0 and int at) || index[at].Position < least
-                || index[at].Index <= first.Header.Cleaned?.CleanTo + 1)
-            {
+            if (at <= 0 || index[at].Position < least || index[at].Index <= first.Header.Cleaned?.CleanTo + 1)
                 return null;
-            }
 
             return !reserve.IsKept || first.Length - index[at].Position <= reserve.RoomForProgress ? first : null;
         }

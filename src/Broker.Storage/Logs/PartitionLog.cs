@@ -139,10 +139,7 @@ public sealed partial class PartitionLog : IDisposable
             long total = 0;
             Segment[] segments = _state.Segments;
             for (int i = segments.Length - 1; i >= 0 && segments[i].NextOffset > offset; i--)
-            {
-                int floor = segments[i].FirstOffset > offset ? -1 : segments[i].Index?.FloorByOffset(offset) ?? -1;
-                total += segments[i].Length - (floor < 0 ? 0 : segments[i].Index![floor].Position);
-            }
+                total += segments[i].Length - segments[i].PositionBefore(offset);
 
             return total;
         }

@@ -48,6 +48,12 @@ internal sealed class Segment
     /// <summary>A closed segment's is loaded on demand, and <see cref="IndexBudget"/> unloads it.</summary>
     public SegmentIndex? Index { get; set; }
 
+    /// <summary>
+    /// A log start within this segment, and the position of the index point before it, for when the index is unloaded.
+    /// Any thread may set it under the log's gate.
+    /// </summary>
+    public (Offset Offset, long Position) KnownStart { get; set; }
+
     /// <summary>The last points of the index that recovery left for the writer to store.</summary>
     public int UnstoredPoints { get; set; }
 
@@ -58,6 +64,16 @@ internal sealed class Segment
 
     /// <summary>The point after the last frame.</summary>
     public IndexRecord End => new(LastIndex + 1, NextOffset, Term.Zero, Length, MaxTimestamp, LogIndex.Zero);
+
+    /// <summary>The nearest position at or before an offset that is known without reading a file.</summary>
+    public long PositionBefore(Offset offset)
+    {
+        if (FirstOffset > offset)
+            return 0;
+        if (Index is not { } index)
+            return KnownStart.Offset > offset ? 0 : KnownStart.Position;
+        return index.FloorByOffset(offset) is >= 0 and int floor ? index[floor].Position : 0;
+    }
 
     public void MoveEndTo(in IndexRecord end)
     {

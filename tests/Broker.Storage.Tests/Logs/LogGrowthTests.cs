@@ -43,6 +43,32 @@ public sealed class LogGrowthTests
         Assert.Equal(backlog, log.BytesFrom(new Offset(1)));
     }
 
+    [Fact]
+    public void Deleted_records_in_a_segment_whose_index_is_not_loaded_do_not_count()
+    {
+        using var bench = new LogBench(_disk, "/data", new LogOptions { SegmentBytes = 500_000 }, tailBytes: 0);
+        for (int i = 0; i < 20; i++)
+        {
+            bench.Append(EntryKind.Data, 1, 100_000);
+            bench.Round();
+        }
+
+        bench.Log.Dispose();
+        LogResources resources = bench.Resources with { Indexes = new IndexBudget(0) };
+        using var log = PartitionLog.Open(resources, bench.LogPath, LogBench.Group, LogBench.Life, bench.Options);
+
+        for (int deleted = 2; deleted <= 3; deleted++)
+        {
+            log.SetLogStart(new LogIndex(1), new Offset(deleted));
+            Assert.False(log.NeedsTrim());
+            resources.Indexes.Trim();
+            Assert.Equal(0, resources.Indexes.Trim());
+
+            Assert.Equal(20 - deleted, log.BytesFrom(log.LogStartOffset) / 100_000);
+            Assert.Equal(20, log.BytesFrom(Offset.Zero) / 100_000);
+        }
+    }
+
     [Theory]
     [InlineData(true, new[] { 1, 1, 2, 2 })]
     [InlineData(false, new[] { 6 })]
