@@ -191,8 +191,9 @@ internal static class AdminTable
     {
         var inspection = new ClusterInspection(
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
-        HealthCheck health =
-            new(services.Cluster, inspection, control.Probe, control.Unreplicated, services.Authorizer, stalls);
+        HealthCheck health = new(
+            services.Cluster, inspection, control.Probe, control.Unreplicated, new(services.Cluster, control.Teams),
+            services.Authorizer, stalls);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
         services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);

@@ -8,6 +8,10 @@ namespace Broker.Server.Monitoring.Teams;
 internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
 {
     private const int MaxNames = 10;
+    private const string Reached = "team_limit_reached";
+    private const string NearlyReached = "team_limit_nearly_reached";
+    private const string BelowMinReplication = "team_below_min_replication";
+    private const string Remedy = "Delete topics or records, or raise the limit with 'broker team set'.";
 
     private TeamStatus[] All => usage.Describe(cluster.Image.Teams.Values);
 
@@ -21,26 +25,33 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
             "broker.team.refused.batches", null, "Batches refused at a team's limit on stored bytes.",
             () => meter.By("team", cluster.Image.Teams.Values.Select(team => (team.Prefix, usage.RefusalsOf(team)))));
 
-        const string Remedy = "Delete topics or records, or raise the limit with 'broker team set'.";
-        Warn("team_limit_reached", "have reached a limit, and cannot grow", Remedy, team => Use(team, 1));
-        Warn(
-            "team_limit_nearly_reached", "use 80% or more of a limit", Remedy,
-            team => Use(team, 0.8) is var near && near != Use(team, 1) ? near : null);
-        Warn(
-            "team_below_min_replication", "have topics below their minimum replication factor",
-            "Run 'broker topic set-replication-factor' for those topics.",
-            team => team.TopicsBelowMinReplicationFactor is > 0 and var count ? $"{count} of {team.Topics}" : null);
+        // Only the metadata leader warns, so that each warning appears once.
+        foreach (string kind in (string[])[Reached, NearlyReached, BelowMinReplication])
+        {
+            health.Add(
+                kind, Severity.Warning, canSee => cluster.Controller == cluster.Self ? Describe(kind, canSee) : null);
+        }
 
         void Gauge(string name, string? unit, string description, Func<TeamStatus, long?> read) => meter.Gauges(
             name, unit, description,
             () => meter.By(
                 "team", from team in All where read(team) is not null select (team.Limits.Prefix, read(team) ?? 0)));
-
-        // Only the metadata leader warns, so that each warning appears once.
-        void Warn(string kind, string state, string remedy, Func<TeamStatus, string?> detail) => health.Add(
-            kind, Severity.Warning,
-            canSee => cluster.Controller == cluster.Self ? Describe(state, remedy, detail, canSee) : null);
     }
+
+    /// <summary>The message of a team warning, on any broker. Null if it does not hold, or for another kind.</summary>
+    public string? Describe(string kind, Func<string, bool> canSee) => kind switch
+    {
+        Reached => Describe("have reached a limit, and cannot grow", Remedy, team => Use(team, 1), canSee),
+        NearlyReached => Describe(
+            "use 80% or more of a limit", Remedy,
+            team => Use(team, 0.8) is var near && near != Use(team, 1) ? near : null, canSee),
+        BelowMinReplication => Describe(
+            "have topics below their minimum replication factor",
+            "Run 'broker topic set-replication-factor' for those topics.",
+            team => team.TopicsBelowMinReplicationFactor is > 0 and var count ? $"{count} of {team.Topics}" : null,
+            canSee),
+        _ => null,
+    };
 
     private static string? Use(TeamStatus team, double fraction) =>
         team.Bytes >= team.Limits.MaxBytes * fraction ? $"{team.Bytes} of {team.Limits.MaxBytes} bytes"

@@ -33,13 +33,13 @@ public sealed class TeamAdminTests
         Assert.Equal(7, results.Count(each => each[0].Code == ErrorCode.PolicyViolation));
         await RefusedAsync(() => client.Queues.CreateAsync("red.jobs", new() { Partitions = 1 }, Token), "Dead-letter");
         Assert.Equal(4, Assert.Single(await client.Teams.ListAsync(Token)).Partitions);
-        await WarnsAsync(client, "team_limit_nearly_reached");
+        await WarnsAsync(client, "team_limit_nearly_reached", "'red.' (4 of 5 partitions)");
 
         await cluster.CreateTopicAsync("red.last", 1, Token);
         var described = await cluster[1].Node.Services!.MetadataService.DescribeAsync(As("red"), ["red.auto"], true);
         Assert.Equal(ErrorCode.PolicyViolation, described[0].Error);
         await cluster.CreateTopicAsync("blue.first", 1, Token);
-        await WarnsAsync(client, "team_limit_reached");
+        await WarnsAsync(client, "team_limit_reached", "'red.' (5 of 5 partitions)");
     }
 
     [Fact]
@@ -195,8 +195,9 @@ public sealed class TeamAdminTests
         Assert.Contains(cause, refusal.Message);
     }
 
-    private static Task WarnsAsync(BrokerClient client, string condition) => UntilAsync(async () =>
-        (await ClusterHealthCheck.RunAsync(client, Token)).Warnings.Any(each => each.Condition == condition));
+    private static Task WarnsAsync(BrokerClient client, string condition, string text) => UntilAsync(async () =>
+        (await ClusterHealthCheck.RunAsync(client, Token)).Warnings
+            .Any(each => each.Condition == condition && each.Cause.Contains(text, StringComparison.Ordinal)));
 
     private static async Task UntilAsync(Func<Task<bool>> holds)
     {

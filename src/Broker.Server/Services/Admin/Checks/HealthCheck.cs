@@ -4,6 +4,7 @@ using Broker.Protocol.Admin.Health;
 using Broker.Server.Controller;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
 using Broker.Server.Routing.Inspection;
 using Broker.Server.Security;
 using Broker.Server.Services.Admin.Queues;
@@ -19,6 +20,7 @@ internal sealed class HealthCheck(
     ClusterInspection inspection,
     IBrokerProbe probe,
     UnreplicatedTopics unreplicated,
+    TeamMonitor teams,
     Authorizer authorizer,
     StallAdmin stalls)
 {
@@ -88,7 +90,9 @@ internal sealed class HealthCheck(
         {
             UnreplicatedTopics.Condition => unreplicated.Describe(CanSee),
             LeaderRackCondition.Kind => LeaderRackCondition.Describe(image, CanSee),
-            _ => null,
+
+            // Health needs Describe on the cluster, which also lists all teams.
+            _ => teams.Describe(kind, _ => true),
         };
     }
 
