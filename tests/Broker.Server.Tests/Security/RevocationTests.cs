@@ -81,7 +81,10 @@ public sealed class RevocationTests
         using var bench = new CoordinatedBench(AuthorizerOn, "--group.initial.rebalance.delay.ms=0");
         bench.Log.Lead(1);
         Grant(bench.Handlers, OnGroup(Read));
-        string[] ids = [(await JoinAsync("")).MemberId, (await JoinAsync("")).MemberId];
+        string leader = (await JoinAsync((await JoinAsync("")).MemberId)).MemberId;
+
+        // The new member starts a rebalance, which waits for the leader.
+        string[] ids = [(await JoinAsync("")).MemberId, leader];
         JoinGroupResponse follower = (await Task.WhenAll(ids.Select(JoinAsync))).Single(r => r.MemberId != r.Leader);
         Task<SyncGroupResponse> waiting = bench.AskAsync(
             new SyncGroupRequest { GroupId = Name, MemberId = follower.MemberId, GenerationId = follower.GenerationId },
