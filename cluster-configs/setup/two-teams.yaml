@@ -55,6 +55,7 @@ acls:
   - principal: User:orders.app
     topic: orders.
     group: orders.
+    transactionalId: orders.
     prefixed: true
     operations: [All]
   - principal: User:billing.app
@@ -62,6 +63,7 @@ acls:
   - principal: Role:billing.team
     topic: billing.
     group: billing.
+    transactionalId: billing.
     prefixed: true
     operations: [All]
   - principal: Role:billing.team
