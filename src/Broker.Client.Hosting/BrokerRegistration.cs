@@ -111,6 +111,8 @@ public static class BrokerRegistration
         AddPart(client => client.Acls);
         AddPart(client => client.Users);
         AddPart(client => client.Quotas);
+        AddPart(client => client.Teams);
+        AddPart(client => client.Exchanges);
         AddPart(client => client.BrokerConfigs);
         AddPart(client => client.Draining);
         AddPart(client => client.Balancer);
