@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Reflection;
+using Broker.Metadata.Fields;
 using MessagePack;
 using MessagePack.Resolvers;
 using Xunit;
@@ -83,6 +84,9 @@ public sealed class MetadataEncodingTests
         { Name: nameof(Guid) } => new Guid(_random.GetHexString(32)),
         { IsArray: true } => Call(nameof(AnyArray), type.GetElementType()!),
         { IsGenericType: true } => Call("Any" + type.Name.Split('`')[0], type.GenericTypeArguments),
+        { Name: nameof(FieldTable) } => FieldTable.Of(AnyArray<string>().Select(text => (text, FieldValue.Of(text)))),
+        { IsAbstract: true } =>
+            Construct(_random.GetItems(type.GetCustomAttributes<UnionAttribute>().ToArray(), 1)[0].SubType),
         _ => Construct(type),
     };
 
