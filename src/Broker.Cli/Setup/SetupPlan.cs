@@ -126,6 +126,9 @@ internal sealed class SetupPlan
             else
                 ChangesOf(kind).Add(Comparison.Of(kind, extra, null, NewDefault));
         }
+
+        if (File.Sections[kind] is { IsBlank: true, Resources.Count: 0 } blank && ChangesOf(kind).Count > 0)
+            _problems.Add(blank.Line, $"{kind.Section} has no value; to delete them all, write '{kind.Section}: []'");
     }
 
     private async Task<Dictionary<string, Resource>?> ReadAsync(ResourceKind kind, bool isNeeded)

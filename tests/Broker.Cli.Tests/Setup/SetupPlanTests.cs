@@ -105,6 +105,7 @@ public sealed class SetupPlanTests
         const string Nothing = "topics: []\nqueues: []";
 
         Assert.StartsWith("No changes", await client.ApplyAsync(Nothing));
+        Assert.Contains("write 'topics: []'", await client.RefusalAsync("topics:", Pruning));
         Assert.Contains(
             "2 of them will discard", await client.ApplyAsync(Nothing, Pruning with { Scope = new(["a."], []) }));
         Assert.Equal("__tool a.failed b.q b.t temp-queue.1.x", await client.TopicsAsync());
@@ -143,9 +144,9 @@ public sealed class SetupPlanTests
         Assert.Contains(
             "DISCARDS DATA: jobs that have waited for 1h",
             await client.ApplyAsync(
-                "queues: [{name: q, ttl: 1h, maxBytes: 1MiB, deadLetterTopic: x}]\ntopics:", Pruning));
+                "queues: [{name: q, ttl: 1h, maxBytes: 1MiB, deadLetterTopic: x}]\ntopics: []", Pruning));
         Assert.Equal("q x", await client.TopicsAsync());
-        await client.ApplyAsync("queues: [{name: q}]\ntopics:", Pruning);
+        await client.ApplyAsync("queues: [{name: q}]\ntopics: []", Pruning);
         Assert.Equal(plain, await client.ExportAsync());
         await client.ApplyAsync("queues: [{name: q, partitions: 4}]");
     }
@@ -187,7 +188,7 @@ public sealed class SetupPlanTests
         const string Raised = "teams: [{prefix: a., maxPartitions: 6, maxBytes: 1GiB}]\n";
         Assert.Contains("its limit is 6", await admin.RefusalAsync(Raised + "topics: [{name: a.u, partitions: 4}]"));
         await admin.ApplyAsync(Raised + "topics: [{name: a.u, partitions: 3}]");
-        await team.ApplyAsync("topics:\nqueues:", Pruning);
+        await team.ApplyAsync("topics: []\nqueues: []", Pruning);
         Assert.Equal("b.t", await admin.TopicsAsync());
     }
 
@@ -227,7 +228,7 @@ public sealed class SetupPlanTests
         File.Delete(file);
 
         await using BrokerClient own = LogIn(cluster, "a", "secret-new");
-        SetupPlan plan = await own.PlanAsync("users:\nacls:", Pruning with { Caller = "a" });
+        SetupPlan plan = await own.PlanAsync("users: []\nacls: []", Pruning with { Caller = "a" });
         Assert.Equal([0, 1, 1], plan.Changes.Select(change => change.Warnings.Count(w => w.Contains("lock you out"))));
         Assert.True(await plan.ApplyAsync());
         Assert.Equal(["a"], (await admin.Users.ListAsync(Token)).Select(each => each.User).Distinct());

@@ -61,6 +61,12 @@ internal sealed class ApplyCommand : ClientCommand
         // A read of standard input cannot be cancelled, so it is abandoned instead.
         SetupFile file = await Task.Run(() => SetupFile.Load(parsed.GetRequiredValue(_file)), token).WaitAsync(token);
         SetupPlan plan = await SetupPlan.CreateAsync(client, file, options, token);
+        if (checks && !options.Prune && file.Sections.Values.Any(section => section.Resources.Count > 0)
+            && !ResourceKinds.All.SelectMany(plan.Wanted).Any())
+        {
+            throw new UsageException("--check compared nothing; --prefix and --only select no resource of the file");
+        }
+
         bool isText = parsed.GetValue(_format) == OutputFormat.Text;
         foreach (string line in isText ? PlanOutput.Lines(plan) : [])
             Console.WriteLine(line);

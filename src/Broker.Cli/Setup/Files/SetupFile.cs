@@ -26,6 +26,8 @@ internal sealed partial class SetupFile
     /// <param name="path">A file, or - for standard input.</param>
     public static SetupFile Load(string path)
     {
+        if (Directory.Exists(path))
+            throw new UsageException($"{path} is a directory; name a setup file in it");
         if (path != "-" && !File.Exists(path))
             throw new UsageException($"{path}: no such file; `broker export` prints one to start from");
         using Stream input = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
@@ -110,7 +112,7 @@ internal sealed partial class SetupFile
 
     private void ReadSection(ResourceKind kind, Member section, EntryReader reader, Problems problems)
     {
-        Sections.TryAdd(kind, new(section.Line, []));
+        Sections.TryAdd(kind, new(section.Line, []) { IsBlank = !kind.IsSingle && section.Value.IsNull });
         Dictionary<string, Resource> declared = Sections[kind].Resources;
         if (!kind.IsSingle && section.Value is { IsNull: false, Items: null })
             problems.Add(section.Line, $"{kind.Section} must be a list; start each entry with '- '");
@@ -131,4 +133,7 @@ internal sealed record Section(int Line, Dictionary<string, Resource> Resources)
 {
     /// <summary>Whether an import derived it from a part of the cluster, so that it must not prune.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>Whether it has no value, as in a truncated file, instead of an empty list.</summary>
+    public bool IsBlank { get; init; }
 }

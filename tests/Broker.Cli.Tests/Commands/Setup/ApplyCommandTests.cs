@@ -26,6 +26,8 @@ public sealed class ApplyCommandTests(CliFixture cli)
         CliResult drift = await RunAsync("apply - --check --format json", shorter);
         Assert.Equal(3, drift.Code);
         Assert.True((bool)JsonNode.Parse(drift.Output)!["discardsData"]!);
+        Assert.Contains(
+            "compared nothing", (await RunAsync("apply - --check --prefix typo.", "topics: [{name: t}]")).Error);
         (await RunAsync("apply - --check --prune", (await RunAsync("export", "")).Success())).Success();
 
         Task<CliResult> RunAsync(string line, string input) =>
