@@ -15,7 +15,7 @@ internal static class NodeFlow
 {
     public static TransientQueues CreateTransient(NodeServices services, NodeQueues queues, ProcessIncarnation process)
     {
-        var memory = new MemoryBudget(services.Options.Resources.Share(12, 1 << 30));
+        var memory = new MemoryBudget(services.Options.Resources.Share(24, 1 << 30));
         return new(Find, memory, queues.DeadLetters, services.Time);
 
         QueueDeclaration? Find(Guid id) =>

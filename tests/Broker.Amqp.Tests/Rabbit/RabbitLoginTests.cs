@@ -118,13 +118,13 @@ public sealed class RabbitLoginTests : IAsyncDisposable
         await admin.Acls.CreateAsync([new("User:*", AclOperation.All, AclResourceType.Topic, "*")], Token);
         RawClient greedy = await LogInAsync("greedy"), other = await LogInAsync("other");
 
-        foreach (int size in (int[])[1_000_000, 100_000])
+        foreach (int size in (int[])[500_000, 50_000])
         {
             for (int queues = 0; await FitsNewQueueAsync(greedy, size); queues++)
                 Assert.InRange(queues, 0, 20);
         }
 
-        Assert.True(await FitsNewQueueAsync(other, 500_000));
+        Assert.True(await FitsNewQueueAsync(other, 250_000));
 
         async Task<RawClient> LogInAsync(string user)
         {

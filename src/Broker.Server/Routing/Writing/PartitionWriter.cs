@@ -23,6 +23,9 @@ internal sealed class PartitionWriter(
     /// <summary>With this many batches in flight, only a full one is sent.</summary>
     private const int PartialBatches = 2;
 
+    /// <summary>No budget counts the encoding buffer, and a fan-out has one for each target.</summary>
+    private const int MaxKeptBytes = 512 << 10;
+
     /// <summary>
     /// A partition that has forgotten the producer accepts any sequence, so after this long without an acknowledgement,
     /// only one batch is sent at first.
@@ -181,6 +184,8 @@ internal sealed class PartitionWriter(
         ReadOnlyMemory<byte> bytes = Encode(builder, stream, batch);
         SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.Length);
         bytes.CopyTo(buffer.Memory[EntryFrame.HeaderSize..]);
+        if (bytes.Length > MaxKeptBytes)
+            builder.Dispose(); // Its next batch rents a new buffer.
         var records = new ProduceBatch(buffer, EntryFrame.HeaderSize, bytes.Length, Exclusive: true);
         var call = new ProduceCall(caller, partition.Topic, [new(partition.Index, 0)], records, producers.Transaction);
         var result = (AppendResult)(await leaders.CallAsync(call)).Parts[0];
