@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using OpenTelemetry.Metrics;
 
 namespace Broker.Server.Http;
@@ -8,6 +9,16 @@ internal static class ExportedMeters
     /// <summary>The HTTP API uses the SDK, whose series would be labelled by whatever callers send.</summary>
     private const string SdkMeter = "Broker.Client";
 
+    /// <summary>OpenTelemetry allocates all series in advance. Its default of 2,000 takes 175 KiB a metric.</summary>
+    private const int FewSeries = 256;
+
+    /// <summary>Apart from the broker, these have only labels with a few fixed values.</summary>
+    private static readonly string[] SmallFamilies =
+    [
+        "broker.replication.", "broker.remote.", "broker.backup.", "broker.balancer.", "broker.disk.", "broker.amqp.",
+        "broker.exchange.", "broker.transient.", "dotnet.",
+    ];
+
     public static MeterProviderBuilder AddBrokerMeters(this MeterProviderBuilder builder, bool isOtlp = false)
     {
         // The provider creates the relay before it subscribes to any instrument, and disposes it.
@@ -15,7 +26,13 @@ internal static class ExportedMeters
         return builder
             .AddMeter("Broker.*", "System.Runtime")
             .AddInstrumentation(() => relay.Value)
-            .AddView(instrument =>
-                instrument.Meter.Name == SdkMeter ? MetricStreamConfiguration.Drop : relay.Value.ViewOf(instrument));
+            .AddView(instrument => instrument.Meter.Name == SdkMeter
+                ? MetricStreamConfiguration.Drop
+                : relay.Value.ViewOf(instrument) ?? SmallViewOf(instrument));
     }
+
+    private static MetricStreamConfiguration? SmallViewOf(Instrument instrument) =>
+        instrument.IsObservable && SmallFamilies.Any(each => instrument.Name.StartsWith(each, StringComparison.Ordinal))
+            ? new() { CardinalityLimit = FewSeries }
+            : null;
 }

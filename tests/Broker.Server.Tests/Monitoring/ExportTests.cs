@@ -29,6 +29,25 @@ public sealed class ExportTests
         }
     }
 
+    [Fact]
+    public void A_metric_with_fixed_labels_reserves_a_fraction_of_the_memory()
+    {
+        using var meter = new Meter("Sizes");
+        using MeterProvider provider = Sdk.CreateMeterProviderBuilder().AddBrokerMeters().AddMeter(meter.Name)
+            .AddReader(new BaseExportingMetricReader(new SeriesCounter())).Build();
+
+        long ordinary = BytesOf("broker.peer.sample");
+
+        Assert.InRange(BytesOf("broker.replication.sample"), 1, ordinary / 3);
+
+        long BytesOf(string name)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            meter.CreateObservableGauge(name, () => 1L);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private sealed class SeriesCounter : BaseExporter<Metric>
     {
         public int Series { get; private set; }
