@@ -182,6 +182,7 @@ public sealed class TeamAdminTests
                 ["backup.enable"] = "true",
                 ["backup.interval.ms"] = "1000",
                 ["log.retention.check.interval.ms"] = "200",
+                ["remote.log.upload.interval.ms"] = "200",
             },
         },
         Token);
