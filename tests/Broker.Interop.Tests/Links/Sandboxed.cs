@@ -35,8 +35,8 @@ internal static class Sandboxed
                 ],
                 context.CancellationToken);
             string output = await File.ReadAllTextAsync(log, context.CancellationToken);
-            keepsLogs = output.Contains("exited unexpectedly", StringComparison.Ordinal);
-            Assert.True(code == 0, output);
+            keepsLogs = code != 0;
+            Assert.True(code == 0, $"{output}\nThe logs are kept in {folder}.");
             Assert.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", output, StringComparison.Ordinal);
             context.TestOutputHelper!.WriteLine(output);
         }
