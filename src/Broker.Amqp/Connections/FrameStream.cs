@@ -82,7 +82,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
                 (_sending, _pending, _lastBytes) = (_pending, _sending, 0);
                 (segments[0], SendingSince) = (_sending.Written, services.Time.GetTimestamp());
                 await transport.SendAsync(segments);
-                (SendingSince, LastSend) = (null, services.Time.GetTimestamp());
+                (segments[0], SendingSince, LastSend) = (default, null, services.Time.GetTimestamp());
                 _sending.Release();
                 _outputMemory.Set(Backlog);
                 Progress.Set();

@@ -1,6 +1,7 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
 using Broker.Server.Messaging;
+using Broker.Storage;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 
@@ -133,7 +134,7 @@ internal abstract class ReceivingLink(Session session, Attach request, int windo
             return;
         }
 
-        byte[] message = GC.AllocateUninitializedArray<byte>(_partial.Length + payload.Count);
+        byte[] message = HeapGuard.Allocate(_partial.Length + payload.Count);
         _partial.Written.AsSpan().CopyTo(message);
         payload.AsSpan().CopyTo(message.AsSpan(_partial.Length));
         DropPartial();

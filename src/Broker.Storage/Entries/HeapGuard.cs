@@ -9,6 +9,9 @@ public static class HeapGuard
     /// <summary>A larger heap has headroom enough, and a blocking collection of it could take too long.</summary>
     private const long MaxGuardedBytes = 1L << 30;
 
+    /// <summary>Only a full collection frees an array of this size.</summary>
+    private const int LargeObjectBytes = 85_000;
+
     private static long _allocated;
 
     /// <summary>The limit of the managed heap in bytes. The guard does nothing until it is set.</summary>
@@ -22,6 +25,14 @@ public static class HeapGuard
             return true;
         GC.Collect();
         return Fits(bytes, limit / 3 * 2);
+    }
+
+    /// <summary>An uninitialized array for a payload whose size a client chooses.</summary>
+    public static byte[] Allocate(int bytes)
+    {
+        if (bytes >= LargeObjectBytes)
+            BeforeAllocation(bytes);
+        return GC.AllocateUninitializedArray<byte>(bytes);
     }
 
     internal static void BeforeAllocation(int bytes)

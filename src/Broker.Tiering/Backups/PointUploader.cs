@@ -141,7 +141,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         if (outcome != ReadOutcome.Ok || slices.Entries == 0)
             throw new StorageException($"Entry {first} of {cut.Replica.Id} cannot be read: {outcome}.");
 
-        byte[] frames = GC.AllocateUninitializedArray<byte>((int)slices.Bytes);
+        byte[] frames = HeapGuard.Allocate((int)slices.Bytes);
         int at = 0;
         foreach (ReadOnlyMemory<byte> piece in slices.Pieces)
         {

@@ -6,6 +6,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Routing.Operations;
+using Broker.Storage;
 
 namespace Broker.Server.Routing.Reading;
 
@@ -39,6 +40,15 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
 
     private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PollResult part) =>
         Enumerable.Range(0, part.Records.PieceCount).SelectMany(index => StoredBatches.In(part.Records.Piece(index)));
+
+    private static byte[] Copy(RecordView view)
+    {
+        byte[] bytes = HeapGuard.Allocate(view.Key.Length + view.Value.Length + view.HeaderBytes.Length);
+        view.Key.CopyTo(bytes);
+        view.Value.CopyTo(bytes.AsSpan(view.Key.Length));
+        view.HeaderBytes.CopyTo(bytes.AsSpan(view.Key.Length + view.Value.Length));
+        return bytes;
+    }
 
     private (long Next, string? Failure) Add(PollCall call, PollResult part, long next)
     {
@@ -101,7 +111,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             if (!hasContent && !options.AllowsLargeRecords)
                 throw new ProtocolException($"it decompresses to more than {maxBytes} bytes");
 
-            ReadOnlyMemory<byte> bytes = (byte[])[.. view.Key, .. view.Value, .. view.HeaderBytes];
+            ReadOnlyMemory<byte> bytes = Copy(view);
             (int keyEnd, int valueEnd) = (view.Key.Length, view.Key.Length + view.Value.Length);
             Records.Add(new IncomingRecord(part.Index, offset, StoredBatches.TimestampOf(header, view.TimestampDelta))
             {
