@@ -199,6 +199,8 @@ internal sealed class ConnectionHost
         {
             await GuardAsync(ServeAsync());
             BeginClose(LinkEnd.Lost);
+            if (_protocol is RabbitConnection rabbit)
+                await GuardAsync(rabbit.SkipFramesAsync());
             if (_isReadable)
                 await GuardAsync(Stream.DiscardAsync());
             _inputEnded.SetResult();

@@ -27,8 +27,11 @@ internal sealed class BasicMethods
         (_channel, _host, _sink) = (channel, channel.Connection.Host, new ChannelSink(channel));
         _messages = channel.Connection.Messages.OpenChannel(_sink);
         _declarations = new DeclareMethods(channel);
-        _content = new IncomingContent(_host.State.NewPart(), _host.Services.MaxBodyBytes);
+        _content = new IncomingContent(
+            _host.State.NewPart(), channel.Connection.Messages.LargeMessages.NewPart(), _host.Services.MaxBodyBytes);
     }
+
+    public MessageChannel Messages => _messages;
 
     /// <summary>The frame's payload is not used after this call returns its task.</summary>
     /// <exception cref="ReplyException">The frame is refused.</exception>
@@ -128,29 +131,34 @@ internal sealed class BasicMethods
 
     private async Task WaitForWritesAsync()
     {
-        MessageConnection connection = _channel.Connection.Messages;
-        while (connection.IsFull && !_host.IsClosing && !_channel.HasFailed)
+        while (_channel.Connection.Messages.IsFull && !_host.IsClosing && !_channel.HasFailed)
         {
             Task progress = _sink.WhenProgress();
-
-            // The client's own acknowledgements may be all that can drain the queue that blocks it.
-            if (connection.BlockedReason is not null && !_isTransactional)
-            {
-                foreach (RabbitFrame settlement in _channel.Waiting.TakeSettlements())
-                    await HandleAsync(settlement.Method, settlement.Fields);
-            }
-
+            await SettleIfBlockedAsync();
             await progress;
         }
     }
 
-    // Other connections hold the memory only while their messages arrive, and do not signal its release.
+    // The client's own acknowledgements may be all that can drain the queue that blocks it.
+    private async Task SettleIfBlockedAsync()
+    {
+        if (_channel.Connection.Messages.BlockedReason is null || _isTransactional)
+            return;
+        foreach (RabbitFrame settlement in _channel.Waiting.TakeSettlements())
+            await HandleAsync(settlement.Method, settlement.Fields);
+    }
+
+    // Other connections hold the memory until their messages are written, and do not signal its release.
     private async Task WaitForMemoryAsync(RabbitFrame header)
     {
         bool isAllocated = false;
         _host.Inbound.Add(header.Payload.Count);
-        for (int i = 0; i < MemoryAttempts && !isAllocated && !(_host.IsClosing && _channel.Waiting.IsEmpty); i++)
+        for (int i = 0; i < MemoryAttempts && !isAllocated && !(_host.IsClosing && _channel.Waiting.IsEmpty);)
         {
+            // Without confirms a refusal loses the message, so it waits as long as the blocked ones before it.
+            if (_hasConfirms || _host.IsClosing || !_host.Services.Flow.Monitor.HasBlocked)
+                i++;
+            await SettleIfBlockedAsync();
             await Task.Delay(MemoryPause, _host.Services.Time);
             isAllocated = _content.TryAllocate(header);
         }
@@ -168,6 +176,7 @@ internal sealed class BasicMethods
     {
         _channel.Connection.PublishesUnconfirmed |= !_hasConfirms && !_isTransactional;
         await _messages.PublishAsync(message, _content.IsMandatory);
+        _content.Clear();
         Interlocked.Increment(ref _host.Services.Counts.Accepted);
     }
 

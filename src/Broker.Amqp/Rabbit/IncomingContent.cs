@@ -1,12 +1,14 @@
 using System.Buffers.Binary;
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Messaging.Messages;
 using Broker.Server.Services.Exchanges;
+using Broker.Storage;
 
 namespace Broker.Amqp.Rabbit;
 
 /// <summary>Assembles a channel's messages, each from a basic.publish, a content header and its body frames.</summary>
-internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
+internal sealed class IncomingContent(Lease memory, Lease largeMemory, int maxBodyBytes)
 {
     /// <summary>A channel's own cost covers a message of this size, which therefore needs no budget.</summary>
     public const int PrepaidBytes = 2 << 10;
@@ -35,7 +37,7 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
         (IsMandatory, Expected) = (bits[0], FrameKind.Header);
     }
 
-    /// <summary>Takes a frame of the expected kind, and returns the message if that completes it.</summary>
+    /// <summary>Takes a frame of the expected kind. A complete message is charged until <see cref="Clear"/>.</summary>
     public BasicMessage? Add(in RabbitFrame frame)
     {
         ReadOnlySpan<byte> part = frame.Payload.AsSpan(frame.Kind == FrameKind.Header ? PropertiesAt : 0);
@@ -43,15 +45,14 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
             throw RabbitFrames.Malformed("a body is longer than its content header declares");
         if ((_filled += part.Length) < _bytes.Length)
             return null;
-        var message = new BasicMessage(_exchange, _routingKey, _bytes.AsMemory(0, _bodyAt), _bytes.AsMemory(_bodyAt));
-        Clear();
-        return message;
+        return new BasicMessage(_exchange, _routingKey, _bytes.AsMemory(0, _bodyAt), _bytes.AsMemory(_bodyAt));
     }
 
     public void Clear()
     {
         (_bytes, _filled, Expected) = ([], 0, FrameKind.Method);
         memory.Set(0);
+        largeMemory.Set(0);
     }
 
     /// <summary>Prepares for a content header, before it is added. False if there is no memory for it now.</summary>
@@ -69,9 +70,9 @@ internal sealed class IncomingContent(Lease memory, int maxBodyBytes)
         }
 
         int total = fields.Rest.Length + (int)size;
-        if (total > PrepaidBytes && !memory.TryTake(total))
+        if (total > PrepaidBytes && !(total > PendingMessage.MaxSmallBytes ? largeMemory : memory).TryTake(total))
             return false;
-        (_bytes, _bodyAt, Expected) = (GC.AllocateUninitializedArray<byte>(total), fields.Rest.Length, FrameKind.Body);
+        (_bytes, _bodyAt, Expected) = (HeapGuard.Allocate(total), fields.Rest.Length, FrameKind.Body);
         return true;
     }
 }

@@ -1,6 +1,7 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Links;
 using Broker.Server.Messaging;
+using Broker.Server.Messaging.Channels;
 using Broker.Server.Services.Exchanges;
 
 namespace Broker.Amqp.Rabbit;
@@ -25,6 +26,12 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
     /// <summary>The broker has closed the channel, and discards frames until the client confirms that.</summary>
     private bool _awaitsCloseOk;
 
+    /// <summary>Null unless the client considers the channel open, which it does while the connection stops.</summary>
+    private MessageChannel? _messages;
+
+    /// <summary>The publishes that have arrived since confirm.select, handled or not.</summary>
+    private ulong? _published;
+
     public RabbitConnection Connection => connection;
 
     public WaitingFrames Waiting { get; } = new(connection.Host);
@@ -48,8 +55,25 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
             WriteCancel(consumerTag);
     }
 
+    /// <summary>Follows the client's sequence numbers for confirms.</summary>
+    public void Count(in RabbitFrame frame) => _published = frame.Method switch
+    {
+        Method.BasicPublish => _published + 1,
+        Method.ConfirmSelect => _published ?? 0,
+        Method.ChannelOpen => null,
+        _ => _published,
+    };
+
+    /// <summary>Only the connection's close frame may follow.</summary>
+    public void RefuseUnconfirmed()
+    {
+        _messages?.RefuseUnconfirmed(_published ?? 0);
+        _messages = null;
+    }
+
     public void Receive(in RabbitFrame frame)
     {
+        Count(frame);
         if (_isBusy)
         {
             Waiting.Add(frame);
@@ -148,7 +172,7 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
         // The code that reported the failure may still be on the stack.
         await Task.Yield();
         await CloseAsync(ConsumerEnd.Interrupted, isError: error.Code != ReplyCode.InternalError);
-        (_failure, _awaitsCloseOk) = (null, true);
+        (_failure, _messages, _awaitsCloseOk) = (null, null, true);
         if (cause == Method.BasicPublish)
             Interlocked.Increment(ref _host.Services.Counts.Rejected);
         if (endsConnection)
@@ -179,12 +203,14 @@ internal sealed class RabbitChannel(RabbitConnection connection, ushort number)
         }
 
         _methods = new BasicMethods(this);
+        _messages = _methods.Messages;
         Interlocked.Increment(ref _host.Services.Counts.Channels);
         Write(Method.ChannelOpenOk).LongString([]).Send();
     }
 
     private async Task ConfirmCloseAsync()
     {
+        _messages = null;
         if (await CloseAsync(ConsumerEnd.Cancelled))
             Reply(Method.ChannelCloseOk);
     }

@@ -84,6 +84,25 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         }
     }
 
+    /// <summary>Reads a closing connection, and only counts the publishes that will need a negative confirm.</summary>
+    public async Task SkipFramesAsync()
+    {
+        try
+        {
+            while (IsOpen && _failure is null && Terms.NeedsConfirmsBeforeClose)
+            {
+                while (host.Stream.TryRead(Terms.MaxFrameBytes, out RabbitFrame frame))
+                    _channels.GetValueOrDefault(frame.Channel)?.Count(frame);
+                await host.Stream.ReceiveAsync();
+                await Task.Yield();
+            }
+        }
+        catch (ReplyException)
+        {
+            // The connection already has a reason to close.
+        }
+    }
+
     public void SendHeartbeat() => new FrameWriter(host.Stream, 0, FrameKind.Heartbeat).Send();
 
     public async Task StopAsync(LinkEnd end)
@@ -103,7 +122,7 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
         if (_failure is var (error, cause))
             Write(Method.ConnectionClose).Error(error, cause).Send();
         else if (fault is not null)
-            Write(Method.ConnectionClose).Error(new(CodeOf(fault), fault.Message), Method.None).Send();
+            WriteForcedClose(fault);
         else if (_isClosedByClient && _isStopped)
             Write(Method.ConnectionCloseOk).Send();
     }
@@ -129,6 +148,17 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
     };
 
     private FrameWriter Write(Method method) => new(host.Stream, 0, method);
+
+    private void WriteForcedClose(AmqpFault fault)
+    {
+        if (Terms.NeedsConfirmsBeforeClose)
+        {
+            foreach (RabbitChannel channel in _channels.Values)
+                channel.RefuseUnconfirmed();
+        }
+
+        Write(Method.ConnectionClose).Error(new(CodeOf(fault), fault.Message), Method.None).Send();
+    }
 
     private RabbitChannel ChannelOf(ushort number) => _channels.TryGetValue(number, out RabbitChannel? channel)
         ? channel

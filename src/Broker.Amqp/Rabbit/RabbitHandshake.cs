@@ -40,6 +40,12 @@ internal sealed class RabbitHandshake(ConnectionHost host)
 
     public bool NotifiesBlocked { get; private set; }
 
+    /// <summary>
+    /// MassTransit may never complete a publish that is unconfirmed when its connection closes. Others, such as Celery,
+    /// repeat a message after a close, but not after a negative confirm.
+    /// </summary>
+    public bool NeedsConfirmsBeforeClose { get; private set; }
+
     public ushort MaxChannel { get; private set; } = 2047;
 
     public int MaxFrameBytes { get; private set; } = RabbitFrames.MaxFrameBytes;
@@ -65,6 +71,7 @@ internal sealed class RabbitHandshake(ConnectionHost host)
         ClientName = string.Concat($"{client["connection_name"].AsText}".Take(Connection.MaxNameLength));
         NotifiesCancel = capabilities["consumer_cancel_notify"].AsBool == true;
         NotifiesBlocked = capabilities["connection.blocked"].AsBool == true;
+        NeedsConfirmsBeforeClose = client["client_api"].AsText == "MassTransit";
         return Login.LogInAsync(fields.ShortString(), fields.LongString().ToArray());
     }
 

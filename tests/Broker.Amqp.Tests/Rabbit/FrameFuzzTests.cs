@@ -212,7 +212,7 @@ public sealed class FrameFuzzTests : IAsyncLifetime, IBrokerExtension, ILogger
     private AmqpServices CreateServices(TimeProvider time) => new(_host.Router, _host.Consumers, time, this)
     {
         Topology = _host.Topology,
-        Flow = _host.Flow,
+        Flow = _host.Flow with { LargeMessages = new(Budget) },
         MaxMessageBytes = Budget,
         MaxBodyBytes = Budget,
         IdleTimeout = AmqpCluster.Limit,
@@ -231,6 +231,7 @@ public sealed class FrameFuzzTests : IAsyncLifetime, IBrokerExtension, ILogger
 
         Assert.True(_bugs.IsEmpty && stall is null, $"seed {seed}: {_bugs.FirstOrDefault() ?? stall}");
         Assert.Equal((seed, 0, 0, 0), (seed, services.State.Used, services.Transit.Used, services.Counts.Channels));
+        Assert.Equal((seed, 0), (seed, services.Flow.LargeMessages.Used));
         return client.Received;
     }
 

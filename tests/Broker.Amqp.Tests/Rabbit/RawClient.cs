@@ -62,6 +62,7 @@ internal sealed class RawClient : IDisposable
     public static readonly byte[] Header = [.. "AMQP\0\0\u0009\u0001"u8];
 
     private readonly TcpClient _socket = new() { NoDelay = true };
+    private string _api = "";
 
     /// <summary>A test may wrap it in TLS.</summary>
     public Stream Stream { get; set; } = Stream.Null;
@@ -78,9 +79,10 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>An open connection with channel 1.</summary>
-    public static async Task<RawClient> ConnectAsync(int port, int frameMax = 131_072)
+    public static async Task<RawClient> ConnectAsync(int port, int frameMax = 131_072, string api = "")
     {
         RawClient client = await DialAsync(port);
+        client._api = api;
         Assert.Equal(Method.ConnectionTune, (await client.LogInAsync()).Method);
         Assert.Equal(Method.ChannelOpenOk, (await client.OpenAsync(frameMax)).Method);
         return client;
@@ -116,7 +118,7 @@ internal sealed class RawClient : IDisposable
             ["connection.blocked"] = true,
             ["consumer_cancel_notify"] = true,
         };
-        Table client = new() { ["capabilities"] = capabilities };
+        Table client = new() { ["capabilities"] = capabilities, ["client_api"] = _api };
         return await CallAsync(Method.ConnectionStartOk, client, mechanism, Encoding.UTF8.GetBytes(response), "en_US");
     }
 

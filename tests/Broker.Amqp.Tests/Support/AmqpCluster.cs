@@ -1,17 +1,22 @@
 using System.Collections.Concurrent;
 using Amqp;
 using Broker.Client;
+using Broker.Server.Configuration;
 using Broker.Server.Network;
 using Broker.Testing;
 
 namespace Broker.Amqp.Tests.Support;
 
-/// <summary>Three real brokers with AMQP listeners, which create topics on first use.</summary>
+/// <summary>Real brokers with AMQP listeners, which create topics on first use.</summary>
 public sealed class AmqpCluster : IAsyncLifetime
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentDictionary<int, int> _ports = [];
+
+    public int Size { get; init; } = 3;
+
+    public ResourceLimits? Limits { get; init; }
 
     public TestCluster Brokers { get; private set; } = null!;
 
@@ -28,7 +33,7 @@ public sealed class AmqpCluster : IAsyncLifetime
     {
         Brokers = await TestCluster.StartAsync(new TestClusterOptions
         {
-            Brokers = 3,
+            Brokers = Size,
             Settings =
             {
                 ["amqp.bind"] = "127.0.0.1:0",
@@ -37,6 +42,7 @@ public sealed class AmqpCluster : IAsyncLifetime
             },
             ConfigureEnvironment = (broker, environment) => environment.WithAmqp() with
             {
+                Limits = Limits ?? environment.Limits,
                 Listen = options =>
                 {
                     IClientListener listener = environment.Listen(options);

@@ -90,6 +90,8 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
 
         (message.CopiesLeft, message.Confirm) = (targets.Length, Confirms ? _unconfirmed.AddLast(++_sequence) : null);
         connection.Window.Add(message.Size + (PendingMessage.CopyCost * (long)targets.Length));
+        if (message.IsLarge)
+            connection.LargeMessages.Add(message.Size);
         foreach (RouteTarget target in targets)
         {
             if (!_outboxes.TryGetValue(target.Id, out Outbox? outbox))
@@ -113,6 +115,8 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
             if (--message.CopiesLeft > 0)
                 continue;
             bytes += message.Size;
+            if (message.IsLarge)
+                connection.LargeMessages.Add(-message.Size);
             if (message.IsRefused)
                 Monitor.Count(_hasLeft ? FlowEvent.Abandoned : FlowEvent.Refused);
             if (message.Confirm is not { } confirm || _isClosed)
@@ -143,6 +147,14 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
                 sink.Confirm(last, multiple: oldest > 1, isAccepted: true);
             oldest = 0;
         }
+    }
+
+    /// <summary>Confirms all open messages negatively. Those that are in flight may still be stored.</summary>
+    /// <param name="received">The client's last sequence number, which may not have been routed yet.</param>
+    public void RefuseUnconfirmed(ulong received)
+    {
+        if (Confirms && (received > _sequence ? received : _unconfirmed.Last?.Value) is { } last)
+            sink.Confirm(last, multiple: true, isAccepted: false);
     }
 
     /// <summary>A message is lost, and no confirm can report that.</summary>

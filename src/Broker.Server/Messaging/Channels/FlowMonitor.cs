@@ -32,6 +32,8 @@ internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
     private volatile Loss? _loss;
     private int _blocked;
 
+    public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
+
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
 
     public void AddBlocked(int change) => Interlocked.Add(ref _blocked, change);

@@ -65,6 +65,9 @@ internal sealed class MessageChannel
         _publisher.Confirms = true;
     }
 
+    /// <inheritdoc cref="ChannelPublisher.RefuseUnconfirmed"/>
+    public void RefuseUnconfirmed(ulong received) => _publisher.RefuseUnconfirmed(received);
+
     public void SelectTransactions()
     {
         ReplyException.ThrowIfInvalid(_publisher.Confirms ? "cannot switch from confirm to tx mode" : null);

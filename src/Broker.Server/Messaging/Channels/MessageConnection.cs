@@ -36,6 +36,9 @@ internal sealed class MessageConnection(
 
     public CopyGate Copies { get; } = new(flow.Unwritten);
 
+    /// <summary>The adapter must take a part of it before it receives a large message.</summary>
+    public Lease LargeMessages { get; } = new(flow.LargeMessages);
+
     /// <summary>While this is true, the adapter must read no further publish.</summary>
     public bool IsFull => Window.IsFull;
 

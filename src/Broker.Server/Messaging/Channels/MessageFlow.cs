@@ -19,6 +19,12 @@ internal sealed record MessageFlow(
     FlowMonitor Monitor,
     MemoryBudget Unwritten)
 {
+    /// <summary>
+    /// Admits large messages, and counts them until they are written. A window lets each connection publish one message
+    /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
+    /// </summary>
+    public MemoryBudget LargeMessages { get; init; } = new(Unwritten.Capacity * 3 / 2);
+
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
     public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>
         new(this, client, topology, changed);

@@ -11,6 +11,9 @@ internal sealed class PendingMessage(BasicMessage message, FieldTable headers, O
     /// <summary>The memory that each copy adds.</summary>
     public const int CopyCost = 64;
 
+    /// <summary>A larger message also counts in <see cref="MessageFlow.LargeMessages"/>.</summary>
+    public const int MaxSmallBytes = 16 << 10;
+
     public BasicMessage Message => message;
 
     public FieldTable Headers => headers;
@@ -20,6 +23,8 @@ internal sealed class PendingMessage(BasicMessage message, FieldTable headers, O
     /// <summary>Its approximate memory.</summary>
     public int Size { get; } = 256 + message.Body.Length + message.Properties.Length
         + record.Headers!.Sum(static each => 64 + each.Key.Length + (each.Value?.Length ?? 0));
+
+    public bool IsLarge => message.Body.Length + message.Properties.Length > MaxSmallBytes;
 
     /// <summary>Its sequence number among those that await a confirm; null without confirms.</summary>
     public LinkedListNode<ulong>? Confirm { get; set; }

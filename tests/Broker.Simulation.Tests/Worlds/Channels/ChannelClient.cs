@@ -151,7 +151,7 @@ internal sealed class ChannelClient : IChannelSink
             return _background.TrueForAll(each => each.IsCompleted);
         });
         _background.ForEach(each => each.GetAwaiter().GetResult());
-        Assert.Equal((0, 0), (_memory.Used, Host.Flow.Unwritten.Used));
+        Assert.Equal((0, 0, 0), (_memory.Used, Host.Flow.Unwritten.Used, Host.Flow.LargeMessages.Used));
     }
 
     Task IChannelSink.WhenProgress() => throw new InvalidOperationException("The sink is writable.");
