@@ -57,20 +57,29 @@ public sealed class GroupClient : IGroupClient
         DescribeGroupsResponse.DescribedGroup told = answer.OrThrow(failed).Groups.Single();
         (string state, string type, string protocol) = (told.GroupState, told.ProtocolType, told.ProtocolData);
         IEnumerable<MemberDescription> found = told.Members.Select(member => Describe(member, told.ProtocolType));
-        if (state == NothingIsKnown)
+
+        // Apache Kafka's DescribeGroups covers only classic groups.
+        if (state == NothingIsKnown
+            && await OrNullAsync(DescribeConsumerGroupAsync(group, token)).ConfigureAwait(false) is { } other)
         {
-            // Apache Kafka's DescribeGroups covers only classic groups.
-            try
-            {
-                ConsumerGroupDescription other = await DescribeConsumerGroupAsync(group, token).ConfigureAwait(false);
-                (state, type, protocol) = (other.State, Assignments.ProtocolType, other.Assignor);
-                found = other.Members.Select(member => member.Member);
-            }
-            catch (RequestException e) when (e.Code is ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
-            {
-                const string cause = "the group does not exist: it has no members or committed offsets";
-                throw new RequestException(ErrorCode.GroupIdNotFound, failed, cause);
-            }
+            (state, type, protocol) = (other.State, Assignments.ProtocolType, other.Assignor);
+            found = other.Members.Select(member => member.Member);
+        }
+
+        StreamsGroupDescription? streams = state == NothingIsKnown || type == StreamsDescriptions.ProtocolType
+            ? await OrNullAsync(DescribeStreamsGroupAsync(group, token)).ConfigureAwait(false)
+            : null;
+        if (streams is not null)
+        {
+            found = state == NothingIsKnown && streams.Members.Count > 0
+                ? StreamsDescriptions.MembersOf(streams, await _admin.ListTopicsAsync(token).ConfigureAwait(false))
+                : told.Members.Select(member => Describe(member, Assignments.ProtocolType));
+            (state, type) = (streams.State, StreamsDescriptions.ProtocolType);
+        }
+        else if (state == NothingIsKnown)
+        {
+            const string cause = "the group does not exist: it has no members or committed offsets";
+            throw new RequestException(ErrorCode.GroupIdNotFound, failed, cause);
         }
 
         MemberDescription[] members =
@@ -87,7 +96,7 @@ public sealed class GroupClient : IGroupClient
         TopicPartition[] lagging = [.. progress.Where(one => one.Lag > 0).Select(one => one.Partition)];
         progress = Progress.WithExpired(
             progress, await _bounds.FindAsync(lagging, StartPosition.Earliest, token).ConfigureAwait(false));
-        return new GroupDescription(group, state, type, protocol, answer.Coordinator, members, progress);
+        return new(group, state, type, protocol, answer.Coordinator, members, progress) { Streams = streams };
     }
 
     /// <summary>Deletes an empty group and its offsets, and returns when the deletion is committed.</summary>
@@ -206,6 +215,34 @@ public sealed class GroupClient : IGroupClient
             .OrThrow($"group '{group}' can't be described").Groups[0];
         ConsumerGroupMember[] members = [.. found.Members.Select(DescribeConsumer)];
         return new(group, found.GroupState, found.GroupEpoch, found.AssignmentEpoch, found.AssignorName, members);
+    }
+
+    /// <summary>The topology, members and tasks of a streams group (KIP-1071).</summary>
+    /// <exception cref="RequestException">
+    /// The group does not exist or has another type (<see cref="ErrorCode.GroupIdNotFound"/>), or the broker has no
+    /// streams groups (<see cref="ErrorCode.UnsupportedVersion"/>).
+    /// </exception>
+    public async Task<StreamsGroupDescription> DescribeStreamsGroupAsync(
+        string group, CancellationToken token = default)
+    {
+        StreamsGroupDescribeRequest request = new() { GroupIds = { group } };
+        var result = await _coordinators.AskAsync(group, request, each => each.Groups.Single().ErrorCode, token)
+            .ConfigureAwait(false);
+        result = result with { Detail = result.Detail ?? result.Response?.Groups[0].ErrorMessage };
+        return StreamsDescriptions.Of(result.OrThrow($"group '{group}' can't be described").Groups[0]);
+    }
+
+    private static async Task<T?> OrNullAsync<T>(Task<T> description)
+        where T : class
+    {
+        try
+        {
+            return await description.ConfigureAwait(false);
+        }
+        catch (RequestException e) when (e.Code is ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
     }
 
     private static ConsumerGroupMember DescribeConsumer(ConsumerGroupDescribeResponse.Member member)

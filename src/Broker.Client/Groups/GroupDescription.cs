@@ -24,4 +24,8 @@ public sealed record GroupDescription(
     string Protocol,
     BrokerId Coordinator,
     IReadOnlyList<MemberDescription> Members,
-    IReadOnlyList<GroupProgress> Progress);
+    IReadOnlyList<GroupProgress> Progress)
+{
+    /// <summary>The topology and tasks of a group whose protocol type is <c>streams</c>; otherwise null.</summary>
+    public StreamsGroupDescription? Streams { get; init; }
+}

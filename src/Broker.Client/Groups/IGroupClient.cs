@@ -32,4 +32,8 @@ public interface IGroupClient
 
     /// <inheritdoc cref="GroupClient.DescribeConsumerGroupAsync"/>
     Task<ConsumerGroupDescription> DescribeConsumerGroupAsync(string group, CancellationToken token = default);
+
+    /// <inheritdoc cref="GroupClient.DescribeStreamsGroupAsync"/>
+    Task<StreamsGroupDescription> DescribeStreamsGroupAsync(string group, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DescribeStreamsGroupAsync)}.");
 }

@@ -140,6 +140,14 @@ public sealed class SchemaParser
     private void ParsePart(FieldSchema field, SchemaLine line, ApiLimits limits, List<StructSchema> parts)
     {
         string name = field.Type.StructName!;
+        bool hasFields = _next < _lines.Count && _lines[_next].Indent > line.Indent;
+        if (!hasFields && parts.Find(part => part.Name == name) is { } earlier)
+        {
+            if (earlier.Versions != field.Versions)
+                Report(Contradiction, $"the struct '{name}' is defined for versions {earlier.Versions}", line.Number);
+            return;
+        }
+
         if (parts.Any(part => part.Name == name))
             Report(Contradiction, $"the struct '{name}' is defined twice", line.Number);
         int place = parts.Count;

@@ -17,6 +17,8 @@ public static class GroupConfigPlanner
         if (Array.Find(sets, IsQueuePolicy) is { } policy)
             return FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Group config '{policy.Name}'");
         string[] names = Array.ConvertAll(sets, each => each.Name);
+        if (Array.Find(names, name => name.StartsWith("streams.", StringComparison.Ordinal)) is { } streams)
+            return FeatureLevelPlanner.Require(image, FeatureLevel.StreamsGroups, $"Group config '{streams}'");
         if (Array.Find(names, name => name == ShareConfigTable.ConsumerTimeoutMs) is { } timeout)
             return FeatureLevelPlanner.Require(image, FeatureLevel.ConsumerTimeouts, $"Group config '{timeout}'");
         if (Array.Find(names, name => name is ShareConfigTable.Ordering or ShareConfigTable.PriorityEnable) is { } set)

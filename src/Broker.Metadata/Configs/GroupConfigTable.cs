@@ -11,6 +11,10 @@ public static class GroupConfigTable
 {
     public const string ConsumerHeartbeatIntervalMs = "consumer.heartbeat.interval.ms";
     public const string ConsumerSessionTimeoutMs = "consumer.session.timeout.ms";
+    public const string StreamsHeartbeatIntervalMs = "streams.heartbeat.interval.ms";
+    public const string StreamsInitialRebalanceDelayMs = "streams.initial.rebalance.delay.ms";
+    public const string StreamsStandbyReplicas = "streams.num.standby.replicas";
+    public const string StreamsSessionTimeoutMs = "streams.session.timeout.ms";
 
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
@@ -23,6 +27,21 @@ public static class GroupConfigTable
             int.MaxValue,
             "A consumer protocol member is removed after this long without a heartbeat."),
         .. ShareConfigTable.All,
+        Whole("streams.assignment.interval.ms", 0, 0, int.MaxValue, "No effect: assignments are computed at once."),
+        Whole(StreamsHeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often streams group members heartbeat."),
+        Whole(
+            StreamsInitialRebalanceDelayMs,
+            3_000,
+            0,
+            int.MaxValue,
+            "How long an empty streams group waits for more members before it assigns tasks."),
+        Whole(StreamsStandbyReplicas, 0, 0, int.MaxValue, "The number of standby copies of each stateful task."),
+        Whole(
+            StreamsSessionTimeoutMs,
+            45_000,
+            1,
+            int.MaxValue,
+            "A streams group member is removed after this long without a heartbeat."),
     ];
 
     /// <summary>Pairs of numeric configs of which the first must be less than the second.</summary>
@@ -30,6 +49,7 @@ public static class GroupConfigTable
     [
         (ConsumerHeartbeatIntervalMs, ConsumerSessionTimeoutMs),
         (ShareConfigTable.HeartbeatIntervalMs, ShareConfigTable.SessionTimeoutMs),
+        (StreamsHeartbeatIntervalMs, StreamsSessionTimeoutMs),
     ];
 
     public static TopicConfigDefinition? Find(string name) => All.FirstOrDefault(config => config.Name == name);
