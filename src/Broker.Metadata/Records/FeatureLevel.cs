@@ -168,6 +168,9 @@ public static class FeatureLevel
     /// <summary>Team limits, the exchange of partition sizes, and the user to whom a topic is charged.</summary>
     public const int Teams = 11;
 
+    /// <summary>Ids that are used for one checkpoint each, and their producer state, can be evicted.</summary>
+    public const int CheckpointIds = 11;
+
     /// <summary>Streams groups (KIP-1071) and their configs.</summary>
     public const int StreamsGroups = 11;
 
