@@ -4,15 +4,13 @@ using Broker.Chaos.Reports.Sections;
 
 namespace Broker.Chaos.Reports;
 
-/// <summary>
-/// A run on one page that needs nothing besides: the verdict first, then what proves it, then how the run went.
-/// </summary>
+/// <summary>The self-contained HTML report: the verdict, its evidence, and the course of the run.</summary>
 internal static class Page
 {
     private const string Style = "report.css";
     private const int MaxKeys = 24;
 
-    /// <param name="logs">Paths from the page to what brokers said.</param>
+    /// <param name="logs">The paths of the log files, relative to the page.</param>
     public static string Write(Report report, IReadOnlyList<string> logs) =>
         $"""
         <!doctype html>
@@ -28,9 +26,10 @@ internal static class Page
         </head>
         <body>
         {Heading.Write(report)}
+        {RecordHistory.Write(report.Facts.Trace)}
         {Anomalies.Write(report)}
         {CoverageTable.Write(report)}
-        <section>
+        <section id="timeline">
         <h2>Timeline</h2>
         <div class="chart">{Timeline.Draw(report)}</div>
         {Keys(report.Facts.Keys)}

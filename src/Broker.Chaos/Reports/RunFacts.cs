@@ -3,7 +3,7 @@ using Broker.Chaos.Checkers;
 
 namespace Broker.Chaos.Reports;
 
-/// <summary>What a history does not say of its run. Kept beside it, so that it can be judged and shown again.</summary>
+/// <summary>The settings and results that a history lacks. They are stored with it for <c>chaos check</c>.</summary>
 internal sealed record RunFacts
 {
     public string Workload { get; init; } = "unknown";
@@ -17,7 +17,7 @@ internal sealed record RunFacts
 
     public int? Seed { get; init; }
 
-    /// <summary>What repeats the run.</summary>
+    /// <summary>The command line that repeats the run.</summary>
     public string? Command { get; init; }
 
     public DateTimeOffset? Started { get; init; }
@@ -55,4 +55,7 @@ internal sealed record RunFacts
 
     /// <summary>For each injected fault, the longest time that a record took through the program under test.</summary>
     public IReadOnlyList<TimeSpan>? Delays { get; init; }
+
+    /// <summary>The history of one record that the program under test lost or repeated.</summary>
+    public RecordTrace? Trace { get; init; }
 }

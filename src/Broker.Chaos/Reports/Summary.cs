@@ -3,7 +3,7 @@ using Broker.Chaos.Histories;
 
 namespace Broker.Chaos.Reports;
 
-/// <summary>What came of a run in a few lines, for a terminal or a log.</summary>
+/// <summary>A run's results as text, for a terminal or a log.</summary>
 internal static class Summary
 {
     private const int Examples = 3;
@@ -11,6 +11,8 @@ internal static class Summary
 
     public static void Write(TextWriter to, Report report, bool withFailovers = true)
     {
+        if (report.Facts.Trace is { } trace)
+            WriteTrace(to, trace);
         foreach (Finding finding in report.Verdict.Findings)
         {
             string allowed = finding.Allowed is { } why ? $" (allowed: {why})" : "";
@@ -42,6 +44,16 @@ internal static class Summary
         {
             to.WriteLine($"again: {command}");
         }
+    }
+
+    private static void WriteTrace(TextWriter to, RecordTrace trace)
+    {
+        to.WriteLine($"{trace.Title}:");
+        foreach (TraceStep step in trace.Steps)
+            to.WriteLine($"  {step.Clock,9}  {step.Event,-13}  {step.Detail}");
+        foreach ((string label, string sentence) in trace.Conclusions())
+            to.WriteLine($"{label}: {sentence}");
+        to.WriteLine();
     }
 
     private static void WriteCoverage(TextWriter to, Report report)

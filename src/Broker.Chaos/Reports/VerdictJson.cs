@@ -15,6 +15,7 @@ internal static class VerdictJson
     {
         ["valid"] = report.Verdict.IsValid,
         ["verdict"] = Text.Of(report.Verdict.Outcome),
+        ["record"] = report.Facts.Trace is { } trace ? Write(trace) : null,
         ["workload"] = report.Facts.Workload,
         ["faults"] = Array(report.Facts.Faults, name => name),
         ["nodes"] = report.Facts.Nodes,
@@ -48,6 +49,23 @@ internal static class VerdictJson
             ["remedy"] = each.Times == 0 ? each.Remedy : null,
         }),
     }.ToJsonString(Options);
+
+    private static JsonObject Write(RecordTrace trace) => new()
+    {
+        ["id"] = trace.Id,
+        ["anomaly"] = trace.Anomaly,
+        ["history"] = Array(trace.Steps, step => new JsonObject
+        {
+            ["timeMs"] = step.Time / 1_000_000,
+            ["event"] = step.Event,
+            ["detail"] = step.Detail,
+        }),
+        ["note"] = trace.Note,
+        ["likelyCause"] = trace.Cause,
+        ["fix"] = trace.Fix,
+        ["recordsAffected"] = trace.Affected,
+        ["recordsExplained"] = trace.Explained,
+    };
 
     private static JsonNode Write(FailoverRow row) => new JsonObject
     {

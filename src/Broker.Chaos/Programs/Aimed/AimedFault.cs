@@ -44,9 +44,6 @@ internal abstract class AimedFault : ProgramFault
     /// <summary>Kills the sender of a held message, which is then never delivered.</summary>
     protected async Task<string?> KillAsync(UserProgram program, Exchange? held) =>
         held is not null && await StopAsync(program, held.Instance, kills: true) is { } effect
-            ? $"{effect} with its {Describe(held)} in flight"
+            ? $"{effect} with its {held.Name} in flight"
             : null;
-
-    protected static string Describe(Exchange held) =>
-        $"{held.Header.ApiKey} {(held.Response is null ? "request" : "response")}";
 }

@@ -16,6 +16,10 @@ internal sealed class LostAck : AimedFault
     {
         List<string> lost = [];
         Moment wanted = AppliesTo(program.Traffic) ? Moments & program.Traffic.Seen : Moments;
+
+        // An AMQP acknowledgement has no response, so the acknowledgement itself is lost.
+        if (program.Traffic.Seen.HasFlag(Moment.OneWayCommit))
+            wanted = (wanted & ~Moment.CommitStored) | Moment.OneWayCommit;
         while (wanted != Moment.None)
         {
             using Trap trap = program.Traffic.Hold(wanted, isOnce: true);
@@ -23,7 +27,7 @@ internal sealed class LostAck : AimedFault
                 break;
             held.IsDropped = true;
             wanted &= ~held.Moment;
-            lost.Add(Describe(held));
+            lost.Add(held.Name);
         }
 
         return lost.Count == 0 ? null : $"the program lost its {string.Join(" and its ", lost)}";

@@ -21,7 +21,7 @@ internal sealed class RejectedTransaction : AimedFault
     protected override async Task<string?> InjectAsync(UserProgram program, Random dice)
     {
         using Trap trap = program.Traffic.Hold(Moments, isOnce: true);
-        if (await WaitForAsync(trap, program) is not { Request: TxnOffsetCommitRequest request } held)
+        if (await WaitForAsync(trap, program) is not KafkaExchange { Request: TxnOffsetCommitRequest request } held)
             return null;
         TxnOffsetCommitResponse response = new();
         foreach (var topic in request.Topics)

@@ -1,12 +1,10 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Programs.Traffic;
-using Broker.Protocol;
-using Broker.Protocol.Messages;
 
 namespace Broker.Chaos.Programs.Aimed;
 
 /// <summary>
-/// Returns the retriable error of a partition with too few replicas. At first only one write fails, which later ones
+/// Fails writes with the temporary error of their protocol. At first only one write fails, which later ones
 /// can overtake. Then all fail, which exhausts a few retries or a short delivery timeout.
 /// </summary>
 internal sealed class RejectedWrite : AimedFault
@@ -16,7 +14,7 @@ internal sealed class RejectedWrite : AimedFault
 
     public override string Name => "rejected-write";
 
-    public override string Description => "the program's writes fail with the retriable NOT_ENOUGH_REPLICAS";
+    public override string Description => "the program's writes fail with NOT_ENOUGH_REPLICAS, a nack or status 503";
 
     public override string Requirement => "write";
 
@@ -26,22 +24,7 @@ internal sealed class RejectedWrite : AimedFault
 
     protected override Moment Moments => Moment.Output;
 
-    public static void Reject(Exchange exchange)
-    {
-        ProduceResponse response = new();
-        foreach (var topic in ((ProduceRequest)exchange.Request).TopicData)
-        {
-            var result = response.Responses.Add();
-            (result.Name, result.TopicId) = (topic.Name, topic.TopicId);
-            foreach (var partition in topic.PartitionData)
-            {
-                result.PartitionResponses.Add(
-                    new() { Index = partition.Index, ErrorCode = ErrorCode.NotEnoughReplicas, BaseOffset = -1 });
-            }
-        }
-
-        exchange.Rejection = response;
-    }
+    public static void Reject(Exchange exchange) => exchange.Reject();
 
     protected override async Task<string?> InjectAsync(UserProgram program, Random dice)
     {

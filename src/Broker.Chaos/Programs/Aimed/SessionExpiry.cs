@@ -33,7 +33,7 @@ internal sealed class SessionExpiry : AimedFault
         _paused?.Pause();
         await using BrokerClient client = BrokerClient.Create(program.Connection);
         return await program.Traffic.Sessions.ExpireMembersAsync(held.Instance, client, program.Ended)
-            ? $"instance {held.Instance} lost its partitions with its {Describe(held)} in flight"
+            ? $"instance {held.Instance} lost its partitions with its {held.Name} in flight"
             : null;
     }
 

@@ -22,14 +22,15 @@ internal static class Frames
         return frame;
     }
 
-    /// <summary>The body is null unless it is valid and <see cref="Exchange.IsRelevant"/>.</summary>
+    /// <summary>The body is null unless it is valid and <see cref="KafkaExchange.IsRelevant"/>.</summary>
     public static (RequestHeader Header, IRequest? Body) ParseRequest(byte[] frame)
     {
         try
         {
             ProtocolReader reader = new(frame.AsMemory(Prefix));
             RequestHeader header = RequestHeader.Read(ref reader);
-            IRequest? body = header.CanRead && Exchange.IsRelevant(header.ApiKey) ? header.Api!.NewRequest() : null;
+            IRequest? body =
+                header.CanRead && KafkaExchange.IsRelevant(header.ApiKey) ? header.Api!.NewRequest() : null;
             body?.Read(ref reader, header.ApiVersion);
             return (header, body);
         }

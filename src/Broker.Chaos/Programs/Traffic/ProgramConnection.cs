@@ -1,62 +1,56 @@
-using System.Collections.Concurrent;
 using Broker.Chaos.Network;
-using Broker.Protocol;
-using Broker.Protocol.Messages;
+using Broker.Chaos.Programs.Traces;
 
 namespace Broker.Chaos.Programs.Traffic;
 
-/// <summary>Forwards one connection of the program frame by frame, and lets faults act on each message.</summary>
-internal sealed class ProgramConnection(ProxiedConnection connection, int instance, ProgramTraffic traffic)
+/// <summary>
+/// Forwards one connection of the program message by message, so that faults can act on each. The two directions run
+/// concurrently. An <see cref="IOException"/> in either closes the connection.
+/// </summary>
+internal abstract class ProgramConnection(ProxiedConnection connection, int instance, ProgramTraffic traffic)
 {
-    private readonly ConcurrentDictionary<int, Exchange> _inFlight = new();
+    private readonly Lock _writing = new();
+    private Task _lastWrite = Task.CompletedTask;
 
-    /// <param name="first">The frame that has already been read from the client.</param>
-    public Task ForwardAsync(byte[] first, CancellationToken token) =>
-        ProxiedConnection.UntilEitherEndsAsync(ForwardRequestsAsync(first, token), ForwardResponsesAsync(token));
+    protected ProxiedConnection Connection => connection;
 
-    /// <summary>A request without effect, whose response keeps a rejection's place among the other responses.</summary>
-    private static byte[] PlaceholderFor(RequestHeader rejected) => Frames.Of(
-        RequestHeader.For(ApiKey.ApiVersions, 0, rejected.CorrelationId, rejected.ClientId), new ApiVersionsRequest());
+    protected int Instance => instance;
 
-    private async Task ForwardRequestsAsync(byte[] frame, CancellationToken token)
+    protected ProgramTraffic Traffic => traffic;
+
+    protected RecordTrail Trail => traffic.Trail;
+
+    public Task ForwardAsync(CancellationToken token) =>
+        ProxiedConnection.UntilEitherEndsAsync(ReadProgramAsync(token), ReadBrokerAsync(token));
+
+    protected abstract Task ReadProgramAsync(CancellationToken token);
+
+    protected abstract Task ReadBrokerAsync(CancellationToken token);
+
+    /// <summary>Either direction may call it. Null stands for a message that no fault aims at.</summary>
+    protected async Task SendToProgramAsync(Exchange? exchange, ReadOnlyMemory<byte> bytes, CancellationToken token)
     {
-        for (; ; frame = await Frames.ReadAsync(connection.Client, token))
+        if (exchange is not null)
         {
-            traffic.NoteRequest();
-            if (Frames.ParseRequest(frame) is (var header, { } body))
-            {
-                Exchange exchange = new(instance, header, body);
-                await traffic.PassAsync(exchange, token);
-
-                // A broker also closes the connection when it rejects a write with acks=0.
-                if (exchange is { IsDropped: true } or { Rejection: not null, ExpectsResponse: false })
-                    return;
-                if (exchange.ExpectsResponse)
-                    _inFlight[header.CorrelationId] = exchange;
-                frame = exchange.Rejection is null ? frame : PlaceholderFor(header);
-            }
-
-            await connection.Server.WriteAsync(frame, token);
+            exchange.IsDropped |= connection.LosesResponse();
+            await traffic.PassAsync(exchange, token);
         }
-    }
-
-    private async Task ForwardResponsesAsync(CancellationToken token)
-    {
-        while (true)
+        else if (connection.LosesResponse())
         {
-            byte[] frame = await Frames.ReadAsync(connection.Server, token);
-            if (Frames.CorrelationIdOf(frame) is { } id && _inFlight.TryRemove(id, out Exchange? exchange))
-            {
-                frame = exchange.Rejection is { } rejection ? Frames.Of(exchange.Header, rejection) : frame;
-                exchange.Response = Frames.ParseResponse(frame, exchange.Header);
-                await traffic.PassAsync(exchange, token);
-                if (exchange.IsDropped)
-                    return;
-            }
+            throw new IOException("a fault dropped the response");
+        }
 
-            if (connection.LosesResponse())
-                return;
-            await connection.Client.WriteAsync(frame, token);
+        Task write;
+        lock (_writing)
+            write = _lastWrite = WriteAfterAsync(_lastWrite);
+        await write;
+        if (exchange is { Records: > 0 })
+            await traffic.PassAsync(new(instance, exchange.Name, Moment.Delivered), token);
+
+        async Task WriteAfterAsync(Task previous)
+        {
+            await previous;
+            await connection.Client.WriteAsync(bytes, token);
         }
     }
 }

@@ -49,7 +49,7 @@ internal sealed class ProgramSessions
     }
 
     /// <returns>The meaning that the message has because of earlier ones.</returns>
-    public Moment Observe(Exchange exchange)
+    public Moment Observe(KafkaExchange exchange)
     {
         int instance = exchange.Instance;
         lock (_gate)

@@ -1,21 +1,51 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Network;
+using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Workloads.Liveness;
 
 namespace Broker.Chaos.Programs.Traffic;
 
-/// <summary>Observes the program's requests in the client proxy, and holds them back for faults. Thread-safe.</summary>
-/// <param name="findInstance">Returns the instance that has opened a connection.</param>
-/// <param name="clock">The history's clock.</param>
-internal sealed class ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, Func<long> clock)
+/// <summary>What the proxy has forwarded for the program, in all protocols.</summary>
+/// <param name="Received">The records that it received.</param>
+/// <param name="Written">Its messages that write records.</param>
+/// <param name="Committed">Its commits and acknowledgements.</param>
+internal readonly record struct ProgramWork(long Received, long Written, long Committed);
+
+/// <summary>Observes the program's messages in the client proxy, and holds them back for faults. Thread-safe.</summary>
+internal sealed class ProgramTraffic
 {
+    public const string RejectionText = "The chaos test rejected this write. Nothing was written.";
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, CancellationTokenSource> _exits = [];
+    private readonly Func<SocketPorts, Task<int>> _findInstance;
+    private readonly Func<long> _clock;
+    private readonly KafkaOffsets _offsets;
+    private readonly HttpCalls _calls;
+
+    /// <summary>Cancelling an instance's source closes its connections.</summary>
+    private readonly Dictionary<int, CancellationTokenSource> _connections = [];
+
     private Trap[] _traps = [];
+    private Trap? _interruption;
     private long? _lastCommit;
     private (long First, long Last)? _active;
 
+    /// <param name="findInstance">Returns the instance that has opened a connection.</param>
+    /// <param name="clock">The history's clock.</param>
+    public ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, Func<long> clock)
+    {
+        (_findInstance, _clock, Trail) = (findInstance, clock, new(clock));
+        (_offsets, _calls) = (new(Trail), new(Trail));
+    }
+
     public ProgramSessions Sessions { get; } = new();
+
+    public RecordTrail Trail { get; }
+
+    public ProgramWork Work { get; private set; }
+
+    /// <summary>Whether the program has ever requested records or joined a group.</summary>
+    public bool Consumes => (Seen & (Moment.Read | Moment.Rejoin | Moment.RebalanceNotice)) != 0;
 
     /// <summary>The moments that the program has ever reached.</summary>
     public Moment Seen { get; private set; }
@@ -39,81 +69,162 @@ internal sealed class ProgramTraffic(Func<SocketPorts, Task<int>> findInstance, 
         }
     }
 
-    /// <summary>Called for each Produce request, one at a time. It may reject the request.</summary>
+    /// <summary>Called for each write, one at a time. It may reject the write.</summary>
     public Action<Exchange>? OnOutput { get; set; }
 
-    public Trap Hold(Moment moments, bool isOnce = false)
+    /// <summary>Recognizes the Kafka connections of the user's other commands, which are only forwarded.</summary>
+    public Func<SocketPorts, Task<bool>> IsHelper { get; set; } = _ => Task.FromResult(false);
+
+    /// <inheritdoc cref="Trap"/>
+    public Trap Hold(Moment moments, bool isOnce = false, Action<Exchange>? onCaught = null)
     {
-        Trap trap = new(moments, isOnce);
+        Trap trap = new(moments, isOnce, onCaught);
         lock (_gate)
             _traps = [.. _traps.Where(each => !each.IsReleased), trap];
         return trap;
     }
 
-    /// <summary>Discards the undelivered messages of an instance that has exited.</summary>
-    public void Disconnect(int instance)
+    /// <summary>Closes the program's connections, and each new one until the result is disposed.</summary>
+    public IDisposable Interrupt()
     {
-        CancellationTokenSource? exit;
+        Trap interruption = new(Moment.None, isOnce: false);
+        int[] instances;
         lock (_gate)
-            _exits.Remove(instance, out exit);
-        exit?.Cancel();
+            (_interruption, instances) = (interruption, [.. _connections.Keys]);
+        Array.ForEach(instances, Close);
+        return interruption;
     }
 
-    /// <summary>Every connection that lacks one of the run's own client ids belongs to the program.</summary>
+    /// <summary>Records that an instance has exited, and discards its undelivered messages.</summary>
+    public void Disconnect(int instance)
+    {
+        Trail.NoteExit(instance);
+        Close(instance);
+        _offsets.ForgetPositions(instance);
+    }
+
+    /// <summary>The run's own clients use only the proxy's Kafka listeners, and have known client ids.</summary>
     public async Task ForwardAsync(ProxiedConnection connection, CancellationToken closing)
     {
-        byte[] first = await Frames.ReadAsync(connection.Client, closing);
-        switch (Frames.ParseRequest(first).Header.ClientId)
+        if (connection.Protocol != ClientProtocol.Kafka)
         {
-            case NodeCluster.ClientId or Probes.Prefix:
-                await connection.Server.WriteAsync(first, closing);
-                await connection.CopyAsync(closing);
-                break;
-            case ExtraMember.ClientId:
-                await ExtraMember.ForwardAsync(connection, first, Sessions, closing);
-                break;
-            default:
-                int instance = await findInstance(connection.Ports);
-                using (var end = CancellationTokenSource.CreateLinkedTokenSource(closing, ExitOf(instance)))
-                    await new ProgramConnection(connection, instance, this).ForwardAsync(first, end.Token);
-                break;
+            await ForwardProgramAsync(connection, [], closing);
+            return;
+        }
+
+        byte[] first = await Frames.ReadAsync(connection.Client, closing);
+        string? clientId = Frames.ParseRequest(first).Header.ClientId;
+        if (clientId == ExtraMember.ClientId)
+        {
+            await ExtraMember.ForwardAsync(connection, first, Sessions, closing);
+        }
+        else if (clientId is NodeCluster.ClientId or Probes.Prefix || await IsHelper(connection.Ports))
+        {
+            await connection.Server.WriteAsync(first, closing);
+            await connection.CopyAsync(closing);
+        }
+        else
+        {
+            await ForwardProgramAsync(connection, first, closing);
         }
     }
 
     public void NoteRequest()
     {
         lock (_gate)
-            _active = (_active?.First ?? clock(), clock());
+            _active = (_active?.First ?? _clock(), _clock());
     }
 
     /// <summary>Records a message, and waits while a fault holds it back.</summary>
+    /// <exception cref="IOException">A fault has dropped it, so its connection must close.</exception>
     public async Task PassAsync(Exchange exchange, CancellationToken token)
     {
-        Moment moment = exchange.Moment | Sessions.Observe(exchange);
-        Trap[] traps;
+        (Moment moment, Trap[] traps) = Observe(exchange);
+        Trail.Note(exchange.Instance, exchange.Marks, RecordSteps.OnArrival);
+        try
+        {
+            foreach (Trap trap in traps)
+                await trap.PassAsync(exchange, moment).WaitAsync(token);
+            token.ThrowIfCancellationRequested();
+            if (exchange.IsDropped)
+                throw new IOException($"a fault dropped the {exchange.Name}");
+        }
+        catch (Exception failure) when (ProxyListeners.IsDisconnect(failure))
+        {
+            Trail.Note(exchange.Instance, exchange.Marks, RecordSteps.OnDrop);
+            throw;
+        }
+
+        Trail.Note(
+            exchange.Instance, exchange.Marks, exchange.IsRejected ? RecordSteps.OnRejection : RecordSteps.OnForward);
+        lock (_gate)
+        {
+            Work = new(
+                Work.Received + exchange.Records,
+                Work.Written + (moment == Moment.Output && !exchange.IsRejected ? 1 : 0),
+                Work.Committed + ((moment & (Moment.Commit | Moment.TransactionOffsets)) != 0 ? 1 : 0));
+        }
+    }
+
+    private (Moment Moment, Trap[] Traps) Observe(Exchange exchange)
+    {
+        Moment moment = exchange.Moment;
+        if (exchange is KafkaExchange kafka)
+        {
+            _offsets.Observe(kafka);
+            moment |= Sessions.Observe(kafka) | (kafka.Records > 0 ? Moment.Delivery : Moment.None);
+        }
+
         lock (_gate)
         {
             Seen |= moment;
-            HasKnownSender |= exchange.Instance != Callers.Unknown;
+            HasKnownSender |= moment != Moment.None && exchange.Instance != Callers.Unknown;
             Rejoins += moment == Moment.Rejoin ? 1 : 0;
-            if (moment == Moment.Commit)
+            if (moment.HasFlag(Moment.Commit))
             {
-                CommitInterval = TimeSpan.FromSeconds((clock() - (_lastCommit ?? _active!.Value.First)) / 1e9);
-                _lastCommit = clock();
+                CommitInterval = TimeSpan.FromSeconds((_clock() - (_lastCommit ?? _active?.First ?? 0)) / 1e9);
+                _lastCommit = _clock();
             }
 
+            // A consumer with automatic acknowledgement sends nothing while it works.
+            if (exchange.Records > 0)
+                NoteRequest();
             if (moment == Moment.Output)
                 OnOutput?.Invoke(exchange);
-            traps = _traps;
+            return (moment, _traps);
         }
-
-        foreach (Trap trap in traps)
-            await trap.PassAsync(exchange, moment).WaitAsync(token);
     }
 
-    private CancellationToken ExitOf(int instance)
+    private async Task ForwardProgramAsync(ProxiedConnection connection, byte[] first, CancellationToken closing)
     {
+        int instance = await _findInstance(connection.Ports);
+        CancellationToken closed;
         lock (_gate)
-            return (_exits.GetValueOrDefault(instance) ?? (_exits[instance] = new())).Token;
+        {
+            if (_interruption is { IsReleased: false })
+                return;
+            closed = (_connections.GetValueOrDefault(instance) ?? (_connections[instance] = new())).Token;
+        }
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(closing, closed);
+        ProgramConnection? parsed = connection.Protocol switch
+        {
+            ClientProtocol.Kafka => new KafkaConnection(connection, instance, this, first),
+            ClientProtocol.Amqp => await AmqpConnection.OpenAsync(connection, instance, this, end.Token),
+            ClientProtocol.Http => new HttpConnection(connection, instance, this, _calls),
+            _ => null,
+        };
+        await (parsed?.ForwardAsync(end.Token) ?? connection.CopyAsync(end.Token));
+
+        // A message that is still held in the other direction must not count as forwarded later.
+        await end.CancelAsync();
+    }
+
+    private void Close(int instance)
+    {
+        CancellationTokenSource? connections;
+        lock (_gate)
+            _connections.Remove(instance, out connections);
+        connections?.Cancel();
     }
 }

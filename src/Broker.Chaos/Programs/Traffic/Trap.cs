@@ -5,8 +5,10 @@ namespace Broker.Chaos.Programs.Traffic;
 /// Thread-safe.
 /// </summary>
 /// <param name="isOnce">Whether it holds only the first such message.</param>
-internal sealed class Trap(Moment moments, bool isOnce) : IDisposable
+/// <param name="onCaught">Runs at once for the first message, and never after the trap is disposed.</param>
+internal sealed class Trap(Moment moments, bool isOnce, Action<Exchange>? onCaught = null) : IDisposable
 {
+    private readonly Lock _gate = new();
     private readonly TaskCompletionSource<Exchange> _caught = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -25,10 +27,19 @@ internal sealed class Trap(Moment moments, bool isOnce) : IDisposable
     /// <summary>Completes when the message may be delivered.</summary>
     public Task PassAsync(Exchange exchange, Moment moment)
     {
-        if ((moment & moments) == 0 || IsReleased)
-            return Task.CompletedTask;
-        return _caught.TrySetResult(exchange) || !isOnce ? _released.Task : Task.CompletedTask;
+        lock (_gate)
+        {
+            if ((moment & moments) == 0 || IsReleased)
+                return Task.CompletedTask;
+            if (First is null)
+                onCaught?.Invoke(exchange);
+            return _caught.TrySetResult(exchange) || !isOnce ? _released.Task : Task.CompletedTask;
+        }
     }
 
-    public void Dispose() => _released.TrySetResult();
+    public void Dispose()
+    {
+        lock (_gate)
+            _released.TrySetResult();
+    }
 }

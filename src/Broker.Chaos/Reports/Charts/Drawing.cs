@@ -4,23 +4,48 @@ using System.Text;
 namespace Broker.Chaos.Reports.Charts;
 
 /// <summary>
-/// An SVG picture with time from left to right, filled from the top. Colours are classes that the page's style sheet
-/// knows, so that it suits light and dark.
+/// An SVG chart with time from left to right, filled from the top. The page's style sheet sets the colours.
 /// </summary>
-internal sealed class Drawing(long duration)
+/// <param name="labels">The labels of its lanes, which determine the left margin.</param>
+internal sealed class Drawing(long duration, IEnumerable<string> labels)
 {
     public const int Width = 1160;
-    public const int Left = 120;
-    public const int Right = Width - 16;
+    public const double LaneHeight = 12;
+
+    /// <summary>Leaves space for half of the last label on the time axis.</summary>
+    public const int Right = Width - 32;
+
+    private const double MinLabelWidth = 120;
+    private const double LabelGap = 10;
+    private const double LineHeight = 14;
 
     private readonly StringBuilder _shapes = new();
+
+    public double Left { get; } =
+        labels.SelectMany(Labels.Wrap).Select(Labels.WidthOf).Append(MinLabelWidth).Max() + LabelGap;
 
     /// <summary>Where the next panel goes.</summary>
     public double Top { get; set; }
 
-    public double X(long nanoseconds) => Left + (Right - Left) * ((double)nanoseconds / Math.Max(1, duration));
+    public double X(long nanoseconds) =>
+        Left + (Right - Left) * Math.Min(1, (double)nanoseconds / Math.Max(1, duration));
 
-    /// <param name="title">What is shown to who points at it.</param>
+    /// <summary>Adds an empty lane, and returns its top.</summary>
+    public double Lane(string label, string style = "")
+    {
+        double top = Top + 4;
+        Box("lane", Left, Right - Left, top, LaneHeight);
+        foreach (string line in Labels.Wrap(label))
+        {
+            Top += LineHeight;
+            Label($"name end {style}".TrimEnd(), Left - LabelGap, Top, line);
+        }
+
+        Top += 6;
+        return top;
+    }
+
+    /// <param name="title">The tooltip.</param>
     public void Bar(string style, long from, long to, double top, double height, string? title = null) =>
         Box(style, X(from), Math.Max(1.5, X(to) - X(from)), top, height, title);
 

@@ -1,6 +1,6 @@
 namespace Broker.Chaos.Reports.Charts;
 
-/// <summary>How long writes took until they were acknowledged, on a logarithmic scale.</summary>
+/// <summary>The latency of acknowledged writes, on a logarithmic scale.</summary>
 internal static class LatencyPanel
 {
     public const double Height = 150;
@@ -16,8 +16,8 @@ internal static class LatencyPanel
         for (int decade = 0; decade <= decades; decade++)
         {
             double y = floor - Height * decade / decades;
-            drawing.Line("grid", Drawing.Left, y, Drawing.Right, y);
-            drawing.Label("tick end", Drawing.Left - 8, y + 4, Decades[decade]);
+            drawing.Line("grid", drawing.Left, y, Drawing.Right, y);
+            drawing.Label("tick end", drawing.Left - 8, y + 4, Decades[decade]);
         }
 
         // A line ends where nothing was acknowledged.
@@ -29,7 +29,7 @@ internal static class LatencyPanel
                 if (at < slices.Length && figure(slices[at]) > TimeSpan.Zero)
                 {
                     points.Add((
-                        Drawing.Left + (Drawing.Right - Drawing.Left) * (at + 0.5) / slices.Length,
+                        drawing.Left + (Drawing.Right - drawing.Left) * (at + 0.5) / slices.Length,
                         floor - Height * Math.Min(1, Log(figure(slices[at])) / decades)));
                 }
                 else
@@ -58,6 +58,6 @@ internal static class LatencyPanel
         drawing.Top = floor;
     }
 
-    /// <summary>Decades above the least.</summary>
+    /// <summary>The number of decades above the bottom of the scale.</summary>
     private static double Log(TimeSpan time) => time <= Least ? 0 : Math.Log10(time / Least);
 }

@@ -4,21 +4,22 @@ using Broker.Chaos.Histories;
 namespace Broker.Chaos.Reports.Charts;
 
 /// <summary>
-/// A lane for each key: who led it, and below that, when nothing that was sent to it was acknowledged.
+/// A lane for each key: its leaders, and below them the periods in which no write was acknowledged.
 /// </summary>
 internal static class LeaderLanes
 {
-    private const int MostKeys = 24;
+    private const int MaxKeys = 24;
     private const int Colours = 5;
     private const double Lane = 15;
     private const double Bar = 9;
     private const double Mark = 3;
+    private const double LastEntryWidth = 170;
 
-    private static readonly TimeSpan Noted = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MinOutage = TimeSpan.FromMilliseconds(250);
 
     public static void Draw(Drawing drawing, History history, long duration)
     {
-        var keys = history.Logs.Keys.Take(MostKeys).ToList();
+        var keys = history.Logs.Keys.Take(MaxKeys).ToList();
         if (keys.Count == 0)
         {
             return;
@@ -29,14 +30,14 @@ internal static class LeaderLanes
         Dictionary<int, double> lanes = [];
         foreach (int key in keys)
         {
-            drawing.Label("tick end", Drawing.Left - 8, drawing.Top + Bar, $"key {key}");
-            drawing.Box("lane", Drawing.Left, Drawing.Right - Drawing.Left, drawing.Top, Bar);
+            drawing.Label("tick end", drawing.Left - 8, drawing.Top + Bar, $"key {key}");
+            drawing.Box("lane", drawing.Left, Drawing.Right - drawing.Left, drawing.Top, Bar);
             lanes.Add(key, drawing.Top);
             drawing.Top += Lane;
         }
 
         DrawLeaders(drawing, history, duration, lanes);
-        foreach (Outage outage in Outages.Of(history).Where(outage => outage.Length > Noted))
+        foreach (Outage outage in Outages.Of(history).Where(outage => outage.Length > MinOutage))
         {
             if (lanes.TryGetValue(outage.Key, out double top))
             {
@@ -47,9 +48,9 @@ internal static class LeaderLanes
             }
         }
 
-        if (history.Logs.Count > MostKeys)
+        if (history.Logs.Count > MaxKeys)
         {
-            drawing.Label("key", Drawing.Left, drawing.Top + 10, $"and {history.Logs.Count - MostKeys} more keys");
+            drawing.Label("key", drawing.Left, drawing.Top + 10, $"and {history.Logs.Count - MaxKeys} more keys");
             drawing.Top += Lane;
         }
     }
@@ -57,21 +58,21 @@ internal static class LeaderLanes
     private static void DrawLeaders(Drawing drawing, History history, long duration, Dictionary<int, double> lanes)
     {
         Dictionary<int, (int Broker, long Since)> leading = [];
-        foreach (Operation told in history.Operations.Where(operation => operation.Value is Leaders))
+        foreach (Operation report in history.Operations.Where(operation => operation.Value is Leaders))
         {
-            var now = ((Leaders)told.Value).ByKey;
+            var now = ((Leaders)report.Value).ByKey;
             foreach ((int key, double top) in lanes)
             {
                 int? broker = now.TryGetValue(key, out int leader) ? leader : null;
                 if (leading.TryGetValue(key, out var before) && before.Broker != broker)
                 {
-                    DrawLeader(drawing, key, before.Broker, before.Since, told.Time, top);
+                    DrawLeader(drawing, key, before.Broker, before.Since, report.Time, top);
                     leading.Remove(key);
                 }
 
                 if (broker is { } known)
                 {
-                    leading.TryAdd(key, (known, told.Time));
+                    leading.TryAdd(key, (known, report.Time));
                 }
             }
         }
@@ -90,12 +91,14 @@ internal static class LeaderLanes
         var brokers = history.Operations.Select(operation => operation.Value).OfType<Leaders>()
             .SelectMany(leaders => leaders.ByKey.Values).Distinct().Order().ToList();
         drawing.Label("name", 0, drawing.Top + 9, "leaders");
-        double x = Drawing.Left;
+        double x = drawing.Left;
         foreach (int broker in brokers)
         {
             drawing.Box(Style(broker), x, 14, drawing.Top, Bar);
             drawing.Label("key", x + 20, drawing.Top + Bar, $"broker {broker}");
             x += 90;
+            if (x + LastEntryWidth > Drawing.Width)
+                (x, drawing.Top) = (drawing.Left, drawing.Top + Lane);
         }
 
         drawing.Box("outage", x, 14, drawing.Top + Bar / 2, Mark);

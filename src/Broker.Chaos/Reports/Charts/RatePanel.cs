@@ -1,6 +1,6 @@
 namespace Broker.Chaos.Reports.Charts;
 
-/// <summary>Operations a second.</summary>
+/// <summary>Operations per second.</summary>
 internal static class RatePanel
 {
     public const double Height = 150;
@@ -13,12 +13,12 @@ internal static class RatePanel
         for (int part = 0; part <= 4; part++)
         {
             double y = floor - Height * part / 4;
-            drawing.Line("grid", Drawing.Left, y, Drawing.Right, y);
-            drawing.Label("tick end", Drawing.Left - 8, y + 4, $"{most * part / 4:0.#}");
+            drawing.Line("grid", drawing.Left, y, Drawing.Right, y);
+            drawing.Label("tick end", drawing.Left - 8, y + 4, $"{most * part / 4:0.#}");
         }
 
         IEnumerable<(double X, double Y)> Points(Func<Slice, double> figure) => slices.Select((slice, at) => (
-            Drawing.Left + (Drawing.Right - Drawing.Left) * (at + 0.5) / slices.Length,
+            drawing.Left + (Drawing.Right - drawing.Left) * (at + 0.5) / slices.Length,
             floor - Height * figure(slice) / most));
 
         drawing.Path("area writes", Points(slice => slice.Writes), closedAt: floor);
@@ -31,7 +31,7 @@ internal static class RatePanel
         drawing.Top = floor;
     }
 
-    /// <summary>The next higher number that is easy to divide by four.</summary>
+    /// <summary>Rounds up to a number whose quarters make short labels.</summary>
     public static double Round(double most)
     {
         double unit = Math.Pow(10, Math.Floor(Math.Log10(Math.Max(1, most))));

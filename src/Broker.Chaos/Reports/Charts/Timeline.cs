@@ -5,8 +5,7 @@ using Broker.Chaos.Histories;
 namespace Broker.Chaos.Reports.Charts;
 
 /// <summary>
-/// The picture of a run: faults above, then what clients got done and how fast, then who led each key and when
-/// nothing could be written to it.
+/// The chart of a run, from the top: the traced record, faults, throughput, latency, and the leaders of each key.
 /// </summary>
 internal static class Timeline
 {
@@ -26,8 +25,11 @@ internal static class Timeline
         long duration = history.Operations.IsEmpty ? 1 : history.Operations[^1].Time;
         ImmutableArray<FaultWindow> faults = report.Faults;
         Slice[] slices = Slices.Of(history, SliceCountFor(history));
-        Drawing drawing = new(duration);
+        RecordTrace? trace = report.Facts.Trace;
+        Drawing drawing = new(
+            duration, faults.Select(fault => fault.Name).Append(trace is null ? "" : RecordLane.LabelOf(trace)));
 
+        long? traced = trace is null ? null : RecordLane.Draw(drawing, trace);
         FaultLanes.Draw(drawing, faults);
         double top = drawing.Top;
         double bottom = top + RatePanel.Height + Gap + LatencyPanel.Height;
@@ -41,6 +43,8 @@ internal static class Timeline
         RatePanel.Draw(drawing, slices);
         drawing.Top += Gap;
         LatencyPanel.Draw(drawing, slices);
+        if (traced is { } time)
+            drawing.Line("marker", drawing.X(time), Drawing.LaneHeight, drawing.X(time), bottom);
         Describe(drawing, slices, duration, top, bottom);
         drawing.Top += Gap / 2;
         LeaderLanes.Draw(drawing, history, duration);
@@ -59,7 +63,7 @@ internal static class Timeline
         MinSlices,
         MaxSlices);
 
-    /// <summary>Where any fault is on, once.</summary>
+    /// <summary>Shades the periods with an active fault. Overlapping faults share one shade.</summary>
     private static void DrawShades(Drawing drawing, ImmutableArray<FaultWindow> faults, double top, double bottom)
     {
         long shaded = 0;
@@ -70,7 +74,7 @@ internal static class Timeline
         }
     }
 
-    /// <summary>Invisible stripes that tell their figures to who points at them.</summary>
+    /// <summary>Adds an invisible stripe with a tooltip for each slice.</summary>
     private static void Describe(Drawing drawing, Slice[] slices, long duration, double top, double bottom)
     {
         for (int at = 0; at < slices.Length; at++)
@@ -89,7 +93,7 @@ internal static class Timeline
         }
     }
 
-    /// <summary>Seconds between two marks, so that there are a dozen at most.</summary>
+    /// <summary>The seconds between two ticks of the time axis.</summary>
     private static int StepFor(long duration) =>
         Array.Find(Steps, step => duration / Second / step <= Marks) is > 0 and var found ? found : Steps[^1];
 }
