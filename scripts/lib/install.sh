@@ -181,7 +181,8 @@ optional() {
 # What the default tier needs from Debian. Tests of the full tier install the rest themselves.
 install_test_tools() {
     optional need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
-        python3-qpid-proton python3-pika python3-celery librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
+        python3-qpid-proton python3-pika python3-celery python3-psycopg2 python3-avro \
+        librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
     optional need_chromium
     optional need_chaos_tools
     optional need_postgresql

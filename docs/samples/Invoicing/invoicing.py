@@ -130,6 +130,25 @@ def ignored_error() -> None:
     relay(Consumer(CONSUMER), Producer(PRODUCER | {"message.timeout.ms": 5000}))
 
 
+def expired_write() -> None:
+    """Bug: the same with a timeout that only a long outage reaches."""
+    relay(Consumer(CONSUMER), Producer(PRODUCER | {"message.timeout.ms": 30000}))
+
+
+def flush_timeout() -> None:
+    """Bug: flush() returns after its timeout, while the invoices are still only in memory."""
+    consumer, producer = Consumer(CONSUMER), Producer(PRODUCER)
+    for orders in batches(consumer):
+        send(producer, orders)
+        producer.flush(20)
+        commit(consumer)
+
+
+def latest_offset() -> None:
+    """Bug: after a crash before the group's first commit, the consumer skips the orders that are waiting."""
+    relay(Consumer(CONSUMER | {"auto.offset.reset": "latest"}), Producer(PRODUCER))
+
+
 def commit_on_exit() -> None:
     """Bug: the shutdown commits without a flush."""
     consumer = Consumer(CONSUMER)
@@ -163,9 +182,17 @@ def offsets_outside() -> None:
         commit(consumer)
 
 
+def start(description: str | None, bug: str) -> bool:
+    """For the other services of this folder: handles SIGTERM, and returns whether the bug is switched on."""
+    parser = argparse.ArgumentParser(description=description)
+    parser.add_argument("--bug", choices=[bug])
+    signal.signal(signal.SIGTERM, lambda *_: stopping.set())
+    return parser.parse_args().bug is not None
+
+
 def main() -> None:
     services = [auto_commit, buffered_output, ignored_error, commit_on_exit, unordered_retry, crash_on_revoke,
-                no_rewind, offsets_outside]
+                no_rewind, offsets_outside, expired_write, flush_timeout, latest_offset]
     bugs = {service.__name__.replace("_", "-"): service for service in services}
     parser = argparse.ArgumentParser(description=__doc__)
     choice = parser.add_mutually_exclusive_group()

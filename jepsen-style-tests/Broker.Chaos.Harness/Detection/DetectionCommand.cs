@@ -10,10 +10,19 @@ internal sealed class DetectionCommand : Command
 {
     private const double LeastRate = 0.9;
 
+    /// <summary>Starting a cluster takes the most CPU time, so the first runs start one after another.</summary>
+    private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(3);
+
     private readonly Option<int> _seeds = new("--seeds")
     {
         Description = "Runs of each version",
         DefaultValueFactory = _ => 10,
+    };
+
+    private readonly Option<int> _firstSeed = new("--first-seed")
+    {
+        Description = "The seed of each version's first run",
+        DefaultValueFactory = _ => 1,
     };
 
     private readonly Option<int> _jobs = new("--jobs")
@@ -24,7 +33,7 @@ internal sealed class DetectionCommand : Command
 
     private readonly Option<string[]> _only = new("--only")
     {
-        Description = "The versions to run",
+        Description = "The versions to run, or all of a kind such as postgres",
         AllowMultipleArgumentsPerToken = true,
     };
 
@@ -33,8 +42,9 @@ internal sealed class DetectionCommand : Command
     public DetectionCommand()
         : base("detection", "Measure how often 'broker chaos exec' finds each bug of the Invoicing sample")
     {
-        _only.AcceptOnlyFromAmong([.. SampleService.All.Select(service => service.Name)]);
+        _only.AcceptOnlyFromAmong([.. SampleService.All.SelectMany(each => new[] { each.Kind, each.Name }).Distinct()]);
         Options.Add(_seeds);
+        Options.Add(_firstSeed);
         Options.Add(_jobs);
         Options.Add(_only);
         Arguments.Add(_options);
@@ -51,14 +61,17 @@ internal sealed class DetectionCommand : Command
         string folder = Directory.CreateDirectory(Tree.NewReportFolder(Name)).FullName;
         Console.WriteLine($"the reports go to {folder}");
         ConcurrentBag<Trial> trials = [];
+        int started = -1;
         await Parallel.ForEachAsync(
-            from seed in Enumerable.Range(1, seeds)
+            from seed in Enumerable.Range(parsed.GetValue(_firstSeed), seeds)
             from service in SampleService.All
-            where only.Length == 0 || only.Contains(service.Name)
+            where only.Length == 0 || only.Contains(service.Name) || only.Contains(service.Kind)
             select (Service: service, Seed: seed),
             new ParallelOptions { MaxDegreeOfParallelism = jobs, CancellationToken = token },
             async (run, cancel) =>
             {
+                if (Interlocked.Increment(ref started) is var index && index < jobs)
+                    await Task.Delay(index * StartInterval, cancel);
                 Trial trial = await run.Service.TryAsync(run.Seed, folder, parsed.GetValue(_options) ?? [], cancel);
                 trials.Add(trial);
                 Console.WriteLine($"{run.Service.Name}, seed {run.Seed}: {(trial.IsRight ? "right" : "WRONG")} "

@@ -2,16 +2,21 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Broker.Chaos.Clusters;
+using Broker.Chaos.Scenarios;
 
 namespace Broker.Chaos.Harness.Detection;
 
 /// <summary>A version of the Invoicing sample, and the verdict that <c>broker chaos exec</c> should give it.</summary>
 /// <param name="Anomaly">The finding that reveals its bug; null for a correct version.</param>
 /// <param name="IsExactlyOnce">Whether it claims to write no duplicates.</param>
-internal sealed record SampleService(string Language, string Version, string? Anomaly, bool IsExactlyOnce = false)
+internal sealed record SampleService(string Kind, string Version, string? Anomaly, bool IsExactlyOnce = false)
 {
     private const string Python = "python";
     private const string CSharp = "csharp";
+    private const string Postgres = "postgres";
+    private const string Celery = "celery";
+    private const string Avro = "avro";
+    private const string Outbox = "outbox";
     private const string Lost = "record-lost";
     private const string Duplicated = "record-duplicated";
 
@@ -33,29 +38,57 @@ internal sealed record SampleService(string Language, string Version, string? An
         new(CSharp, "dead-worker", "program-stalled"),
         new(Python, "offsets-outside", Duplicated, IsExactlyOnce: true),
         new(CSharp, "output-outside", Duplicated, IsExactlyOnce: true),
+        new(Python, "latest-offset", Lost),
+        new(Python, "expired-write", Lost),
+        new(Python, "flush-timeout", Lost),
+        new(Postgres, "correct", null, IsExactlyOnce: true),
+        new(Postgres, "no-unique-key", Duplicated, IsExactlyOnce: true),
+        new(Celery, "correct", null),
+        new(Celery, "early-ack", Lost),
+        new(Avro, "correct", null),
+        new(Avro, "no-flush", Lost),
+        new(Outbox, "correct", null),
+        new(Outbox, "marked-first", Lost),
     ];
 
-    public string Name => $"{Language}-{Version}";
+    public string Name => $"{Kind}-{Version}";
 
-    public string[] Command =>
-    [
-        Path.Combine(
-            Tree.Root, "docs/samples/Invoicing", Language == Python ? "invoicing.py" : "bin/Release/net10.0/Invoicing"),
-        .. Anomaly is not null ? ["--bug", Version] : IsExactlyOnce ? [] : (string[])["--at-least-once"],
-    ];
+    private string Program => PathOf(Kind switch
+    {
+        Python => "invoicing.py",
+        Postgres => "postgres_consumer.py",
+        Celery => "celery_worker.py",
+        Avro => "avro_processor.py",
+        Outbox => "outbox.py",
+        _ => "bin/Release/net10.0/Invoicing",
+    });
+
+    private string[] Arguments =>
+        Anomaly is not null ? ["--bug", Version] : Version == "at-least-once" ? ["--at-least-once"] : [];
+
+    private string[] Pipeline => Kind switch
+    {
+        Postgres => ["--input", "orders", "--id", "json:id", "--results", "psql -XAtc 'select order_id from invoices'"],
+        Celery => ["--feed", $"{FaultCommand.Quote(Program)} --send", "--results", "cat \"$INVOICES\""],
+        Avro => ["--input", "orders", "--schema", PathOf("order.avsc"), "--output", "invoices"],
+        Outbox => ["--expected", "psql -XAtc 'select id from invoices'", "--output", "invoices", "--id", "json:id"],
+        _ => ["--input", "orders", "--output", "invoices", "--id", "json:id"],
+    };
 
     /// <summary>Runs it with the default faults. The report and the output go into the folder.</summary>
     public async Task<Trial> TryAsync(int seed, string folder, IEnumerable<string> options, CancellationToken token)
     {
-        string report = Path.Combine(folder, $"{Name}-{seed}");
+        string report = Directory.CreateDirectory(Path.Combine(folder, $"{Name}-{seed}")).FullName;
         long started = Stopwatch.GetTimestamp();
         using LaunchedProcess exec = new(
             [
-                Tree.Broker, "chaos", "exec", "--input", "orders", "--output", "invoices", "--id", "json:id",
+                .. Kind is Postgres or Outbox ? [Path.Combine(Tree.Root, "scripts", "with-postgres")] : (string[])[],
+                Tree.Broker, "chaos", "exec", .. Pipeline,
                 .. IsExactlyOnce ? [] : (string[])["--allow", "duplicates"],
-                "--seed", $"{seed}", "--report", report, .. options, "--", .. Command,
+                "--seed", $"{seed}", "--report", report, .. options, "--", Program, .. Arguments,
             ],
-            $"{report}.log");
+            $"{report}.log",
+            [new("INVOICES", Path.Combine(report, "invoices.txt"))]);
         int code = await exec.Exited.WaitAsync(token);
         string verdict = Path.Combine(report, "verdict.json");
         string[] findings = !File.Exists(verdict) ? [] :
@@ -68,6 +101,8 @@ internal sealed record SampleService(string Language, string Version, string? An
         return new Trial(
             this, isRight, Stopwatch.GetElapsedTime(started), string.Join(", ", [$"exit code {code}", .. findings]));
     }
+
+    private static string PathOf(string file) => Path.Combine(Tree.Root, "docs", "samples", "Invoicing", file);
 }
 
 /// <param name="IsRight">Whether the bug was found, or the correct version passed.</param>

@@ -20,6 +20,9 @@ public sealed class LocalCommandTests
     [InlineData("run --set data.dir=data", "the run sets ids, addresses, paths and security")]
     [InlineData("run --scenario none.yaml", "none.yaml does not exist")]
     [InlineData("exec --input a -- true", "needs --input and --output")]
+    [InlineData("exec --input a --output b --results true -- true", "--output conflicts with --results")]
+    [InlineData("exec --input a --results ( -- true", "syntax error")]
+    [InlineData("exec --input a --output b --schema none.avsc -- true", "none.avsc does not exist")]
     [InlineData("exec -- no-such-program", "not an executable")]
     public async Task A_mistake_exits_with_2_before_anything_starts(string arguments, string message)
     {
@@ -73,9 +76,10 @@ public sealed class LocalCommandTests
 
         Assert.Equal(
             [
-                "rejected-write", "rejected-transaction", "crash-after-commit", "slow-shutdown", "rebalance",
-                "crash-in-rebalance", "crash-in-transaction", "crash-before-response", "lost-ack", "session-expiry",
-                "lost-response", "kill", "isolate", "program-kill",
+                "crash-before-first-commit", "rejected-write", "rejected-transaction", "crash-after-commit",
+                "slow-shutdown", "long-outage", "rebalance", "crash-in-rebalance", "crash-in-transaction",
+                "crash-before-response", "lost-ack", "session-expiry", "lost-response", "kill", "isolate",
+                "program-kill",
             ],
             chaos.Verdict["failover"]!.AsArray().Select(row => $"{row!["fault"]}"));
     }
@@ -107,6 +111,33 @@ public sealed class LocalCommandTests
         await chaos.ExpectAsync(2);
 
         Assert.Contains("sent no request", chaos.Failures["program-untested"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_consumer_that_gets_no_record_is_inconclusive()
+    {
+        using ChaosProcess chaos = new("exec --topic orders --time 20s", null, Sample, "--at-least-once");
+
+        await chaos.ExpectAsync(2);
+
+        Assert.Contains("neither received", chaos.Failures["program-untested"], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--input jobs --input-type queue")]
+    [InlineData("--input amq.topic --input-type exchange --routing-key job.new --secure")]
+    [Trait("Tier", "Full")]
+    public async Task A_worker_that_creates_its_queue_gets_its_jobs(string input)
+    {
+        const string Script = """
+            "$0" queue create jobs && "$0" exchange bind amq.topic --queue jobs --key 'job.*' &&
+            "$0" queue consume jobs | "$0" produce done
+            """;
+        using ChaosProcess chaos = new(
+            $"exec {input} --output done --allow duplicates", "steps: [fault: kill]", "sh", "-c", Script, Tree.Broker);
+
+        await chaos.ExpectAsync(0);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Broker.Chaos.Harness;
 using Broker.Chaos.Harness.Detection;
 using Xunit;
 
@@ -10,6 +11,9 @@ public sealed class DetectionTests
     public async Task The_default_run_finds_each_bug_of_the_sample_and_passes_its_correct_versions()
     {
         Requires.Success("python3-confluent-kafka", "/usr/bin/python3", "-c", "import confluent_kafka");
+        Requires.Success(
+            "psycopg2, celery and avro", "/usr/bin/python3", "-c", "import psycopg2, celery, avro");
+        Requires.Success("PostgreSQL", Path.Combine(Tree.Root, "scripts", "with-postgres"), "true");
         string folder = Directory.CreateTempSubdirectory("chaos-detection-").FullName;
         CancellationToken token = TestContext.Current.CancellationToken;
         List<Trial> trials = [];

@@ -24,6 +24,17 @@ public sealed class ProgramChecksTests
         Assert.Equal((findings, true), (check.Count, check.IsError));
     }
 
+    [Fact]
+    public void A_service_that_moved_no_record_is_untested()
+    {
+        ProgramTraffic traffic = new(_ => Task.FromResult(1), () => 12);
+        traffic.NoteRequest();
+
+        RunCheck check = new ProgramChecks(new(["app"]), traffic, Faults) { WasStopped = true }.Untested;
+
+        Assert.Contains("neither received nor wrote", Assert.Single(check.Details), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(true, 12, "program-gave-up", false)]
     [InlineData(true, 17, "program-exited", true)]

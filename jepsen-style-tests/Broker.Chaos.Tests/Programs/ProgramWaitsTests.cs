@@ -85,6 +85,34 @@ public sealed class ProgramWaitsTests
         Assert.Equal((first, false), (_now, _haveFaultsEnded));
     }
 
+    [Fact]
+    public async Task A_failed_command_is_not_a_stall_of_the_program()
+    {
+        bool hasFailed = false;
+        ProgramWaits waits = new(new(["app"]) { HasAimedFaults = true }, _ledger, Tick, _ => { })
+        {
+            Confirm = (_, _) => Task.FromResult(hasFailed = true),
+            HasFailed = () => hasFailed,
+        };
+
+        await waits.UntilResumedAsync(Token);
+
+        Assert.Equal((true, null), (hasFailed, waits.StalledAt));
+    }
+
+    [Fact]
+    public void A_long_outage_builds_no_backlog()
+    {
+        const long Minute = 60_000_000_000;
+        _ledger.Receive(1, 0, 0, () => "");
+        _ledger.Send(0, Minute, isWarmUp: false);
+        Assert.False(_ledger.IsThrottled(0, Minute));
+
+        _ledger.SetBlocked(true, 0);
+
+        Assert.True(_ledger.IsThrottled(0, Minute));
+    }
+
     private long Tick()
     {
         _now += 5_000_000_000;

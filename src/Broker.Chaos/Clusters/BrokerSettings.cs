@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Broker.Chaos.Clusters;
 
-/// <summary>The configuration that brokers have here.</summary>
+/// <summary>The configuration of a run's brokers.</summary>
 internal static class BrokerSettings
 {
     /// <summary>The brokers with ids up to this one are the metadata voters.</summary>
@@ -20,7 +20,7 @@ internal static class BrokerSettings
         "broker.id", "node.id", "broker.rack", "data.dir", "log.dir", "log.dirs", "listener", "listeners", "advertised",
         "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
         "authorizer", "super.users", "allow.everyone", "metrics.otlp", "connections.max.reauth.ms",
-        "amqp.bind", "amqp.security",
+        "amqp.bind", "amqp.security", "schema.registry.bind", "schema.registry.advertised",
         "remote.storage.url", "remote.storage.endpoint", "remote.storage.s3", "remote.storage.azure",
     ];
 
@@ -69,7 +69,7 @@ internal static class BrokerSettings
             ["default.replication.factor"] = replicas,
             ["min.insync.replicas"] = (replicas / 2) + 1,
 
-            // Few, so that faults meet the ones in use; small, so that they roll while somebody looks.
+            // Few partitions, so that faults hit those in use. Small segments, so that they roll during a run.
             ["offsets.topic.num.partitions"] = 1,
             ["transaction.state.log.num.partitions"] = 3,
             ["log.segment.bytes"] = SmallestSegment,

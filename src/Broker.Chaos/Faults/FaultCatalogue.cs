@@ -10,7 +10,7 @@ using Broker.Chaos.Programs.Aimed;
 
 namespace Broker.Chaos.Faults;
 
-/// <summary>All that can be done to a cluster, by name.</summary>
+/// <summary>The built-in faults, by name.</summary>
 internal static class FaultCatalogue
 {
     private static readonly ImmutableArray<Func<Fault>> All =
@@ -36,9 +36,10 @@ internal static class FaultCatalogue
     private static readonly ImmutableArray<Func<Fault>> ForProgram =
     [
         () => new ProgramKill(), () => new ProgramRestart(), () => new ProgramPause(),
-        () => new RejectedWrite(), () => new RejectedTransaction(), () => new CrashAfterCommit(),
-        () => new SlowShutdown(), () => new Rebalance(), () => new CrashInRebalance(), CrashAt.InTransaction,
-        CrashAt.BeforeCommit, CrashAt.BeforeResponse, () => new LostAck(), () => new SessionExpiry(),
+        () => new CrashBeforeFirstCommit(), () => new RejectedWrite(), () => new RejectedTransaction(),
+        () => new CrashAfterCommit(), () => new SlowShutdown(), () => new LongOutage(), () => new Rebalance(),
+        () => new CrashInRebalance(), CrashAt.InTransaction, CrashAt.BeforeCommit, CrashAt.BeforeResponse,
+        () => new LostAck(), () => new SessionExpiry(),
     ];
 
     /// <summary>In the order of a default run. A loss takes the longest to confirm, so its causes come first.</summary>
@@ -49,11 +50,11 @@ internal static class FaultCatalogue
     public static ImmutableArray<(string Name, string Description)> ProgramDescriptions { get; } =
         [.. ForProgram.Select(make => make()).Select(fault => (fault.Name, fault.Description))];
 
-    /// <summary>Names and what they mean, in the order in which help shows them.</summary>
+    /// <summary>The faults of brokers, in the order of the help text.</summary>
     public static ImmutableArray<(string Name, string Description)> Descriptions { get; } =
         [.. All.Select(make => make()).Select(fault => (fault.Name, fault.Description))];
 
-    /// <summary>Those that can be on during a whole run.</summary>
+    /// <summary>The faults that can be active for a whole run.</summary>
     public static ImmutableArray<string> Bearable { get; } =
         [.. All.Select(make => make()).Where(fault => fault.IsBearable).Select(fault => fault.Name)];
 
@@ -61,7 +62,7 @@ internal static class FaultCatalogue
     public static ImmutableArray<(string Fault, string Bearable)> Conflicts { get; } =
         [("saturated-link", "slow-link"), ("slow-election", "slow-disk")];
 
-    /// <exception cref="ClusterException">There is none of this name.</exception>
+    /// <exception cref="ClusterException">The name is unknown.</exception>
     public static Fault Make(string name) =>
         All.Concat(ForProgram).Select(make => make()).FirstOrDefault(fault => fault.Name == name)
         ?? throw new ClusterException(

@@ -11,14 +11,24 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
 {
     private const int MaxDetails = 5;
 
-    /// <summary>Makes the run inconclusive if the program cannot have noticed any fault.</summary>
+    /// <summary>Whether the program was still running at the end, so that its exit code says nothing.</summary>
+    public bool WasStopped { get; init; }
+
+    /// <summary>The records of a program with a pipeline.</summary>
+    public RecordLedger? Ledger { get; init; }
+
+    /// <summary>Makes the run inconclusive if the program did no work, or cannot have noticed any fault.</summary>
     public RunCheck Untested
     {
         get
         {
             string[] reason = traffic.Active switch
             {
-                null => ["the program sent no request; it must connect to $BROKER_BOOTSTRAP or {bootstrap}"],
+                null =>
+                [
+                    "the program sent no request; it must connect to $BROKER_BOOTSTRAP, $BROKER_AMQP_URL or "
+                    + "$BROKER_HTTP_URL",
+                ],
                 var (first, last) when faults.Count > 0 && !faults.Any(each => each.From < last && first < each.To) =>
                 [
                     $"the program sent requests only from {Text.Clock(first)} to {Text.Clock(last)}, when no fault "
@@ -26,9 +36,14 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
                 ],
                 _ when options.HasAimedFaults && traffic is { Seen: not Moment.None, HasKnownSender: false } =>
                     ["signals do not reach the processes that sent the requests; run the program in the foreground"],
+                _ when options.Pipeline is null && traffic.Work is { Received: 0, Written: 0 }
+                    && (WasStopped || traffic.Consumes) =>
+                    ["the program neither received nor wrote a record; feed it with --input and --results or --output"],
+                _ when Ledger?.Records.Any(IsUnderFault) == false =>
+                    ["the input had no new record until the faults ended; check --feed or --expected, or raise --rate"],
                 _ => [],
             };
-            return new("program-untested", "The program did not use the brokers during a fault", reason.Length, reason)
+            return new("program-untested", "The program did no work during a fault", reason.Length, reason)
             {
                 IsError = true,
             };
@@ -53,6 +68,13 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
             };
         }
     }
+
+    /// <param name="failure">See <see cref="RecordFeed.Failure"/>.</param>
+    public static RunCheck Unchecked(string failure) =>
+        new("records-unchecked", "The input or the results of the program were unavailable", 1, [failure])
+        {
+            IsError = true,
+        };
 
     /// <param name="omitted">What the run left out, if anything.</param>
     public static RunCheck TooSlow(string? omitted)
@@ -96,7 +118,7 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
     public IEnumerable<Exercise> Exercises(IReadOnlyCollection<string> requested)
     {
         if (options.Pipeline is null)
-            yield return new("check of the output", 0, "--input and --output, which also enable the aimed faults");
+            yield return new("check of the output", 0, "--input with --output or --results, which enable aimed faults");
         foreach (AimedFault fault in FaultCatalogue.Aimed)
         {
             string remedy = !fault.AppliesTo(traffic) ? $"does not apply: the program does not {fault.Requirement}"
@@ -115,6 +137,9 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
                 : new("zombie instance", TimesOf(expiry), $"--faults {expiry.Name}");
         }
     }
+
+    private bool IsUnderFault(FedRecord record) =>
+        record is { IsAcknowledged: true, IsWarmUp: false } && (faults.Count == 0 || record.SentAt < faults[^1].To);
 
     private int TimesOf(Fault fault) => faults.Count(each => each.Name == fault.Name && !each.Effects.IsEmpty);
 

@@ -18,6 +18,9 @@ internal abstract class ProgramFault : Fault
     /// <summary>Whether the fault must know how often the program commits.</summary>
     protected virtual bool NeedsCommit => false;
 
+    /// <summary>How much longer than the idle timeout the program may take to resume.</summary>
+    protected virtual TimeSpan ResumeDelay => TimeSpan.Zero;
+
     /// <summary>Called before each injection. A restart would hide a stall that an earlier fault has caused.</summary>
     public async Task WaitUntilReadyAsync(UserProgram program, CancellationToken until)
     {
@@ -43,7 +46,7 @@ internal abstract class ProgramFault : Fault
             rig.Program!.Start(instance);
         _stopped = null;
         if (rig.Program!.Waits is { } waits)
-            await waits.UntilResumedAsync(rig.Program.Ended);
+            await waits.UntilResumedAsync(ResumeDelay, rig.Program.Ended);
     }
 
     /// <returns>The observed effect, or null if there was nothing to act on.</returns>

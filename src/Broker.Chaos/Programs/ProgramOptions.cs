@@ -1,3 +1,5 @@
+using Broker.Client;
+
 namespace Broker.Chaos.Programs;
 
 /// <summary>The program under test, and how to check it.</summary>
@@ -12,6 +14,9 @@ internal sealed record ProgramOptions(IReadOnlyList<string> Command)
     /// <summary>More topics to create before the program starts.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
 
+    /// <summary>Applies the user's setup file, and prints its plan. Null without one.</summary>
+    public Func<BrokerClient, Action<string>, CancellationToken, Task>? Setup { get; init; }
+
     public int Partitions { get; init; } = 3;
 
     /// <summary>How long the program may produce nothing new while records are waiting.</summary>
@@ -25,12 +30,12 @@ internal sealed record ProgramOptions(IReadOnlyList<string> Command)
 
     public bool HasAimedFaults { get; init; }
 
+    /// <summary>Whether the faults include <see cref="Aimed.CrashBeforeFirstCommit"/>.</summary>
+    public bool CrashesAtStart { get; init; }
+
     /// <summary>
     /// Whether the run ends the sessions and transactions of an exited instance instead of waiting for their timeouts,
     /// and limits the program's backlog. Delays are then shorter than in production.
     /// </summary>
     public bool IsAccelerated { get; init; }
 }
-
-/// <summary>The topics of a program that writes one output record for each input record.</summary>
-internal sealed record Pipeline(string Input, string Output, RecordIds Ids);

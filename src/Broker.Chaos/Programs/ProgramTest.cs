@@ -1,7 +1,9 @@
-using System.Diagnostics;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Histories;
+using Broker.Chaos.Network;
+using Broker.Chaos.Programs.Aimed;
+using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
@@ -17,23 +19,19 @@ namespace Broker.Chaos.Programs;
 /// </summary>
 internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Progress progress) : IAsyncDisposable
 {
-    private const int MaxUnexpected = 5;
-    private const int MaxWarmUpBatch = 16;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan WarmUpInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _end = new();
     private Task _reading = Task.CompletedTask;
     private Task _supervising = Task.CompletedTask;
-    private Stage? _stage;
-    private bool _isStuck;
+    private string[] _topics = [];
+    private bool _wasStopped;
 
     public UserProgram Program { get; } = new(options);
 
-    public RecordFeed? Feed { get; } =
-        options.Pipeline is { } pipeline ? new(pipeline, options.Partitions, options.IsAccelerated) : null;
+    /// <summary>Set by <see cref="StartAsync"/> for a program with a pipeline.</summary>
+    public RecordFeed? Feed { get; private set; }
 
     /// <inheritdoc cref="RunFacts.OptionalFaults"/>
     public string[] OptionalFaults =>
@@ -42,45 +40,45 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
     /// <summary>Whether the program is likely to use a partition, so that its leader is worth a fault.</summary>
-    public bool Uses(TopicPartition partition) => options.Pipeline is { } topics
-        ? partition.Topic == topics.Input || partition.Topic == topics.Output
-        : !partition.Topic.StartsWith("__", StringComparison.Ordinal);
+    public bool Uses(TopicPartition partition) => _topics is []
+        ? !partition.Topic.StartsWith('_')
+        : _topics.Contains(partition.Topic);
 
-    /// <summary>Creates the topics and starts the program. With a pipeline, waits until records come out.</summary>
+    /// <summary>Sets the cluster up and starts the program. With a pipeline, waits until records come out.</summary>
     /// <returns>The stage for the rest of the run.</returns>
-    public async Task<Stage> StartAsync(Stage stage, RunMonitor monitor, string folder, CancellationToken token)
+    public async Task<Stage> StartAsync(
+        Rig rig, Stage stage, RunMonitor monitor, string folder, CancellationToken token)
     {
         // Only a tiered run keeps the tiny segments, without which nothing would be evicted.
         bool isTiered = stage.Topics.Configs.ContainsKey(TieredStore.EnableConfig);
-        _stage = stage = stage with { Names = new("chaos-"), Topics = isTiered ? stage.Topics : new() };
-        ClientOptions connection = stage.Library.Connection;
-        if (options.Pipeline is not null)
-            await stage.CreateTopicAsync(options.Pipeline.Input, options.Partitions, token);
-        await using (BrokerClient client = BrokerClient.Create(connection))
+        stage = stage with { Names = new("chaos-"), Topics = isTiered ? stage.Topics : new() };
+        await SetUpAsync(ProgramEnvironment.Direct(rig.Cluster), stage, () => monitor.Now, folder, token);
+        if (Feed is not { Ledger: var ledger })
         {
-            IEnumerable<string> topics = options.Pipeline is { } pipeline
-                ? options.Topics.Union([pipeline.Output]).Except([pipeline.Input])
-                : options.Topics.Distinct();
-            foreach (string topic in topics)
-                await client.Admin.CreateTopicAsync(topic, stage.TopicWith(options.Partitions), token);
+            Start();
+            return stage;
         }
 
-        Program.StartAll(connection, folder, () => monitor.Now);
-        progress.Say($"started the program; its output goes to {Program.LogOf(1)}");
-        if (Feed is not { Ledger: var ledger })
-            return stage;
-
-        Feed.Monitor = monitor;
-        Program.Waits = new(options, ledger, () => monitor.Now, progress.Say);
-        monitor.Status = () =>
-            $"{Text.Of(ledger.Fed)} in, {Text.Of(ledger.Delivered)} out, {Text.Of(ledger.Duplicated)} duplicated";
-        _reading = Feed.ReadOutputAsync(connection, stopsAtEnd: false, _end.Token);
-        await WarmUpAsync(Feed, stage, token);
+        Observe(Feed, monitor);
+        WarmUp warmUp = new(Program, Feed, progress.Say);
+        if (options.CrashesAtStart)
+            await new CrashBeforeFirstCommit().InjectAtStartAsync(Program, Start, warmUp, Feed, monitor, token);
+        else
+            Start();
+        await warmUp.RunAsync(() => ledger.IsWarm, token);
         _supervising = SuperviseAsync();
         return stage;
+
+        void Start()
+        {
+            Program.StartAll(ProgramEnvironment.Proxied(rig.Cluster, rig.Proxy!), folder, () => monitor.Now);
+            progress.Say($"started the program; its output goes to {Program.LogOf(1)}");
+            if (options.Pipeline is { } pipeline)
+                progress.Say($"waiting until records of {pipeline.InputName} reach {pipeline.OutputName}");
+        }
     }
 
-    /// <summary>Injects the faults. Without a pipeline, they end when the program exits.</summary>
+    /// <summary>Injects the faults, until a command fails or a program without a pipeline exits.</summary>
     public async Task DirectAsync(Func<CancellationToken, Task> inject, CancellationToken until)
     {
         if (options.MustExit)
@@ -89,10 +87,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         Program.Ended = end.Token;
         Program.Waits?.EndFaults = end.Cancel;
         Task injecting = inject(end.Token);
-        while (Feed is null && !injecting.IsCompleted && !HasExited)
+        while (!injecting.IsCompleted && (Feed is null ? !HasExited : Feed.Failure is null))
             await Task.Delay(PollInterval, CancellationToken.None);
-        if (Feed is null)
-            await end.CancelAsync();
+        await end.CancelAsync();
         await injecting;
         Program.Ended = _end.Token;
     }
@@ -100,40 +97,37 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     /// <summary>After all faults are healed: waits for the remaining output, and stops the program.</summary>
     public async Task FinishAsync(CancellationToken token)
     {
-        _isStuck = options.MustExit && !HasExited;
+        _wasStopped = !HasExited;
         if (Feed is null && !HasExited)
             progress.Say("the program is still running; stopping it, so its exit code is not checked");
         if (Program.Waits is { StalledAt: null } waits)
         {
             // These records follow any replay, and show whether the program has reached the end of its input.
-            await Feed!.SendToAllAsync(_stage!, isWarmUp: false);
-            await waits.UntilDrainedAsync(limits, token);
+            await Feed!.SendToAllAsync(isWarmUp: false, 1, token);
+            await waits.UntilDrainedAsync(
+                Feed.IsOrdered ? limits : limits with { MaxReordered = Objectives.Any }, token);
             token.ThrowIfCancellationRequested();
         }
 
+        await (Feed?.Results?.Query.RequireAsync(token) ?? Task.CompletedTask);
         await _end.CancelAsync();
         await Task.WhenAll(_reading, _supervising);
         await Program.StopAllAsync();
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(token);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        if (Feed is not null && !await Feed.ReadOutputAsync(_stage!.Library.Connection, stopsAtEnd: true, limit.Token))
-        {
-            token.ThrowIfCancellationRequested();
-            throw new ClusterException($"cannot read {options.Pipeline!.Output} to its end; see the brokers' logs");
-        }
+        await (Feed?.FinishAsync(token) ?? Task.CompletedTask);
     }
 
     public RunFacts AddResults(RunFacts facts, History history, string folder)
     {
         IReadOnlyList<FaultWindow> faults = FaultWindows.Of(history);
-        ProgramChecks results = new(options, Program.Traffic, faults);
+        ProgramChecks results =
+            new(options, Program.Traffic, faults) { WasStopped = _wasStopped, Ledger = Feed?.Ledger };
         List<RunCheck> checks = [.. results.OfExits(Program.Exits, limits), results.Untested];
         if (Feed is not null && options.HasAimedFaults)
             checks.AddRange(results.Stalled(Program.Waits!.StalledAt), results.Abandoned);
         if (Feed is not null)
             checks.Add(ProgramChecks.TooSlow(Program.Waits!.Omitted));
         if (options.MustExit)
-            checks.Add(new("program-stuck", "The program did not exit in time", _isStuck ? 1 : 0, []));
+            checks.Add(new("program-stuck", "The program did not exit in time", _wasStopped ? 1 : 0, []));
         string name = Path.GetFileName(options.Command[0]);
         facts = facts with
         {
@@ -142,16 +136,23 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             OptionalFaults = OptionalFaults,
             Exercises = [.. results.Exercises(facts.Faults), .. facts.Exercises ?? []],
         };
-        if (Feed is null)
+        if (Feed?.Failure is { } failure)
+            checks.Insert(0, ProgramChecks.Unchecked(failure));
+        if (Feed is not { Failure: null })
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
-        RecordAudit audit = new(Feed.Ledger, faults, limits, Program.Waits!.LossCutoff);
+        RecordAudit audit = new(Feed.Ledger, faults, limits, Program.Waits!.LossCutoff)
+        {
+            IsOrdered = Feed is { IsOrdered: true, Results: null },
+        };
+        Suspect[] suspects = [.. audit.Suspects.Select(each => each with { IsPolled = Feed.Results is not null })];
         audit.WriteCsv(Path.Combine(folder, ReportFolder.RecordsName));
         return facts with
         {
             Checks = [.. audit.Checks, .. checks, .. facts.Checks ?? []],
             Fed = Feed.Ledger.Fed,
             Delays = audit.Delays,
+            Trace = RecordTracer.Of(suspects, Program.Traffic.Trail, faults),
         };
     }
 
@@ -160,38 +161,68 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         await _end.CancelAsync();
         await Task.WhenAll(_reading, _supervising);
         Program.Dispose();
+        Feed?.Dispose();
+        options.Pipeline?.Ids.Schemas?.Dispose();
         _end.Dispose();
     }
 
-    private async Task WarmUpAsync(RecordFeed feed, Stage stage, CancellationToken token)
+    private async Task SetUpAsync(
+        ProgramEnvironment cluster, Stage stage, Func<long> clock, string folder, CancellationToken token)
     {
-        (string input, string output, _) = options.Pipeline!;
-        progress.Say($"waiting until records of every partition of {input} reach {output}");
-        (int delivered, int silentRounds) = (0, 0);
-        for (long started = Stopwatch.GetTimestamp(); !feed.Ledger.IsWarm; await Task.Delay(WarmUpInterval, token))
+        await using BrokerClient client = BrokerClient.Create(cluster.Connection);
+        await (options.Setup?.Invoke(client, progress.Say, token) ?? Task.CompletedTask);
+        Destinations destinations = new(client, stage, options);
+        if (options.Pipeline is { } pipeline)
         {
-            if (Program.Exits is [var exit, ..])
-                throw new ClusterException($"the program exited with code {exit.Code} before any fault; {exit.Output}");
-            if (feed.Ledger is { Delivered: 0, Unexpected: > MaxUnexpected })
-            {
-                throw new ClusterException("the output has no id that was fed; check --id and --template. "
-                    + $"The first record is {feed.Ledger.UnexpectedExamples[0]}");
-            }
+            Destination? input = await ProvideAsync(pipeline.Input, pipeline.InputType);
+            Destination? output = await ProvideAsync(pipeline.Output, pipeline.OutputType);
+            _topics = [.. new[] { input?.Topic, output?.Topic }.OfType<string>()];
+            if (pipeline.Ids.Schemas is { } schemas)
+                await schemas.StartAsync(cluster.Registries, cluster.Connection, token);
 
-            if (Stopwatch.GetElapsedTime(started) > options.IdleTimeout)
-            {
-                throw new ClusterException(
-                    $"after {Text.Of(options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} records "
-                    + $"have reached {output}. The program must connect to $BROKER_BOOTSTRAP and read every partition "
-                    + $"of {input}; if it starts slowly, raise --idle-timeout. "
-                    + $"Its log: {LaunchedProcess.Tail(Program.LogOf(1))}");
-            }
-
-            // The rate rises while a connected program is silent, because it may be waiting for a full batch.
-            bool isSilent = Program.Traffic.Active is not null && feed.Ledger.Delivered == delivered;
-            (delivered, silentRounds) = (feed.Ledger.Delivered, isSilent ? silentRounds + 1 : 0);
-            await feed.SendToAllAsync(stage, isWarmUp: true, Math.Clamp(silentRounds / 2, 1, MaxWarmUpBatch));
+            // Throws now if the template does not match the schema.
+            pipeline.Ids.ValueOf(1);
+            Feed = new(options, input, cluster, Path.Combine(folder, ReportFolder.Brokers), clock);
+            if ((pipeline.Feed ?? pipeline.Results ?? pipeline.Expected) is not null)
+                ExemptCommands(Feed);
+            await Feed.OpenAsync(stage, destinations, output, token);
         }
+
+        foreach (string topic in options.Topics.Except(_topics))
+            await ProvideAsync(topic, DestinationType.Topic);
+
+        async Task<Destination?> ProvideAsync(string? name, DestinationType type) =>
+            name is null || type == DestinationType.Exchange
+                ? null
+                : await destinations.ProvideAsync(name, type, token);
+    }
+
+    /// <summary>Kafka clients must use the proxy's addresses, but those of a command are not the program's.</summary>
+    private void ExemptCommands(RecordFeed feed)
+    {
+        Callers commands = new();
+        commands.Track(1, () => feed.Commands.SelectMany(command => command.Processes));
+        Program.Traffic.IsHelper =
+            async ports => await commands.FindAsync(ports.Local, ports.Remote) != Callers.Unknown;
+    }
+
+    /// <summary>Starts to read the results, and connects the feed to the waits and the proxy.</summary>
+    private void Observe(RecordFeed feed, RunMonitor monitor)
+    {
+        (RecordLedger ledger, RecordIds ids) = (feed.Ledger, options.Pipeline!.Ids);
+        Program.Waits = new(options, ledger, () => monitor.Now, progress.Say)
+        {
+            Confirm = feed.ConfirmAsync,
+            HasFailed = () => feed.Failure is not null,
+            ExpectsCommits = () => feed.IsOrdered || Program.Traffic.Sessions.Groups.Length > 0,
+        };
+        monitor.Status = () =>
+            $"{Text.Of(ledger.Fed)} in, {Text.Of(ledger.Delivered)} out, {Text.Of(ledger.Duplicated)} duplicated";
+        if (feed.Expected is not null)
+            Program.Traffic.Trail.FindId = record => ids.FindText(record) is { } id ? RecordIds.HashOf(id) : null;
+        else if (options.Pipeline.Feed is not null)
+            Program.Traffic.Trail.FindId = ids.FindInInput;
+        _reading = feed.ReadResultsAsync(_end.Token);
     }
 
     /// <summary>Restarts instances that exit, as systemd or Kubernetes would.</summary>

@@ -30,6 +30,15 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>Skips the remaining faults.</summary>
     public Action EndFaults { get; set; } = () => { };
 
+    /// <inheritdoc cref="RecordFeed.ConfirmAsync"/>
+    public Func<int?, CancellationToken, Task> Confirm { get; init; } = (_, _) => Task.CompletedTask;
+
+    /// <summary>Whether a command of the user has failed, which ends every wait without a verdict.</summary>
+    public Func<bool> HasFailed { get; init; } = () => false;
+
+    /// <summary>False for a program that may never commit, such as a producer.</summary>
+    public Func<bool> ExpectsCommits { get; init; } = () => true;
+
     /// <summary>The start of the wait in which the program did not resume, if there was one.</summary>
     public long? StalledAt { get; private set; }
 
@@ -41,12 +50,21 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
 
     private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
 
+    /// <inheritdoc cref="RecordLedger.SetBlocked"/>
+    public void SetBlocked(bool isBlocked) => ledger.SetBlocked(isBlocked, clock());
+
+    public Task UntilResumedAsync(CancellationToken token) => UntilResumedAsync(TimeSpan.Zero, token);
+
     /// <summary>Waits until a new record of every partition has come out. Ends the faults if none does.</summary>
-    public async Task UntilResumedAsync(CancellationToken token)
+    /// <param name="delay">The idle timeout starts after this time.</param>
+    public async Task UntilResumedAsync(TimeSpan delay, CancellationToken token)
     {
         (int fed, long since) = (ledger.Fed, clock());
-        Result result = await WaitAsync(_ => ledger.HasPassed(fed), CatchUpTimeout, token);
-        if (result == Result.Ended || !options.HasAimedFaults)
+        Result result = await WaitAsync(_ => ledger.HasPassed(fed), CatchUpTimeout + delay, delay, token);
+        if (result == Result.Ended)
+            return;
+        await Confirm(fed, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!options.HasAimedFaults || token.IsCancellationRequested || HasFailed() || ledger.HasPassed(fed))
             return;
         if (result == Result.Idle)
             StalledAt = since;
@@ -60,11 +78,11 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     public async Task UntilCommittedAsync(ProgramTraffic traffic, CancellationToken token)
     {
         bool HasCommitted() => (traffic.Seen & (Moment.Commit | Moment.TransactionOffsets)) != 0;
-        if (_hasWaitedForCommit || HasCommitted())
+        if (_hasWaitedForCommit || HasCommitted() || !ExpectsCommits())
             return;
         _hasWaitedForCommit = true;
         report($"waiting up to {Text.Of(options.IdleTimeout)} for the program's first commit");
-        await WaitAsync(_ => HasCommitted(), options.IdleTimeout, token);
+        await WaitAsync(_ => HasCommitted(), options.IdleTimeout, TimeSpan.Zero, token);
     }
 
     /// <summary>After the feed has ended: waits until each record has come out or is lost.</summary>
@@ -78,7 +96,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
         // Unless the feed is throttled, a correct program may have any backlog. The input has ended, so it is finite.
         TimeSpan limit = options.IsAccelerated ? CatchUpTimeout : TimeSpan.MaxValue;
         report($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
-        if (await WaitAsync(IsDecided, limit, token) != Result.TooSlow)
+        if (await WaitAsync(IsDecided, limit, TimeSpan.Zero, token) != Result.TooSlow)
             return;
         LossCutoff = Cutoff();
         Omitted = $"{Text.Of(ledger.Missing)} records had not come out {Text.Of(limit)} after the input ended";
@@ -87,7 +105,8 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     private TimeSpan Since(long time) => TimeSpan.FromTicks((clock() - time) / TimeSpan.NanosecondsPerTick);
 
     /// <param name="condition">Gets the time for which the program has been idle.</param>
-    private async Task<Result> WaitAsync(Func<TimeSpan, bool> condition, TimeSpan limit, CancellationToken token)
+    private async Task<Result> WaitAsync(
+        Func<TimeSpan, bool> condition, TimeSpan limit, TimeSpan delay, CancellationToken token)
     {
         // Records fed after the wait began are not progress, or they would hide one stuck partition.
         (int fed, long started) = (ledger.Fed, clock());
@@ -97,9 +116,9 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
             if (ledger.ProgressUpTo(fed) is var now && now > done)
                 (done, active) = (now, clock());
             TimeSpan idle = Since(active);
-            if (condition(idle))
+            if (condition(idle) || HasFailed())
                 break;
-            if (idle >= options.IdleTimeout)
+            if (idle >= options.IdleTimeout && Since(started) >= options.IdleTimeout + delay)
                 return Result.Idle;
             if (Since(started) >= limit)
                 return Result.TooSlow;

@@ -1,3 +1,4 @@
+using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Scenarios;
 
@@ -11,6 +12,7 @@ internal sealed class RecordAudit
     private const string Duplicated = "record-duplicated";
     private const string Reordered = "record-reordered";
     private const string Delayed = "record-delayed";
+    private const string DeadLettered = "record-dead-lettered";
     private const int MaxDetails = 12;
     private const int MaxRanges = 8;
 
@@ -32,16 +34,24 @@ internal sealed class RecordAudit
         {
             if (record.Copies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
+            if (record is { IsDeadLettered: true, Copies: 0 })
+                _found.Add((DeadLettered, record, When(record.SentAt, record.SentAt)));
             if (DelayOf(record) > limits.MaxDelay)
                 _found.Add((Delayed, record, When(record.SentAt, record.FirstSeenAt)));
         }
     }
 
+    /// <summary>Whether both the input and the results have a known order.</summary>
+    public bool IsOrdered { get; init; } = true;
+
     public IEnumerable<RunCheck> Checks =>
     [
         Check(Lost, "An input record never came out, although later ones did", _limits.MaxLost),
         Check(Duplicated, "An input record came out more than once", _limits.MaxDuplicated),
-        Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered),
+        Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered) with
+        {
+            NoEvidence = IsOrdered ? null : "order is checked only from an input topic to an output topic",
+        },
         Check(Unprocessed, "The program stopped before the end of its input", 0) with
         {
             NoEvidence = _cutoff is null ? null : "the run ended while the program was working",
@@ -52,7 +62,30 @@ internal sealed class RecordAudit
         },
         new("record-unexpected", "An output record has no id that was fed", _ledger.Unexpected,
             _ledger.UnexpectedExamples),
+        Check(DeadLettered, "A job went to the dead-letter topic", Objectives.Any) with
+        {
+            Allowed = "it can be redriven",
+            NoEvidence = "no job was dead-lettered",
+        },
     ];
+
+    /// <summary>The missing and repeated records that fail the run.</summary>
+    public IEnumerable<Suspect> Suspects =>
+        from check in Checks
+        where check is { Allowed: null, Name: Lost or Unprocessed or Duplicated }
+        join each in _found on check.Name equals each.Kind
+        let record = each.Record
+        select new Suspect(
+            record.Name is null ? record.Id : RecordIds.HashOf(record.Name),
+            each.Kind,
+            record.SentAt,
+            record.Copies,
+            record.Copies > 0 ? record.FirstSeenAt : null,
+            record.Copies > 1 ? record.SecondSeenAt : null)
+        {
+            Name = record.Name,
+            IsProduced = record.Name is not null,
+        };
 
     /// <summary>For each fault, the longest delay of a record that was in flight during it.</summary>
     public IReadOnlyList<TimeSpan> Delays =>
@@ -68,8 +101,11 @@ internal sealed class RecordAudit
         if (_found.Count == 0)
             return;
         File.WriteAllLines(file, _found.OrderBy(each => each.Record.Id)
-            .Select(each => $"{each.Record.Id},{each.Kind},{each.Record.Partition},{each.Record.Copies},{each.When}")
+            .Select(each => $"{Id(each.Record)},{each.Kind},{each.Record.Partition},{each.Record.Copies},{each.When}")
             .Prepend("id,anomaly,input_partition,copies,when"));
+
+        static string Id(FedRecord record) =>
+            record.Name is { } name ? $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : $"{record.Id}";
     }
 
     private static TimeSpan DelayOf(FedRecord record) => record is { Copies: > 0, IsWarmUp: false }
@@ -116,7 +152,7 @@ internal sealed class RecordAudit
         var found = _found.Where(each => each.Kind == kind).OrderBy(each => each.Record.Id).ToList();
         List<string> details =
         [
-            .. found.GroupBy(each => each.When, each => each.Record.Id).Take(MaxDetails)
+            .. found.GroupBy(each => each.When, each => each.Record).Take(MaxDetails)
                 .Select(ids => $"{Text.Of(ids.Count())} {ids.Key}: {Ranges([.. ids])}"),
         ];
         string? allowed = found.Count > limit ? null : limit == Objectives.Any ? "on request" : $"the limit is {limit}";
@@ -125,15 +161,15 @@ internal sealed class RecordAudit
         return new RunCheck(kind, meaning, found.Count, details) { Allowed = allowed };
     }
 
-    private static string Ranges(long[] ids)
+    private static string Ranges(FedRecord[] records)
     {
         // Consecutive ids have the same distance from their index.
-        string[] ranges =
+        string[] ranges = records[0].Name is not null ? [.. records.Select(record => RecordIds.Quote(record.Name!))] :
         [
-            .. ids.Index().GroupBy(each => each.Item - each.Index, each => each.Item)
+            .. records.Index().GroupBy(each => each.Item.Id - each.Index, each => each.Item.Id)
                 .Select(run => run.Count() == 1 ? $"{run.First()}" : $"{run.First()}-{run.Last()}"),
         ];
         string more = ranges.Length > MaxRanges ? $" and more in {ReportFolder.RecordsName}" : "";
-        return $"{(ids.Length == 1 ? "id" : "ids")} {string.Join(", ", ranges.Take(MaxRanges))}{more}";
+        return $"{(records.Length == 1 ? "id" : "ids")} {string.Join(", ", ranges.Take(MaxRanges))}{more}";
     }
 }

@@ -1,99 +1,194 @@
-using Broker.Chaos.Clusters;
 using Broker.Chaos.Histories;
-using Broker.Chaos.Runs;
+using Broker.Chaos.Programs.Inputs;
+using Broker.Chaos.Programs.Outputs;
 using Broker.Chaos.Workloads;
 using Broker.Client;
-using Broker.Model;
 
 namespace Broker.Chaos.Programs;
 
 /// <summary>
-/// Writes numbered records to a program's input, with one client per partition, and reads its committed output. The
-/// writes are a workload like any other, so a loss by the brokers is distinguished from one by the program.
+/// Connects the input and the results of a program to one ledger. Writes to an input topic are a workload like any
+/// other, so a loss by the brokers is distinguished from one by the program. Other inputs cannot be read back, so a
+/// separate topic then checks the brokers.
 /// </summary>
-/// <param name="throttles">Whether the rate falls to that of a slower program.</param>
-internal sealed class RecordFeed(Pipeline pipeline, int partitions, bool throttles) : IWorkload
+/// <param name="input">Null unless the input is a topic or queue.</param>
+/// <param name="folder">For the files of the user's commands.</param>
+internal sealed class RecordFeed(
+    ProgramOptions options, Destination? input, ProgramEnvironment cluster, string folder, Func<long> clock)
+    : IWorkload, IDisposable
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
+    private const string BrokerCheckTopic = "chaos-broker-check";
 
+    private static readonly TimeSpan BrokerCheckPause = TimeSpan.FromMilliseconds(200);
+
+    private readonly Pipeline _pipeline = options.Pipeline!;
     private readonly KnownOffsets _known = new();
-    private readonly long[] _positions = new long[partitions];
+    private readonly List<IResultReader> _readers = [];
+    private readonly List<UserCommand> _commands = [];
+    private readonly List<IRecordSource> _sources = [];
+    private UserCommand? _inputCommand;
+    private string? _publishError;
+    private string? _publishFailure;
 
     public string Name => "the input feed";
 
-    public RecordLedger Ledger { get; } = new(partitions);
+    public RecordLedger Ledger { get; } = new(options.Pipeline!.Feed is null ? input?.Partitions ?? 1 : 1);
 
-    public RunMonitor? Monitor { get; set; }
+    /// <summary>Whether the run itself writes to a topic, so that the order of the input is known.</summary>
+    public bool IsOrdered => input is { IsQueue: false } && _pipeline.Feed is null;
 
-    // ProgramTest creates the topics, because they must exist before the program starts.
+    public CommandResults? Results { get; private set; }
+
+    public IReadOnlyList<UserCommand> Commands => _commands;
+
+    /// <summary>Why the records cannot be checked, or null.</summary>
+    public string? Failure => _commands.Find(command => command.Failure is not null)?.Failure ?? _publishFailure;
+
+    /// <summary>A current error of the input or of a command, or null.</summary>
+    public string? LastError => _commands.Find(command => command.LastError is not null)?.LastError ?? _publishError;
+
+    public ExpectedRecords? Expected => Source as ExpectedRecords;
+
+    private IRecordSource Source => _sources[0];
+
+    /// <summary>Call it before the program starts.</summary>
+    public async Task OpenAsync(Stage stage, Destinations destinations, Destination? output, CancellationToken token)
+    {
+        for (int partition = 0; partition < input?.Partitions; partition++)
+            stage.Keys.KeyOf(new(input.Topic, partition));
+        _sources.Add(await OpenSourceAsync(stage, destinations, token));
+        if (!IsOrdered)
+        {
+            int brokers = cluster.Http.Count;
+            await stage.CreateTopicAsync(BrokerCheckTopic, brokers, token);
+            _sources.Add(new SenderSource(
+                new(brokers), clock, stage with { Pause = BrokerCheckPause }, throttles: false,
+                () => new TopicSender(stage, BrokerCheckTopic, _known)));
+        }
+
+        if (input is { IsQueue: true } && await destinations.DeadLettersOfAsync(input, token) is { } deadLetters)
+            _readers.Add(new TopicReader(deadLetters, cluster.Connection, ReceiveDeadLetterAsync));
+        if (output is not null)
+        {
+            _readers.Add(new TopicReader(output, cluster.Connection, ReceiveAsync));
+            return;
+        }
+
+        _readers.Add(Results = new(Ledger, clock, AddCommand("--results", _pipeline.Results!), _pipeline.Ids));
+        await Results.RequireEmptyAsync(token);
+    }
+
+    // The topics must exist before the program starts, so OpenAsync has prepared everything.
     public Task PrepareAsync(Stage stage, CancellationToken token) => Task.CompletedTask;
 
-    public async Task PlayAsync(Stage stage, int client, CancellationToken until)
-    {
-        await using QueueClient writer = new(stage, new ValueCounter(), _known);
-        await stage.TakeTurnsAsync(
-            () => throttles && Ledger.IsThrottled(client, Monitor!.Now)
-                ? Task.CompletedTask
-                : SendAsync(writer, client, isWarmUp: false),
-            until);
-    }
-
-    /// <summary>Sends records to each partition.</summary>
-    public async Task SendToAllAsync(Stage stage, bool isWarmUp, int each = 1)
-    {
-        await using QueueClient writer = new(stage, new ValueCounter(), _known);
-        for (int sent = 0; sent < partitions * each; sent++)
-            await SendAsync(writer, sent % partitions, isWarmUp);
-    }
+    // A setup file can change the number of partitions, so the sources run their own clients.
+    public Task PlayAsync(Stage stage, int client, CancellationToken until) =>
+        client == 0 ? Task.WhenAll(_sources.Select(source => source.RunAsync(until))) : Task.CompletedTask;
 
     public Task ReadBackAsync(Stage stage, CancellationToken token) =>
         FinalReads.RunAsync(stage, _known.ToDictionary(), token);
 
-    /// <summary>Reads the output from where the last call ended, until the token is cancelled.</summary>
-    /// <param name="stopsAtEnd">Also return at the last stable offsets.</param>
-    /// <returns>Whether it reached them.</returns>
-    public async Task<bool> ReadOutputAsync(ClientOptions connection, bool stopsAtEnd, CancellationToken until)
+    /// <inheritdoc cref="IRecordSource.SendToAllAsync"/>
+    public Task SendToAllAsync(bool isWarmUp, int each, CancellationToken token) =>
+        Source.SendToAllAsync(isWarmUp, each, token);
+
+    /// <inheritdoc cref="IResultReader.RunAsync"/>
+    public async Task ReadResultsAsync(CancellationToken until)
     {
-        do
+        try
         {
-            try
-            {
-                await ReadAsync(connection, stopsAtEnd, until);
-                return true;
-            }
-            catch (Exception failure) when (failure is RequestException or IOException or OperationCanceledException)
-            {
-                // A new consumer continues at the same positions.
-            }
+            await Task.WhenAll(_readers.Select(reader => reader.RunAsync(until)));
         }
-        while (await Deadline.SleepAsync(RetryInterval, until));
-
-        return false;
-    }
-
-    private async Task ReadAsync(ClientOptions connection, bool stopsAtEnd, CancellationToken token)
-    {
-        await using BrokerClient client = BrokerClient.Create(connection);
-        await using Consumer consumer = client.CreateConsumer(new() { Isolation = Isolation.ReadCommitted });
-        Dictionary<TopicPartition, StartPosition> from = Enumerable.Range(0, partitions).ToDictionary(
-            index => new TopicPartition(pipeline.Output, index), index => StartPosition.At(new(_positions[index])));
-        await consumer.AssignAsync(from, token);
-        IReadOnlyDictionary<TopicPartition, Offset>? ends = stopsAtEnd
-            ? await client.Partitions.ListOffsetsAsync(from.Keys, StartPosition.Latest, Isolation.ReadCommitted, token)
-            : null;
-        await foreach (var record in ends is null ? consumer.ReadAsync(token) : consumer.ReadUntilAsync(ends, token))
+        catch (OperationCanceledException) when (until.IsCancellationRequested)
         {
-            int partition = record.Partition.Partition;
-            _positions[partition] = record.Offset.Value + 1;
-            Ledger.Receive(pipeline.Ids.Find(record), partition, Monitor!.Now, () => RecordIds.Describe(record));
+            // FinishAsync reads the rest.
         }
     }
 
-    // The input topic is the first to get keys, so each key is its partition's number.
-    private async Task SendAsync(QueueClient writer, int partition, bool isWarmUp)
+    /// <summary>Before a verdict on the program: sets <see cref="Failure"/> if a command is at fault instead.</summary>
+    /// <param name="fed">If set, the input must have provided a record after this one.</param>
+    public async Task ConfirmAsync(int? fed, CancellationToken token)
     {
-        long id = Ledger.Send(partition, Monitor!.Now, isWarmUp);
-        if (await writer.SendAsync(partition, id) == OperationType.Ok)
-            Ledger.Acknowledge(id);
+        await ((Results?.Query ?? Expected?.Query)?.RequireAsync(token) ?? Task.CompletedTask);
+        if (fed is null || Ledger.LastAcknowledged > fed)
+            return;
+        _publishFailure ??= _publishError;
+        _inputCommand?.GiveUp(Expected is null
+            ? "sent no record within --idle-timeout"
+            : "printed no new id within --idle-timeout; the program must keep creating records");
+    }
+
+    /// <inheritdoc cref="IResultReader.FinishAsync"/>
+    public async Task FinishAsync(CancellationToken token)
+    {
+        await Task.WhenAll(_readers.Select(reader => reader.FinishAsync(token)));
+        await (Expected?.FinishAsync(token) ?? Task.CompletedTask);
+    }
+
+    public void Dispose()
+    {
+        foreach (IDisposable part in _sources.Concat<object>(_readers).OfType<IDisposable>())
+            part.Dispose();
+    }
+
+    private async Task<IRecordSource> OpenSourceAsync(Stage stage, Destinations destinations, CancellationToken token)
+    {
+        if (_pipeline.Expected is { } expected)
+            return new ExpectedRecords(Ledger, clock, _inputCommand = AddCommand("--expected", expected));
+
+        double pause = stage.Pause.TotalMilliseconds * Ledger.Partitions / options.Partitions;
+        stage = stage with { Pause = TimeSpan.FromMilliseconds(Math.Max(1, pause)) };
+        if (_pipeline.Feed is { } feed)
+        {
+            UserCommand command = _inputCommand = AddCommand("--feed", feed);
+            return _pipeline.FeedsEachRecord
+                ? From(() => new CommandSender(command))
+                : new PipedSource(Ledger, clock, command, _pipeline.Ids, stage.Pause, options.IsAccelerated);
+        }
+
+        if (input is null)
+        {
+            string host = await destinations.VirtualHostOfAsync(_pipeline.Input!, token);
+            return From(() => new ExchangeSender(_pipeline, host, cluster, error => _publishError = error));
+        }
+
+        // A queue deletes finished jobs, which the history's checkers would report as lost writes.
+        Stage unrecorded = stage with { Recorder = new Recorder(TimeProvider.System) };
+        return input.IsQueue
+            ? From(() => new TopicSender(unrecorded, input.Topic, new()))
+            : From(() => new TopicSender(stage, input.Topic, _known));
+
+        SenderSource From(Func<IRecordSender> open) => new(Ledger, clock, stage, options.IsAccelerated, open);
+    }
+
+    private UserCommand AddCommand(string option, string script)
+    {
+        _commands.Add(new(option, cluster.Expand(script), folder, options.IdleTimeout)
+        {
+            Variables = cluster.Variables(options, folder),
+        });
+        return _commands[^1];
+    }
+
+    private async Task ReceiveAsync(ConsumedRecord stored, CancellationToken token)
+    {
+        RecordIds ids = _pipeline.Ids;
+        ConsumedRecord record =
+            ids.Schemas is null ? stored : stored with { Value = await ids.Schemas.DecodeAsync(stored.Value, token) };
+        if (Expected is not null && ids.FindText(RecordIds.PartsOf(record)) is { Length: > 0 } name)
+        {
+            Expected.Receive(name, clock());
+            return;
+        }
+
+        int partition = IsOrdered ? record.Partition.Partition : RecordLedger.Unordered;
+        long? id = Expected is null ? ids.Find(record) ?? ids.Find(stored) : null;
+        Ledger.Receive(id, partition, clock(), () => RecordIds.Describe(record));
+    }
+
+    private Task ReceiveDeadLetterAsync(ConsumedRecord record, CancellationToken token)
+    {
+        Ledger.DeadLetter(_pipeline.Ids.FindInInput(RecordIds.PartsOf(record)));
+        return Task.CompletedTask;
     }
 }

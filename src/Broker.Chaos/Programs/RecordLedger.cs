@@ -12,6 +12,11 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
     /// <summary>Sent before the program was known to be reading, so it may skip the record.</summary>
     public bool IsWarmUp => isWarmUp;
 
+    /// <summary>The id that the program gave the record, if it created it.</summary>
+    public string? Name { get; init; }
+
+    public bool IsDeadLettered { get; set; }
+
     public bool IsAcknowledged { get; set; }
 
     public int Copies { get; set; }
@@ -20,12 +25,15 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 
     public long SecondSeenAt { get; set; }
 
-    public bool IsMissing => IsAcknowledged && !IsWarmUp && Copies == 0;
+    public bool IsMissing => IsAcknowledged && !IsWarmUp && !IsDeadLettered && Copies == 0;
 }
 
 /// <summary>Matches a program's output records with its input records. Thread-safe.</summary>
 internal sealed class RecordLedger(int partitions)
 {
+    /// <summary>The output partition of results whose order is not checked.</summary>
+    public const int Unordered = -1;
+
     private const int MaxExamples = 3;
     private const int UsualBacklog = 200;
     private const int MaxCountedCopies = 3;
@@ -42,12 +50,17 @@ internal sealed class RecordLedger(int partitions)
     private readonly List<string> _examples = [];
     private int _warmUpRecords;
     private long? _lastOutputAt;
+    private bool _isBlocked;
 
     /// <summary>The most new records that came out within a second: the program's speed, or its batch size.</summary>
     private int _peak;
 
     /// <summary>Whether a record of each input partition has come out.</summary>
     public bool IsWarm => HasPassed(0);
+
+    public int Partitions => partitions;
+
+    public long LastAcknowledged { get; private set; }
 
     public int Fed => _records.Count;
 
@@ -92,7 +105,7 @@ internal sealed class RecordLedger(int partitions)
         {
             Dictionary<int, int> outputs = _firstCopies.Select(each => (each.Record.Partition, each.Output)).Distinct()
                 .CountBy(route => route.Partition).ToDictionary();
-            foreach ((FedRecord record, int output) in _firstCopies)
+            foreach ((FedRecord record, int output) in _firstCopies.Where(each => each.Output != Unordered))
             {
                 if (record.Id < highest.GetValueOrDefault((record.Partition, output)))
                     late.Add(record);
@@ -138,7 +151,9 @@ internal sealed class RecordLedger(int partitions)
     {
         lock (_gate)
         {
-            if (_lastSent[partition] is not { } last || _lastOutputAt is not { } output || now - output >= MaxSilence)
+            if (_lastSent[partition] is not { } last || _lastOutputAt is not { } output)
+                return false;
+            if (now - output >= MaxSilence && !_isBlocked)
                 return false;
 
             // The warm-up ended with the program's first batch, which bounds the batch size.
@@ -150,29 +165,74 @@ internal sealed class RecordLedger(int partitions)
         }
     }
 
+    /// <summary>While a fault blocks the program, its silence does not mean that it needs more records.</summary>
+    public void SetBlocked(bool isBlocked, long now)
+    {
+        lock (_gate)
+            (_isBlocked, _lastOutputAt) = (isBlocked, _lastOutputAt is null ? null : now);
+    }
+
     /// <summary>Returns the next id. Ids start at 1, because many serializers omit a zero.</summary>
-    public long Send(int partition, long now, bool isWarmUp)
+    public long Send(int partition, long now, bool isWarmUp, string? name = null)
     {
         lock (_gate)
         {
-            _records.Add(_lastSent[partition] = new FedRecord(_records.Count + 1, partition, now, isWarmUp));
+            _records.Add(_lastSent[partition] = new(_records.Count + 1, partition, now, isWarmUp) { Name = name });
             _warmUpRecords += isWarmUp ? 1 : 0;
             return _records.Count;
         }
     }
 
-    /// <summary>Call it before the partition's next record is sent.</summary>
+    /// <summary>The record is stored, so the program must process it.</summary>
     public void Acknowledge(long id)
     {
         lock (_gate)
         {
             FedRecord record = _records[(int)id - 1];
-            record.IsAcknowledged = true;
+            (record.IsAcknowledged, LastAcknowledged) = (true, Math.Max(LastAcknowledged, id));
             Missing += record.IsMissing ? 1 : 0;
         }
     }
 
-    /// <summary>Notes an output record. Calls for one output partition must be in offset order.</summary>
+    /// <summary>The job is in its queue's dead-letter topic, so it is not lost.</summary>
+    public void DeadLetter(long? id)
+    {
+        lock (_gate)
+        {
+            if (id is null or < 1 || id > _records.Count)
+                return;
+            FedRecord record = _records[(int)id - 1];
+            Missing -= record.IsMissing ? 1 : 0;
+            record.IsDeadLettered = true;
+        }
+    }
+
+    /// <summary>Replaces all results by these, which have each id once per copy. Results can also disappear.</summary>
+    public void Recount(IEnumerable<long> ids, long now)
+    {
+        lock (_gate)
+        {
+            int[] copies = new int[_records.Count];
+            Unexpected = 0;
+            _examples.Clear();
+            foreach (long id in ids)
+            {
+                if (id < 1 || id > copies.Length || ++copies[id - 1] > _records[(int)id - 1].Copies)
+                    Receive(id, Unordered, now, () => $"--results printed the id {id}");
+            }
+
+            foreach (FedRecord record in _records.Where(each => copies[each.Id - 1] < each.Copies))
+            {
+                int left = copies[record.Id - 1];
+                Duplicated -= record.Copies > 1 && left <= 1 ? 1 : 0;
+                Delivered -= left == 0 ? 1 : 0;
+                record.Copies = left;
+                Missing += record.IsMissing ? 1 : 0;
+            }
+        }
+    }
+
+    /// <summary>Counts an output record. Calls for one output partition must be in offset order.</summary>
     public void Receive(long? id, int partition, long now, Func<string> describe)
     {
         lock (_gate)

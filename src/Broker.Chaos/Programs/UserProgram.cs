@@ -70,12 +70,11 @@ internal sealed class UserProgram : IDisposable
 
     public int Choose(Random dice) => dice.Next(Options.Instances) + 1;
 
-    public void StartAll(ClientOptions connection, string folder, Func<long> clock)
+    public void StartAll(ProgramEnvironment cluster, string folder, Func<long> clock)
     {
-        (Connection, _folder, _clock) = (connection, folder, clock);
-        string[] command = ProgramEnvironment.Command(Options, connection);
-        Dictionary<string, string?> variables = ProgramEnvironment.Variables(
-            Options, connection, Path.Combine(folder, ReportFolder.Brokers, "client.properties"));
+        (Connection, _folder, _clock) = (cluster.Connection, folder, clock);
+        string[] command = [.. Options.Command.Select(cluster.Expand)];
+        Dictionary<string, string?> variables = cluster.Variables(Options, Path.Combine(folder, ReportFolder.Brokers));
         _launch = instance => new(command, LogOf(instance), [.. variables, new("CHAOS_INSTANCE", $"{instance}")]);
         foreach (int instance in Enumerable.Range(1, Options.Instances))
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
+using Broker.Chaos.Programs.Aimed;
 using Broker.Chaos.Scenarios;
 using Broker.Chaos.Sweeps;
 
@@ -14,8 +15,13 @@ internal sealed class FaultPlan(RunOptions options)
 
     private static readonly TimeSpan TimeWithoutFaults = TimeSpan.FromSeconds(45);
 
-    private readonly ImmutableArray<Fault> _faults = [.. options.Faults.Select(FaultCatalogue.Make)];
+    private readonly ImmutableArray<Fault> _faults =
+        [.. options.Faults.Where(IsScheduled).Select(FaultCatalogue.Make)];
+
     private readonly ImmutableArray<Fault> _throughout = [.. options.Throughout.Select(FaultCatalogue.Make)];
+
+    /// <summary>False for a fault that is injected while the program starts.</summary>
+    public static bool IsScheduled(string fault) => fault != CrashBeforeFirstCommit.FaultName;
 
     public async Task PrepareAsync(Rig rig)
     {
@@ -43,7 +49,7 @@ internal sealed class FaultPlan(RunOptions options)
                 return PlayAsync(scenario, nemesis, commands, end.Token);
             if (_faults.IsEmpty)
                 return Deadline.SleepAsync(options.Time ?? TimeWithoutFaults, end.Token);
-            bool areLong = options.HasLongFaults || _faults.Any(fault => fault.IsSustained);
+            bool areLong = options.HasLongFaults || _faults.Any(fault => fault.IsSustained || fault is LongOutage);
             int passes = areLong ? 1 : Math.Max(1, UsualRounds / _faults.Length);
             int rounds = options.Time is null ? passes * _faults.Length : int.MaxValue;
             return nemesis.PlayAsync(schedule.Rounds().Take(rounds), end.Token);
@@ -60,6 +66,8 @@ internal sealed class FaultPlan(RunOptions options)
             step = step.IsLong ? step with { Duration = options.LongFault } : step;
             if (step.Commands is not null)
                 return await commands.InjectAsync(step, until);
+            if (!IsScheduled(step.Name))
+                return await Deadline.SleepAsync(step.Duration, until);
             Fault fault = _faults.First(each => each.Name == step.Name);
             Strike strike = new(fault, step.Aim ?? fault.Aims[0], dice.Next(), TimeSpan.Zero, step.Duration);
             await nemesis.StrikeAsync(strike with { Broker = step.Broker }, until);

@@ -77,6 +77,8 @@ internal sealed class Run(
             HealTimeout = options.HealTimeout,
         };
         await using ProgramTest? running = program;
+        if (program is not null)
+            ProgramEnvironment.EnableListeners(cluster);
         IClientLibrary chosen = library(cluster.Connection);
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
         TieredStore? store = options.IsTiered ? new(brokers) : null;
@@ -84,7 +86,7 @@ internal sealed class Run(
         Rig rig = new(cluster, network, clients) { Program = program?.Program, Proxy = proxy, Store = store };
         await _plan.PrepareAsync(rig);
 
-        IWorkload workload = program?.Feed ?? Choices.Workload(options.Workload);
+        IWorkload workload = Choices.Workload(options.Workload);
         Stage stage = new(clients, _monitor, options.Seed, options.Pause) { Keys = _keys };
         if (store is not null)
             stage = stage.WithTopicConfigs(TieredStore.TopicConfigs);
@@ -99,7 +101,8 @@ internal sealed class Run(
         if (program is not null)
         {
             (proxy!.Tls, proxy.Forward) = (cluster.LoadTls(), program.Program.Traffic.ForwardAsync);
-            stage = await program.StartAsync(stage, _monitor, folder, token);
+            stage = await program.StartAsync(rig, stage, _monitor, folder, token);
+            workload = program.Feed ?? workload;
         }
 
         await workload.PrepareAsync(stage, token);
@@ -180,7 +183,7 @@ internal sealed class Run(
         await Load.RunAsync(
             workload, stage, options.Clients, DirectAsync, probes is null ? null : probes.RunAsync, token);
         token.ThrowIfCancellationRequested();
-        _monitor.ReportUnfired(names.Concat(options.Throughout)
+        _monitor.ReportUnfired(names.Concat(options.Throughout).Where(FaultPlan.IsScheduled)
             .Except([.. nemesis.Fired, .. commands.Attempted, .. program?.OptionalFaults ?? []]));
         if (options.Scenario is { HasCommands: true })
             _checks.Add(commands.Check);

@@ -6,6 +6,7 @@ using Broker.Chaos.Programs;
 using Broker.Chaos.Programs.Aimed;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
+using Broker.Cli.Commands.Dev;
 
 namespace Broker.Cli.Commands.Chaos;
 
@@ -13,6 +14,12 @@ namespace Broker.Cli.Commands.Chaos;
 internal sealed class ChaosExecCommand : LocalChaosCommand
 {
     private const int MaxCount = 100;
+
+    /// <summary>The default rate if each record takes a process.</summary>
+    private const int CommandRate = 10;
+
+    /// <summary>The default faults without these, as 1.1.0 listed them, still count as the default.</summary>
+    private static readonly string[] LaterDefaults = [CrashBeforeFirstCommit.FaultName, LongOutage.FaultName];
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(10);
 
@@ -27,31 +34,17 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
     private readonly Argument<string[]> _command = new("command")
     {
         Description = "After --: the program and its arguments. {bootstrap} in an argument, and the variables "
-            + "BROKER_BOOTSTRAP and KAFKA_BOOTSTRAP_SERVERS, give the brokers' addresses",
+            + "BROKER_BOOTSTRAP and KAFKA_BOOTSTRAP_SERVERS, give the brokers' addresses. For the other protocols, "
+            + "use {amqp-url}, {http-url} and {registry-url}, or BROKER_AMQP_URL and so on",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
-    private readonly Option<string> _input = new("--input")
-    {
-        Description = "The topic that the program reads. Without it, only the exit code is checked, and "
-            + "the default faults are lost-response, kill and isolate",
-        HelpName = "topic",
-    };
+    private readonly PipelineFlags _pipeline = new();
 
-    private readonly Option<string> _output = new("--output")
+    private readonly Option<string> _setup = new("--apply")
     {
-        Description = "The topic to which the program writes one record for each input record",
-        HelpName = "topic",
-    };
-
-    private readonly Option<string> _id = new("--id")
-    {
-        Description = $"Where an output record has its input record's number: {RecordIds.Allowed} [default: value]",
-    };
-
-    private readonly Option<string> _template = new("--template")
-    {
-        Description = "The value of input records, with {id} for the number [default: the number where --id says]",
+        Description = "A file for `broker apply`, with the topics, queues and exchanges that the program needs",
+        HelpName = "file",
     };
 
     private readonly Option<string[]> _allow = new("--allow")
@@ -73,13 +66,13 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
     public ChaosExecCommand()
         : base(
             "exec",
-            "Run your program against local brokers under faults, and check its output records or its exit code",
+            "Run your program against local brokers under faults, and check its results or its exit code",
             ScenarioUse.Exec,
             Defaults,
             "How long to inject faults [default: with --input, until each has run; otherwise until the program exits]")
     {
         Arguments.Add(_command);
-        Option[] options = [_input, _output, _id, _template, _allow, _topics, _partitions, _instances, _idleTimeout];
+        Option[] options = [.. _pipeline.All, _setup, _allow, _topics, _partitions, _instances, _idleTimeout];
         foreach ((int index, Option option) in options.Index())
             Options.Insert(index, option);
     }
@@ -87,17 +80,29 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
     protected override (RunOptions Options, ProgramOptions? Program) Read(
         ParseResult parsed, Func<RunOptions, RunOptions> read)
     {
-        Pipeline? pipeline = ReadPipeline(parsed);
-        RunOptions options = read(pipeline is null ? WithoutInput : Defaults);
+        Pipeline? pipeline = _pipeline.Read(parsed);
+        RunOptions defaults = DefaultsFor(pipeline);
+        RunOptions options = read(pipeline is null ? WithoutInput : defaults);
         if (pipeline is null && options.Objectives.MaxDelay is not null)
             throw new UsageException("the objective max-delay needs --input and --output");
+        bool crashesAtStart = options.Faults.Contains(CrashBeforeFirstCommit.FaultName);
+        if (pipeline is null && crashesAtStart)
+            throw new UsageException($"the fault {CrashBeforeFirstCommit.FaultName} needs --input or --feed");
 
+        DevSetup? setup = parsed.GetValue(_setup) is { } path
+            ? new(path) { ClusterName = "the run", Retained = [pipeline?.Input, pipeline?.Output] }
+            : null;
         ProgramOptions program = new(ReadCommand(parsed))
         {
             Pipeline = pipeline,
             Topics = parsed.GetValue(_topics) ?? [],
+            Setup = setup is null
+                ? null
+                : (client, print, token) => setup.ApplyAsync(client, options.Nodes, print, token),
             MustExit = pipeline is null && options is { Time: null, Scenario: null },
-            HasDefaultFaults = options.Scenario is null && options.Faults.SequenceEqual(Defaults.Faults),
+            HasDefaultFaults = options.Scenario is null
+                && options.Faults.Except(LaterDefaults).SequenceEqual(defaults.Faults.Except(LaterDefaults)),
+            CrashesAtStart = crashesAtStart,
             HasAimedFaults = options.HasAimedFaults,
             IsAccelerated = options is { HasAimedFaults: true, Objectives.MaxDelay: null },
         };
@@ -121,6 +126,13 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
         return (options, program);
     }
 
+    private static RunOptions DefaultsFor(Pipeline? pipeline) => Defaults with
+    {
+        // slow-shutdown needs output that passes through the proxy.
+        Faults = pipeline?.Results is null ? Defaults.Faults : ["program-restart", .. Defaults.Faults],
+        Rate = pipeline is { FeedsEachRecord: true } ? CommandRate : Defaults.Rate,
+    };
+
     private static Objectives Allow(Objectives objectives, string anomaly) => anomaly.Trim() switch
     {
         "duplicates" => objectives with { MaxDuplicated = Objectives.Any },
@@ -142,14 +154,4 @@ internal sealed class ChaosExecCommand : LocalChaosCommand
             $"'{program}' is not an executable file or a program on the PATH; for a shell command, use sh -c"),
         var command => command,
     };
-
-    private Pipeline? ReadPipeline(ParseResult parsed)
-    {
-        (string? input, string? output) = (parsed.GetValue(_input), parsed.GetValue(_output));
-        if ((input ?? output ?? parsed.GetValue(_id) ?? parsed.GetValue(_template)) is null)
-            return null;
-        if (string.IsNullOrEmpty(input) || string.IsNullOrEmpty(output) || input == output)
-            throw new UsageException("checking records needs --input and --output, with different topics");
-        return new Pipeline(input, output, new RecordIds(parsed.GetValue(_id) ?? "value", parsed.GetValue(_template)));
-    }
 }

@@ -68,10 +68,13 @@ internal abstract class LocalChaosCommand : Command
     private async Task<int> RunAsync(ParseResult parsed)
     {
         (RunOptions options, ProgramOptions? program) = Read(parsed, defaults => _flags.Read(parsed, defaults));
+        Dictionary<string, string> settings = ReadSettings(parsed, options.Nodes);
+        if (program is not null && options.IsSecure)
+            settings["http.ssl.enable"] = "true";
         options = options with
         {
             Broker = ReadBroker(parsed),
-            Settings = ReadSettings(parsed, options.Nodes),
+            Settings = settings,
             Command = _flags.Load.CommandLine(parsed, "broker", options.Seed),
         };
         await Requirements.CheckAsync(options.AllFaults, options.Network);

@@ -7,7 +7,7 @@ using Broker.Testing;
 
 namespace Broker.Cli.Commands.Dev;
 
-/// <summary>Applies a production setup file to the development cluster, which is small and has no logins.</summary>
+/// <summary>Applies a production setup file to a local cluster, which is small and has no such users.</summary>
 internal sealed class DevSetup(string path)
 {
     private static readonly ResourceKind[] Skipped = [ResourceKinds.Brokers, ResourceKinds.Users, ResourceKinds.Acls];
@@ -18,33 +18,51 @@ internal sealed class DevSetup(string path)
         "default.replication.factor",
     ];
 
+    private static readonly string[] CleanupKeys = ["cleanup.policy", "retention.ms", "retention.bytes"];
+
     // Read at once, so that a mistake is reported before any broker starts.
     private readonly SetupFile _file = SetupFile.Load(path);
 
+    /// <summary>How the notes refer to the cluster.</summary>
+    public string ClusterName { get; init; } = "the development cluster";
+
+    /// <summary>The topics whose records must not expire or be compacted.</summary>
+    public IReadOnlyList<string?> Retained { get; init; } = [];
+
     public async Task ApplyAsync(TestCluster cluster, CancellationToken token)
+    {
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+        await ApplyAsync(client, cluster.Brokers.Count, Console.WriteLine, token);
+    }
+
+    public async Task ApplyAsync(BrokerClient client, int brokers, Action<string> print, CancellationToken token)
     {
         List<string> notes = [];
         foreach (ResourceKind kind in Skipped)
         {
             if (_file.Sections.Remove(kind, out Section? section) && section.Resources.Count > 0)
-                notes.Add($"the development cluster skips the section '{kind.Section}'");
+                notes.Add($"{ClusterName} skips the section '{kind.Section}'");
         }
 
-        int brokers = cluster.Brokers.Count;
         foreach (Resource resource in _file.Sections.Values.SelectMany(section => section.Resources.Values))
         {
             foreach (string key in ReplicaCounts.Where(each => resource.Number(each) > brokers))
             {
                 resource[key] = $"{brokers}";
-                notes.Add($"the development cluster limits {key} to {brokers}");
+                notes.Add($"{ClusterName} limits {key} to {brokers}");
+            }
+
+            foreach (string key in Retained.Contains(resource.Name) ? CleanupKeys : [])
+            {
+                if (resource.Values.Remove(key))
+                    notes.Add($"{ClusterName} ignores {key} of {resource.Name}");
             }
         }
 
-        await using BrokerClient client = await cluster.ConnectAsync(token);
         SetupPlan plan = await SetupPlan.CreateAsync(client, _file, new(), token);
         plan.Notes.AddRange(notes.Distinct());
         foreach (string line in PlanOutput.Lines(plan))
-            Console.WriteLine(line);
+            print(line);
         if (!await plan.ApplyAsync())
             throw new IOException(string.Join("; ", PlanOutput.Failures(plan)));
     }

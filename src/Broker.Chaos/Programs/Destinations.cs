@@ -1,0 +1,56 @@
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Workloads;
+using Broker.Client;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>A topic, or the topic of a queue.</summary>
+internal sealed record Destination(string Topic, int Partitions, bool IsQueue);
+
+/// <summary>Creates the topics and queues of a program, unless its setup file has created them.</summary>
+internal sealed class Destinations(BrokerClient client, Stage stage, ProgramOptions options)
+{
+    private const string DeadLetterConfig = "errors.deadletterqueue.topic.name";
+
+    public async Task<Destination> ProvideAsync(string name, DestinationType type, CancellationToken token)
+    {
+        bool isQueue = type == DestinationType.Queue;
+        if (options.Setup is not null && await FindAsync(name, isQueue, token) is { } existing)
+        {
+            return isQueue && !existing.IsQueue
+                ? throw new ClusterException($"{name} is a topic in the --apply file; move it to the section queues")
+                : existing;
+        }
+
+        if (isQueue)
+            await client.Queues.CreateAsync(name, new() { Partitions = options.Partitions }, token);
+        else
+            await client.Admin.CreateTopicAsync(name, stage.TopicWith(options.Partitions), token);
+        return new(name, options.Partitions, isQueue);
+    }
+
+    public async Task<Destination?> DeadLettersOfAsync(Destination queue, CancellationToken token) =>
+        (await client.Queues.DescribeConfigsAsync(queue.Topic, token))
+            .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value is { Length: > 0 } topic
+            ? await FindAsync(topic, prefersQueue: false, token)
+            : null;
+
+    /// <summary>The default virtual host, unless only another one has the exchange.</summary>
+    public async Task<string> VirtualHostOfAsync(string exchange, CancellationToken token) =>
+        (await client.Exchanges.ListAsync(token: token)).Exchanges.Where(each => each.Name == exchange)
+            .Select(each => each.VirtualHost).OrderBy(host => host != "/").FirstOrDefault("/");
+
+    private async Task<Destination?> FindAsync(string name, bool prefersQueue, CancellationToken token)
+    {
+        // The topic of an AMQP 0-9-1 queue can have another name.
+        if (prefersQueue)
+        {
+            name = (await client.Exchanges.ListAsync(token: token)).Queues
+                .FirstOrDefault(queue => queue.Name == name)?.Topic ?? name;
+        }
+
+        return (await client.Admin.ListTopicsAsync(token: token)).FirstOrDefault(each => each.Name == name) is { } topic
+            ? new(name, topic.Partitions.Count, await client.Queues.ExistsAsync(name, token))
+            : null;
+    }
+}

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Reports;
+
+namespace Broker.Chaos.Programs;
+
+/// <summary>Feeds a starting program records that it may skip, and explains why if none comes out.</summary>
+internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string> report)
+{
+    private const int MaxUnexpected = 5;
+    private const int MaxBatch = 16;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A command may fail for this long without a notice, because the program is starting.</summary>
+    private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(5);
+
+    private readonly Pipeline _pipeline = program.Options.Pipeline!;
+    private bool _hasReportedError;
+
+    /// <exception cref="ClusterException">The program or a command does not work even without faults.</exception>
+    public async Task RunAsync(Func<bool> isDone, CancellationToken token)
+    {
+        (int delivered, int silentRounds) = (0, 0);
+        for (long started = Stopwatch.GetTimestamp(); !isDone(); await Task.Delay(Interval, token))
+        {
+            await CheckAsync(Stopwatch.GetElapsedTime(started), token);
+
+            // The rate rises while a connected program is silent, because it may be waiting for a full batch.
+            bool isSilent = program.Traffic.Active is not null && feed.Ledger.Delivered == delivered;
+            (delivered, silentRounds) = (feed.Ledger.Delivered, isSilent ? silentRounds + 1 : 0);
+            await feed.SendToAllAsync(isWarmUp: true, Math.Clamp(silentRounds / 2, 1, MaxBatch), token);
+        }
+
+        feed.Results?.ThrowIfStale();
+    }
+
+    private async Task CheckAsync(TimeSpan elapsed, CancellationToken token)
+    {
+        if (program.Exits is [var exit, ..])
+        {
+            string hint = exit.Output.Contains("is not a queue", StringComparison.Ordinal)
+                ? "\nIf its input or output is a queue, pass --input-type queue or --output-type queue."
+                : "";
+            throw new ClusterException(
+                $"the program exited with code {exit.Code} while it was starting; {exit.Output}{hint}");
+        }
+
+        feed.Results?.ThrowIfStale();
+        if (feed.Ledger is { Delivered: 0, Unexpected: > MaxUnexpected })
+        {
+            throw new ClusterException("the output has no id that was fed; check --id and --template. "
+                + $"The first record is {feed.Ledger.UnexpectedExamples[0]}");
+        }
+
+        bool isOver = elapsed > program.Options.IdleTimeout;
+        if (isOver && feed.LastError is null)
+            await feed.ConfirmAsync(fed: null, token);
+        if ((feed.Failure ?? (isOver ? feed.LastError ?? ExplainSilence() : null)) is { } failure)
+            throw new ClusterException(failure);
+        if (!_hasReportedError && elapsed > NoticeDelay && feed.LastError is { } error)
+        {
+            _hasReportedError = true;
+            report($"retrying, because {error.ReplaceLineEndings(" ")}");
+        }
+    }
+
+    private string ExplainSilence()
+    {
+        string remedy = feed.Expected?.Examples ?? _pipeline switch
+        {
+            { Feed: not null } => "The program must process what --feed sends",
+            { InputType: DestinationType.Exchange } =>
+                $"The program must connect to $BROKER_AMQP_URL, and a binding must match '{_pipeline.RoutingKey}'",
+            _ when feed.IsOrdered => "The program must connect to $BROKER_BOOTSTRAP and read every partition of "
+                + $"{_pipeline.Input}; for a queue, pass --input-type queue",
+            _ => $"The program must connect to the run's brokers and take the jobs of {_pipeline.Input}",
+        };
+        return $"after {Text.Of(program.Options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
+            + $"records have reached {_pipeline.OutputName}. {remedy}. If it starts slowly, raise --idle-timeout. "
+            + $"Its log: {LaunchedProcess.Tail(program.LogOf(1))}";
+    }
+}
