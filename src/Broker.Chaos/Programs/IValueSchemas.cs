@@ -15,6 +15,9 @@ internal interface IValueSchemas : IDisposable
     /// <exception cref="Clusters.ClusterException">The value does not match the schema.</exception>
     byte[] Encode(byte[] value);
 
+    /// <summary>Like <see cref="DecodeAsync"/>, but only with the schemas that are loaded. Thread-safe.</summary>
+    byte[]? Decode(byte[]? value);
+
     /// <summary>Returns JSON for a value with a registered schema, and any other value unchanged.</summary>
     /// <exception cref="IOException">The registry is unavailable.</exception>
     Task<byte[]?> DecodeAsync(byte[]? value, CancellationToken token);

@@ -218,9 +218,10 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         };
         monitor.Status = () =>
             $"{Text.Of(ledger.Fed)} in, {Text.Of(ledger.Delivered)} out, {Text.Of(ledger.Duplicated)} duplicated";
-        if (feed.Expected is not null)
-            Program.Traffic.Trail.FindId = record => ids.FindText(record) is { } id ? RecordIds.HashOf(id) : null;
-        else if (options.Pipeline.Feed is not null)
+        Program.Traffic.Trail.FindOutputId = record => feed.Expected is null ? ids.FindInTransit(record)
+            : ids.FindText(ids.Decoded(record)) is { } id ? RecordIds.HashOf(id)
+            : null;
+        if (options.Pipeline.Feed is not null)
             Program.Traffic.Trail.FindId = ids.FindInInput;
         _reading = feed.ReadResultsAsync(_end.Token);
     }

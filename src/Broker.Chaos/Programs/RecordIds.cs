@@ -87,6 +87,12 @@ internal sealed partial class RecordIds : IRecordFormat
     /// <summary>The id of an output record; null unless its location holds exactly one number.</summary>
     public long? Find(ConsumedRecord record) => NumberIn(FindText(PartsOf(record)));
 
+    /// <summary>The id of a record in transit, which may be encoded with a schema.</summary>
+    public long? FindInTransit(DeliveredRecord record) => NumberIn(FindText(Decoded(record)));
+
+    public DeliveredRecord Decoded(DeliveredRecord record) =>
+        Schemas is null ? record : record with { Value = Schemas.Decode(record.Value) };
+
     /// <summary>The text at the location of the id.</summary>
     public string? FindText(DeliveredRecord record) => (_kind switch
     {
@@ -99,7 +105,7 @@ internal sealed partial class RecordIds : IRecordFormat
 
     /// <summary>The id of an input record, which lacks the run's header if the user's command sent it.</summary>
     public long? FindInInput(DeliveredRecord record) =>
-        NumberIn(record.Header(Header)) ?? NumberIn(FindText(record)) ?? NumberIn(Decode(record.Value));
+        NumberIn(record.Header(Header)) ?? FindInTransit(record) ?? NumberIn(Decode(record.Value));
 
     /// <summary>The id in a line of results: a value that has it at its location, or one word with a number.</summary>
     public long? FindInLine(string line)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Programs;
 using Broker.Cli.Commands.Subjects;
@@ -15,7 +16,7 @@ internal sealed class RegistrySchemas(IReadOnlyList<SchemaFile> files, string? i
     /// <summary>Binary data can look like any schema id.</summary>
     private const int MaxLookups = 1000;
 
-    private readonly Dictionary<int, ParsedSchema?> _schemas = [];
+    private readonly ConcurrentDictionary<int, ParsedSchema?> _schemas = [];
     private SchemaRegistryClient? _registry;
     private (int Id, ParsedSchema Schema)? _input;
 
@@ -30,8 +31,9 @@ internal sealed class RegistrySchemas(IReadOnlyList<SchemaFile> files, string? i
             {
                 SchemaDefinition schema = await file.LoadAsync(_registry, token);
                 int id = await _registry.RegisterAsync(file.Subject, schema, normalize: false, token);
+                ParsedSchema parsed = _schemas[id] = await ParseAsync(schema, token);
                 if (file.Subject == inputSubject)
-                    _input = (id, await ParseAsync(schema, token));
+                    _input = (id, parsed);
             }
             catch (Exception failure) when (failure is UsageException or SchemaRegistryException)
             {
@@ -61,15 +63,29 @@ internal sealed class RegistrySchemas(IReadOnlyList<SchemaFile> files, string? i
         {
             if (!_schemas.ContainsKey(id) && _schemas.Count < MaxLookups)
                 _schemas[id] = await ParseAsync(await _registry!.GetSchemaAsync(id, token), token);
-            return _schemas.GetValueOrDefault(id)?.ToJson(value.AsSpan(WireFormat.HeaderSize)) ?? value;
         }
         catch (SchemaRegistryException outage) when (outage.IsTransient)
         {
             throw new IOException(outage.Message, outage);
         }
-        catch (Exception invalid) when (invalid is SchemaRegistryException or SchemaException or PayloadException)
+        catch (Exception invalid) when (invalid is SchemaRegistryException or SchemaException)
         {
-            _schemas.TryAdd(id, null);
+            _schemas[id] = null;
+        }
+
+        return Decode(value);
+    }
+
+    public byte[]? Decode(byte[]? value)
+    {
+        try
+        {
+            return WireFormat.TryRead(value, out int id, out ReadOnlySpan<byte> payload)
+                ? _schemas.GetValueOrDefault(id)?.ToJson(payload) ?? value
+                : value;
+        }
+        catch (PayloadException)
+        {
             return value;
         }
     }
