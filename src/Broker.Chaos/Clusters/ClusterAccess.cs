@@ -52,23 +52,6 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
         await admin.Users.SetPasswordAsync(User, _password, token: token);
     }
 
-    /// <summary>Lets the clients use all schema subjects and exchanges.</summary>
-    public static async Task AllowOtherProtocolsAsync(BrokerClient client, CancellationToken token)
-    {
-        try
-        {
-            foreach (AclResourceType type in new[] { AclResourceType.Subject, AclResourceType.Exchange })
-            {
-                AclBinding binding = new($"User:{User}", AclOperation.All, type, AclBinding.Wildcard);
-                await client.Acls.CreateAsync([binding], token);
-            }
-        }
-        catch (RequestException)
-        {
-            // An older release or feature level has no such resources. A client that needs them gets a clear error.
-        }
-    }
-
     /// <summary>The clients' address and credentials, which are valid after <see cref="StartAsync"/>.</summary>
     public ClientOptions Connection => OptionsOf(User);
 

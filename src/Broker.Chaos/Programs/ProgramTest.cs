@@ -170,8 +170,6 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         ProgramEnvironment cluster, Stage stage, Func<long> clock, string folder, CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(cluster.Connection);
-        if (cluster.Connection.Sasl is not null)
-            await ClusterAccess.AllowOtherProtocolsAsync(client, token);
         await (options.Setup?.Invoke(client, progress.Say, token) ?? Task.CompletedTask);
         Destinations destinations = new(client, stage, options);
         if (options.Pipeline is { } pipeline)
