@@ -52,6 +52,14 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
         await admin.Users.SetPasswordAsync(User, _password, token: token);
     }
 
+    /// <summary>Lets the clients use all schema subjects and exchanges.</summary>
+    public static Task AllowProgramAsync(BrokerClient client, CancellationToken token) => client.Acls.CreateAsync(
+        [
+            new($"User:{User}", AclOperation.All, AclResourceType.Topic, $"{AclBinding.SubjectPrefix}*"),
+            new($"User:{User}", AclOperation.All, AclResourceType.Topic, $"{AclBinding.ExchangePrefix}*"),
+        ],
+        token);
+
     /// <summary>The clients' address and credentials, which are valid after <see cref="StartAsync"/>.</summary>
     public ClientOptions Connection => OptionsOf(User);
 

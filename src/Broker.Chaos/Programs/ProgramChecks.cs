@@ -69,7 +69,6 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
         }
     }
 
-    /// <param name="failure">See <see cref="RecordFeed.Failure"/>.</param>
     public static RunCheck Unchecked(string failure) =>
         new("records-unchecked", "The input or the results of the program were unavailable", 1, [failure])
         {

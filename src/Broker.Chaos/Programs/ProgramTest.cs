@@ -37,6 +37,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     public string[] OptionalFaults =>
         options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
 
+    /// <summary>An error of the test itself, after which missing records prove nothing; or null.</summary>
+    private string? Failure => Feed?.Failure ?? Program.Traffic.Failure;
+
     private bool HasExited => Program.Exits.Count >= options.Instances;
 
     /// <summary>Whether the program is likely to use a partition, so that its leader is worth a fault.</summary>
@@ -87,7 +90,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         Program.Ended = end.Token;
         Program.Waits?.EndFaults = end.Cancel;
         Task injecting = inject(end.Token);
-        while (!injecting.IsCompleted && (Feed is null ? !HasExited : Feed.Failure is null))
+        while (!injecting.IsCompleted && (Feed is null ? !HasExited : Failure is null))
             await Task.Delay(PollInterval, CancellationToken.None);
         await end.CancelAsync();
         await injecting;
@@ -136,9 +139,9 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             OptionalFaults = OptionalFaults,
             Exercises = [.. results.Exercises(facts.Faults), .. facts.Exercises ?? []],
         };
-        if (Feed?.Failure is { } failure)
+        if (Failure is { } failure)
             checks.Insert(0, ProgramChecks.Unchecked(failure));
-        if (Feed is not { Failure: null })
+        if (Feed is null || Failure is not null)
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
         RecordAudit audit = new(Feed.Ledger, faults, limits, Program.Waits!.LossCutoff)
@@ -170,6 +173,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         ProgramEnvironment cluster, Stage stage, Func<long> clock, string folder, CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(cluster.Connection);
+        if (cluster.Connection.Sasl is not null)
+            await ClusterAccess.AllowProgramAsync(client, token);
         await (options.Setup?.Invoke(client, progress.Say, token) ?? Task.CompletedTask);
         Destinations destinations = new(client, stage, options);
         if (options.Pipeline is { } pipeline)
@@ -213,7 +218,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         Program.Waits = new(options, ledger, () => monitor.Now, progress.Say)
         {
             Confirm = feed.ConfirmAsync,
-            HasFailed = () => feed.Failure is not null,
+            HasFailed = () => Failure is not null,
             ExpectsCommits = () => feed.IsOrdered || Program.Traffic.Sessions.Groups.Length > 0,
         };
         monitor.Status = () =>
