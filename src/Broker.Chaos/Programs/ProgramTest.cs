@@ -107,8 +107,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         {
             // These records follow any replay, and show whether the program has reached the end of its input.
             await Feed!.SendToAllAsync(isWarmUp: false, 1, token);
-            await waits.UntilDrainedAsync(
-                Feed.IsOrdered ? limits : limits with { MaxReordered = Objectives.Any }, token);
+            await waits.UntilDrainedAsync(limits, token);
             token.ThrowIfCancellationRequested();
         }
 
@@ -217,6 +216,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         (RecordLedger ledger, RecordIds ids) = (feed.Ledger, options.Pipeline!.Ids);
         Program.Waits = new(options, ledger, () => monitor.Now, progress.Say)
         {
+            IsOrdered = feed.IsOrdered,
             Confirm = feed.ConfirmAsync,
             HasFailed = () => Failure is not null,
             ExpectsCommits = () => feed.IsOrdered || Program.Traffic.Sessions.Groups.Length > 0,

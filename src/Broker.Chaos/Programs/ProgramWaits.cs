@@ -19,6 +19,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     private static readonly TimeSpan IdleAfterLoss = TimeSpan.FromSeconds(5);
 
     private bool _hasWaitedForCommit;
+    private long _unblockedAt;
 
     private enum Result
     {
@@ -39,6 +40,9 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>False for a program that may never commit, such as a producer.</summary>
     public Func<bool> ExpectsCommits { get; init; } = () => true;
 
+    /// <summary>False if an overtaken record may just be in the backlog of another partition or worker.</summary>
+    public bool IsOrdered { get; init; } = true;
+
     /// <summary>The start of the wait in which the program did not resume, if there was one.</summary>
     public long? StalledAt { get; private set; }
 
@@ -51,7 +55,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
 
     /// <inheritdoc cref="RecordLedger.SetBlocked"/>
-    public void SetBlocked(bool isBlocked) => ledger.SetBlocked(isBlocked, clock());
+    public void SetBlocked(bool isBlocked) => ledger.SetBlocked(isBlocked, _unblockedAt = clock());
 
     public Task UntilResumedAsync(CancellationToken token) => UntilResumedAsync(TimeSpan.Zero, token);
 
@@ -88,17 +92,19 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <summary>After the feed has ended: waits until each record has come out or is lost.</summary>
     public async Task UntilDrainedAsync(Objectives limits, CancellationToken token)
     {
-        // A program that may reorder records can also retry one much later.
-        long Cutoff() => limits.MaxReordered > 0 ? -1 : clock() - (long)options.IdleTimeout.TotalNanoseconds;
+        // A program that may reorder records can also retry one much later. An outage delays retries too.
+        long Cutoff() => limits.MaxReordered > 0 || (_unblockedAt > 0 && Since(_unblockedAt) < options.IdleTimeout)
+            ? -1
+            : clock() - (long)options.IdleTimeout.TotalNanoseconds;
         bool IsDecided(TimeSpan idle) => ledger.CountOvertaken(Cutoff()) is var lost
-            && (ledger.Missing == lost || (idle > IdleAfterLoss && lost > limits.MaxLost));
+            && (ledger.Missing == (IsOrdered ? lost : 0) || (idle > IdleAfterLoss && lost > limits.MaxLost));
 
         // Unless the feed is throttled, a correct program may have any backlog. The input has ended, so it is finite.
         TimeSpan limit = options.IsAccelerated ? CatchUpTimeout : TimeSpan.MaxValue;
         report($"waiting for the remaining output, until {Text.Of(options.IdleTimeout)} pass without any");
         if (await WaitAsync(IsDecided, limit, TimeSpan.Zero, token) != Result.TooSlow)
             return;
-        LossCutoff = Cutoff();
+        LossCutoff = IsOrdered ? Cutoff() : -1;
         Omitted = $"{Text.Of(ledger.Missing)} records had not come out {Text.Of(limit)} after the input ended";
     }
 
