@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
 using Broker.Chaos.Programs.Traces;
@@ -104,11 +105,13 @@ internal sealed class HttpCalls(RecordTrail trail)
         }
     }
 
-    private static byte[] BytesOf(JsonElement owner, string name, string encoding) =>
-        TextOf(Field(owner, encoding)) == "base64" && Field(owner, name) is { ValueKind: JsonValueKind.String } text
-        && text.TryGetBytesFromBase64(out byte[]? bytes)
-            ? bytes
-            : Encoding.UTF8.GetBytes(TextOf(Field(owner, name)));
+    private static byte[] BytesOf(JsonElement owner, string name, string encoding)
+    {
+        string text = TextOf(Field(owner, name));
+        return TextOf(Field(owner, encoding)) == "base64" && Base64.IsValid(text)
+            ? Convert.FromBase64String(text)
+            : Encoding.UTF8.GetBytes(text);
+    }
 
     private static DeliveredRecord RecordOf(JsonElement record) => new(
         BytesOf(record, "key", "keyEncoding"),

@@ -1,0 +1,105 @@
+using Broker.Chaos.Programs.Traces;
+using Broker.Chaos.Reports;
+using Xunit;
+
+namespace Broker.Chaos.Tests.Programs.Traces;
+
+public sealed class RecordTracerTests
+{
+    private readonly RecordTrail _trail;
+    private long _now;
+
+    public RecordTracerTests() => _trail = new(() => ++_now, maxRecords: 3);
+
+    [Theory]
+    [InlineData(0, "Delivered Committed Exited", "enable.auto.commit")]
+    [InlineData(0, "Delivered WriteSent Committed", "enable.auto.commit")]
+    [InlineData(0, "Delivered Acknowledged Exited", "task_acks_late")]
+    [InlineData(0, "Delivered Acknowledged WriteSent WriteFailed", "task_acks_late")]
+    [InlineData(0, "DeliveredSettled Exited", "auto-ack")]
+    [InlineData(0, "Delivered Exited Skipped", "auto.offset.reset")]
+    [InlineData(0, "Delivered WriteSent WriteFailed Committed", "result of every write")]
+    [InlineData(0, "Delivered WriteUnconfirmed WriteFailed Acknowledged", "publisher confirms")]
+    [InlineData(0, "Delivered WriteSent Aborted Committed", "After an abort")]
+    [InlineData(0, "Delivered Discarded", "release the message")]
+    [InlineData(2, "Delivered WriteSent WriteStored Exited Delivered WriteSent WriteStored", "unique key")]
+    [InlineData(2, "Delivered WriteSent WriteStored ResponseLost WriteSent WriteStored", "enable.idempotence")]
+    public void The_fix_follows_from_the_events(int copies, string steps, string fix) =>
+        Assert.Contains(fix, Trace(Play(1, steps, copies)).Fix, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(0, "Delivered Committed")]
+    [InlineData(0, "Delivered Committed Later Exited")]
+    [InlineData(0, "Delivered CommitSent Exited")]
+    [InlineData(0, "Delivered Exited Delivered Committed")]
+    [InlineData(0, "Delivered WriteSent WriteStored Committed Exited")]
+    [InlineData(2, "Delivered Committed")]
+    [InlineData(2, "Delivered WriteSent WriteSent WriteStored WriteStored Committed")]
+    public void No_cause_is_named_without_evidence(int copies, string steps) =>
+        Assert.Null(Trace(Play(1, steps, copies)).Cause);
+
+    [Fact]
+    public void One_coincidence_does_not_explain_the_other_losses()
+    {
+        const string Filtered = "Delivered Committed Later";
+
+        RecordTrace trace = Trace(Play(1, "Delivered Committed Exited"), Play(2, Filtered), Play(3, Filtered));
+
+        Assert.Equal(("2", null), (trace.Id, trace.Cause));
+    }
+
+    [Fact]
+    public void A_record_that_was_never_delivered_is_explained_only_by_a_later_reset()
+    {
+        Play(1, "Delivered");
+        Suspect before = Play(2, "");
+        _trail.NoteReset(1, "in-0 offset 9");
+
+        Assert.Equal(Cause.Reset.Text, Trace(before).Cause);
+        Assert.Null(Trace(Play(3, "")).Cause);
+    }
+
+    [Fact]
+    public void A_kill_is_shown_when_it_strikes()
+    {
+        Suspect lost = Play(1, "Delivered CommitSent Committed Exited");
+        FaultWindow fault = new("crash-after-commit", "the program", "instance 1", 0, _now, TimeSpan.Zero);
+
+        RecordTrace trace = RecordTracer.Of([lost], _trail, [fault])!;
+
+        Assert.Equal("sent,delivered,committed,fault,never written", string.Join(',', trace.Steps.Select(Name)));
+
+        static string Name(TraceStep step) => step.Event;
+    }
+
+    [Fact]
+    public void The_trail_is_bounded_and_does_not_take_a_forgotten_record_for_a_skipped_one()
+    {
+        string retries = string.Concat(Enumerable.Repeat("WriteSent WriteFailed ", 100));
+        Suspect[] lost = [.. Enumerable.Range(1, 4).Select(id => Play(id, $"Delivered {retries}Committed"))];
+        _trail.NoteReset(1, "in-0 offset 9");
+
+        Assert.Null(Trace(lost[0]).Cause);
+        Assert.Equal(("2", Cause.IgnoredFailure.Text), (Trace(lost).Id, Trace(lost).Cause));
+        Assert.Equal(RecordTrail.MaxEvents + 2, Trace(lost).Steps.Count);
+    }
+
+    private RecordTrace Trace(params Suspect[] suspects) => RecordTracer.Of(suspects, _trail, [])!;
+
+    private Suspect Play(long id, string steps, int copies = 0)
+    {
+        Suspect record = new(id, copies == 0 ? "record-lost" : "record-duplicated", ++_now, copies);
+        foreach (string step in steps.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (step == "Later")
+                _now += Cause.ExitWindow;
+            else if (step == "Exited")
+                _trail.NoteExit(1);
+            else
+                _trail.Note(1, [new(id, Enum.Parse<RecordStep>(step))], each => each);
+        }
+
+        return record;
+    }
+}
