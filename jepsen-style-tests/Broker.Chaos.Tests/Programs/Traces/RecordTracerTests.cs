@@ -9,7 +9,11 @@ public sealed class RecordTracerTests
     private readonly RecordTrail _trail;
     private long _now;
 
-    public RecordTracerTests() => _trail = new(() => ++_now, maxRecords: 3);
+    public RecordTracerTests()
+    {
+        _trail = new(() => ++_now, maxRecords: 3);
+        _trail.NoteInput("in");
+    }
 
     [Theory]
     [InlineData(0, "Delivered Committed Exited", "enable.auto.commit")]
@@ -17,6 +21,7 @@ public sealed class RecordTracerTests
     [InlineData(0, "Delivered Acknowledged Exited", "task_acks_late")]
     [InlineData(0, "Delivered Acknowledged WriteSent WriteFailed", "task_acks_late")]
     [InlineData(0, "DeliveredSettled Exited", "auto-ack")]
+    [InlineData(0, "DeliveredSettled WriteUnconfirmed WriteFailed", "auto-ack")]
     [InlineData(0, "Delivered Exited Skipped", "auto.offset.reset")]
     [InlineData(0, "Delivered WriteSent WriteFailed Committed", "result of every write")]
     [InlineData(0, "Delivered WriteUnconfirmed WriteFailed Acknowledged", "publisher confirms")]
@@ -40,6 +45,20 @@ public sealed class RecordTracerTests
         Assert.Null(Trace(Play(1, steps, copies)).Cause);
 
     [Fact]
+    public void An_outbox_must_resend_an_unconfirmed_write() =>
+        Assert.Equal(Cause.NotResent.Text, Trace(Play(1, "WriteSent Exited") with { IsProduced = true }).Cause);
+
+    [Fact]
+    public void Blocked_writes_explain_a_missing_output_but_not_a_missing_row()
+    {
+        Suspect lost = Play(1, "Delivered Later Committed");
+        FaultWindow[] faults = [new("rejected-write", "the program", "", 0, _now, TimeSpan.Zero)];
+
+        Assert.Equal(Cause.GivenUp.Text, RecordTracer.Of([lost], _trail, faults)!.Cause);
+        Assert.Null(RecordTracer.Of([lost with { IsPolled = true }], _trail, faults)!.Cause);
+    }
+
+    [Fact]
     public void One_coincidence_does_not_explain_the_other_losses()
     {
         const string Filtered = "Delivered Committed Later";
@@ -54,16 +73,18 @@ public sealed class RecordTracerTests
     {
         Play(1, "Delivered");
         Suspect before = Play(2, "");
-        _trail.NoteReset(1, "in-0 offset 9");
+        _trail.NoteReset(1, "in", "in-0 offset 9");
+        Suspect after = Play(3, "");
+        _trail.NoteReset(1, "settings", "settings-0 offset 2");
 
         Assert.Equal(Cause.Reset.Text, Trace(before).Cause);
-        Assert.Null(Trace(Play(3, "")).Cause);
+        Assert.Null(Trace(after).Cause);
     }
 
     [Fact]
     public void A_kill_is_shown_when_it_strikes()
     {
-        Suspect lost = Play(1, "Delivered CommitSent Committed Exited");
+        Suspect lost = Play(1, "Delivered CommitSent Committed Later Exited");
         FaultWindow fault = new("crash-after-commit", "the program", "instance 1", 0, _now, TimeSpan.Zero);
 
         RecordTrace trace = RecordTracer.Of([lost], _trail, [fault])!;
@@ -77,11 +98,11 @@ public sealed class RecordTracerTests
     public void The_trail_is_bounded_and_does_not_take_a_forgotten_record_for_a_skipped_one()
     {
         string retries = string.Concat(Enumerable.Repeat("WriteSent WriteFailed ", 100));
-        Suspect[] lost = [.. Enumerable.Range(1, 4).Select(id => Play(id, $"Delivered {retries}Committed"))];
-        _trail.NoteReset(1, "in-0 offset 9");
+        Suspect[] lost = [.. Enumerable.Range(1, 4).Select(id => Play(id, $"Delivered {retries}Committed {retries}"))];
+        _trail.NoteReset(1, "in", "in-0 offset 9");
 
         Assert.Null(Trace(lost[0]).Cause);
-        Assert.Equal(("2", Cause.IgnoredFailure.Text), (Trace(lost).Id, Trace(lost).Cause));
+        Assert.Equal(("2", Cause.EarlyCommit.Text), (Trace(lost).Id, Trace(lost).Cause));
         Assert.Equal(RecordTrail.MaxEvents + 2, Trace(lost).Steps.Count);
     }
 
@@ -93,7 +114,7 @@ public sealed class RecordTracerTests
         foreach (string step in steps.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             if (step == "Later")
-                _now += Cause.ExitWindow;
+                _now += RecordTracer.ExitWindow;
             else if (step == "Exited")
                 _trail.NoteExit(1);
             else

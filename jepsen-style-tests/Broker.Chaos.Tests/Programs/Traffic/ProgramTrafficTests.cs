@@ -86,6 +86,20 @@ public sealed class ProgramTrafficTests : ProxyFixture
         await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(Client, 1));
     }
 
+    [Fact]
+    public async Task A_trap_acts_once_and_only_for_its_instance()
+    {
+        List<string> caught = [];
+        using Trap trap = Traffic.Hold(Moment.Commit, isOnce: true, held => caught.Add(held.Name), instance: 2);
+
+        await Traffic.PassAsync(new(1, "other", Moment.Commit), Token);
+        Task first = Traffic.PassAsync(new(2, "first", Moment.Commit), Token);
+        await Traffic.PassAsync(new(2, "second", Moment.Commit), Token);
+
+        Assert.False(first.IsCompleted);
+        Assert.Equal(["first"], caught);
+    }
+
     private static byte[] Write(int correlationId, string clientId = "service") => Frames.Of(
         RequestHeader.For(ApiKey.Produce, 9, correlationId, clientId),
         new ProduceRequest { Acks = -1, TopicData = { new() { Name = "out", PartitionData = { new() } } } });

@@ -94,6 +94,28 @@ public sealed class RabbitChannelsTests : ProxyFixture
     }
 
     [Fact]
+    public async Task A_rejected_publish_without_confirms_ends_its_connection()
+    {
+        Traffic.OnOutput = RejectedWrite.Reject;
+
+        await Client.WriteAsync(Publish(1), Token);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(Server, 1));
+        Assert.Equal("WriteUnconfirmed WriteFailed", StepsOf(1));
+    }
+
+    [Fact]
+    public async Task An_internal_error_of_the_proxy_is_reported()
+    {
+        Traffic.Trail.FindOutputId = _ => throw new FormatException("no id");
+
+        await Client.WriteAsync(Publish(1), Token);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(Server, 1));
+        Assert.EndsWith("no id", Traffic.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public Task Heartbeats_and_malformed_frames_reach_the_broker() =>
         PassAsync(Client, [.. Frame(8), .. Frame(1), .. Call(60, Ack), .. Call(60, 40), .. Frame(3, 1, 2)]);
 

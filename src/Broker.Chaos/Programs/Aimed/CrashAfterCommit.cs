@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Programs.Traffic;
 
@@ -6,18 +7,20 @@ namespace Broker.Chaos.Programs.Aimed;
 /// <summary>
 /// Holds back all output, and kills the program after its next commit. A commit that covers undelivered output then
 /// loses it. A program that waits for the output instead is killed after the commit that it made before.
-/// Output to a database cannot be held back, so such a program gets a backlog and is stopped when it sends a commit.
+/// Output to a database cannot be held back, so such a program is killed during a <see cref="Backlog"/>.
 /// </summary>
 internal sealed class CrashAfterCommit : AimedFault
 {
+    private const int MaxKills = 3;
+
     /// <summary>A commit in this first period may cover only output that was delivered earlier.</summary>
     private static readonly TimeSpan Lead = TimeSpan.FromSeconds(1);
 
     /// <summary>Kafka's default <c>auto.commit.interval.ms</c>.</summary>
     private static readonly TimeSpan AutoCommitInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A backlog is released this long before a commit timer is due.</summary>
-    private static readonly TimeSpan BacklogLead = TimeSpan.FromMilliseconds(150);
+    /// <summary>A kill with a backlog can fall between two records, so it is repeated within this time.</summary>
+    private static readonly TimeSpan RepeatTime = TimeSpan.FromSeconds(12);
 
     public override string Name => "crash-after-commit";
 
@@ -31,7 +34,7 @@ internal sealed class CrashAfterCommit : AimedFault
 
     protected override Task<string?> InjectAsync(UserProgram program, Random dice) =>
         program.Traffic.Seen.HasFlag(Moment.Delivery) && program.Options.Pipeline is { Output: null }
-            ? KillWithBacklogAsync(program)
+            ? KillWithBacklogAsync(program, dice)
             : KillWithOutputHeldAsync(program);
 
     private async Task<string?> KillWithOutputHeldAsync(UserProgram program)
@@ -46,56 +49,24 @@ internal sealed class CrashAfterCommit : AimedFault
         return await KillAsync(program, held);
     }
 
-    private async Task<string?> KillWithBacklogAsync(UserProgram program)
+    private async Task<string?> KillWithBacklogAsync(UserProgram program, Random dice)
     {
-        ProgramTraffic traffic = program.Traffic;
-        (Moment sent, Moment stored) = traffic.Seen.HasFlag(Moment.Commit) ? (Moment.Commit, Moment.CommitStored)
-            : traffic.Seen.HasFlag(Moment.TransactionCommit) ? (Moment.TransactionCommit, Moment.TransactionStored)
-            : (Moment.Delivered, Moment.Delivered);
-        using Trap backlog = await BuildBacklogAsync(program);
+        string? effect = null;
+        long started = Stopwatch.GetTimestamp();
+        for (int kills = 0; kills < MaxKills && Stopwatch.GetElapsedTime(started) < RepeatTime; kills++)
+        {
+            using Backlog backlog = new(program, dice);
+            if (await backlog.PauseAtCommitAsync(trap => WaitForAsync(trap, program)) is not { } held
+                || await StopAsync(program, held.Instance, kills: true) is not { } killed)
+            {
+                return effect;
+            }
 
-        // The pause keeps the program from finishing its work while the broker stores the commit.
-        LaunchedProcess? paused = null;
-        using Trap commit = traffic.Hold(sent, isOnce: true, held => (paused = program.Find(held.Instance))?.Pause());
-        try
-        {
-            backlog.Dispose();
-            if (await WaitForAsync(commit, program) is not { } held)
-                return null;
-            using Trap response = traffic.Hold(stored);
-            commit.Dispose();
-            if (!held.Moment.HasFlag(stored))
-                await response.WaitAsync(AutoCommitInterval, program.Ended);
-            return await StopAsync(program, held.Instance, kills: true) is { } effect
-                ? $"{effect} just after its {held.Name}"
-                : null;
-        }
-        finally
-        {
-            commit.Dispose();
-            paused?.Resume();
-        }
-    }
-
-    /// <summary>Returns a trap that holds the delivery of a backlog, shortly before the next commit is due.</summary>
-    private async Task<Trap> BuildBacklogAsync(UserProgram program)
-    {
-        if (CommitIntervalOf(program) > Lead / 2)
-        {
-            using Trap commit = program.Traffic.Hold(Moment.CommitStored);
-            await WaitForAsync(commit, program);
+            effect = $"{killed} just after its {held.Name}";
+            program.Start(held.Instance);
+            await program.Waits!.UntilResumedAsync(program.Ended);
         }
 
-        TimeSpan due = CommitIntervalOf(program) > Lead / 2 ? CommitIntervalOf(program) - BacklogLead : Lead;
-        TimeSpan hold = new[] { due, AutoCommitInterval }.Min();
-        await Deadline.SleepAsync(due - hold, program.TimeUp);
-
-        // The held delivery is small, because it was fetched before the backlog grew. The next one is large.
-        using Trap first = program.Traffic.Hold(Moment.Delivery);
-        await Deadline.SleepAsync(hold, program.TimeUp);
-        Trap next = program.Traffic.Hold(Moment.Delivery);
-        first.Dispose();
-        await next.WaitAsync(BacklogLead, program.TimeUp);
-        return next;
+        return program.Traffic.Seen.HasFlag(Moment.Output) ? await KillWithOutputHeldAsync(program) ?? effect : effect;
     }
 }

@@ -5,9 +5,6 @@ namespace Broker.Chaos.Programs.Traces;
 /// <summary>A mistake of the program that a record's events point to, and its remedy.</summary>
 internal sealed record Cause(string Text, string Fix)
 {
-    /// <summary>A later exit is no evidence that the program was still processing a committed record.</summary>
-    public const long ExitWindow = 3_000_000_000;
-
     public static readonly Cause EarlyCommit = new(
         "The program commits or acknowledges a record before its result is stored.",
         "Store the result and wait for its confirmation first, also in a rebalance and at shutdown. "
@@ -37,6 +34,10 @@ internal sealed record Cause(string Text, string Fix)
         "The program writes without confirmation, so it cannot notice a failed write.",
         "Use acks=all, publisher confirms or unsettled sends, and wait for each result.");
 
+    public static readonly Cause NotResent = new(
+        "The program did not send a record again, although its write was never confirmed.",
+        "Mark a record as sent only after the broker has confirmed it.");
+
     public static readonly Cause NoRewind = new(
         "The program does not process the records of an aborted transaction again.",
         "After an abort, seek to the committed offsets or release the messages.");
@@ -55,7 +56,7 @@ internal sealed record Cause(string Text, string Fix)
         "Leave retries to an idempotent producer (enable.idempotence=true). Across restarts, and over AMQP or HTTP, "
         + "deduplicate by id in the consumer and pass --allow duplicates.");
 
-    /// <param name="events">Those of the record and of the instances that had it, by time.</param>
+    /// <param name="events">Those of the record, and the exits that may have interrupted it, by time.</param>
     /// <param name="blocksWrites">Whether a fault kept the program from writing at a time.</param>
     /// <returns>Null unless the events show a cause.</returns>
     public static Cause? Of(Suspect record, RecordEvent[] events, Func<long, bool> blocksWrites) =>
@@ -73,15 +74,17 @@ internal sealed record Cause(string Text, string Fix)
         RecordEvent? commit = Last(Committed, Acknowledged, DeliveredSettled);
         RecordEvent? write = Last(WriteSent, WriteUnconfirmed, WriteFailed, WriteStored, Aborted);
         bool isInterrupted = events.Any(each => each.Step == Exited && each.Instance == commit?.Instance
-            && each.Time - commit?.Time is >= 0 and <= ExitWindow);
+            && each.Time >= commit?.Time);
+        bool isEarly = commit?.Time < write?.Time;
         return (commit?.Step, write?.Step) switch
         {
             _ when Last(Discarded) is not null => Discard,
             (null, _) when Last(Skipped) is not null => Reset,
             (_, Aborted) when record.IsOvertaken && Last(Released) is null => NoRewind,
             (null, _) when !record.IsProduced || !record.IsOvertaken => null,
-            _ when Last(WriteUnconfirmed) is not null && (!record.IsPolled || write?.Step == WriteFailed) => NoConfirms,
-            (_, WriteFailed) when !(commit?.Time < write?.Time) => IgnoredFailure,
+            (_, WriteUnconfirmed) when !isEarly && !record.IsPolled => NoConfirms,
+            (_, WriteFailed) when !isEarly => Last(WriteUnconfirmed) is null ? IgnoredFailure : NoConfirms,
+            (null, WriteSent) => NotResent,
             (not null, null) when !isInterrupted && !record.IsPolled && blocksWrites(events[0].Time) => GivenUp,
             _ when !isInterrupted && write?.Step is not (WriteSent or WriteFailed) => null,
             (DeliveredSettled, _) => AutoAck,

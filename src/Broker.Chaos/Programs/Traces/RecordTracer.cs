@@ -23,6 +23,9 @@ internal sealed record Suspect(
 /// <summary>Chooses a typical one of the mishandled records, and describes its history.</summary>
 internal static class RecordTracer
 {
+    /// <summary>A later exit is no evidence that the program was still processing a record, unless blocked.</summary>
+    public const long ExitWindow = 3_000_000_000;
+
     private const int MaxFaults = 3;
 
     /// <returns>Null if there is no suspect.</returns>
@@ -42,10 +45,10 @@ internal static class RecordTracer
         // most common one, which may be none.
         RecordEvent[] instances = trail.InstanceEvents;
         IGrouping<Cause?, Suspect>? typical = worst.Where(each => trail.Find(each.Id, each.SentAt) is not null)
-            .GroupBy(each => Cause.Of(each, EventsOf(each, trail, instances), BlocksWrites))
+            .GroupBy(each => Cause.Of(each, EventsOf(each, trail, instances, outages), BlocksWrites))
             .MaxBy(group => (group.Count(), group.Key is not null));
         Suspect record = (typical ?? worst.AsEnumerable()).MinBy(each => each.Id)!;
-        RecordEvent[] events = EventsOf(record, trail, instances);
+        RecordEvent[] events = EventsOf(record, trail, instances, outages);
         string outcome = record.Copies > 1 ? $"came out {Text.Times(record.Copies)}"
             : record.IsOvertaken ? "was lost"
             : "was never processed";
@@ -61,7 +64,7 @@ internal static class RecordTracer
             Note = trail.Find(record.Id, record.SentAt) switch
             {
                 null => "The run was too long to keep this record's deliveries and commits.",
-                (_, true) => $"Only its first and last {RecordTrail.MaxEvents / 2} messages are shown.",
+                (_, true) => "Some retries are not shown.",
                 ([], _) when !record.IsProduced => trail.KnowsDeliveries
                     ? "The program never received it."
                     : "No delivery to the program had a known id, so deliveries and commits are not shown.",
@@ -72,7 +75,8 @@ internal static class RecordTracer
         };
     }
 
-    private static RecordEvent[] EventsOf(Suspect record, RecordTrail trail, RecordEvent[] instances)
+    private static RecordEvent[] EventsOf(
+        Suspect record, RecordTrail trail, RecordEvent[] instances, FaultWindow[] outages)
     {
         if (trail.Find(record.Id, record.SentAt)?.Events is not { } own)
             return [];
@@ -83,7 +87,9 @@ internal static class RecordTracer
                 : [];
         }
 
-        long end = own[^1].Time + (record.Copies == 0 ? Cause.ExitWindow : 0);
+        long last = own[^1].Time;
+        long blocked = record.IsPolled ? 0 : outages.LastOrDefault(each => each.From <= last)?.To ?? 0;
+        long end = record.Copies == 0 ? Math.Max(last + ExitWindow, blocked) : last;
         IEnumerable<RecordEvent> exits = instances.Where(exit => exit.Step == RecordStep.Exited && exit.Time <= end
             && own.Any(each => each.Instance == exit.Instance && each.Time <= exit.Time));
         return [.. own.Concat(exits.TakeLast(MaxFaults)).OrderBy(each => each.Time)];

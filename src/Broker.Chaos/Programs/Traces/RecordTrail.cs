@@ -10,7 +10,7 @@ internal sealed record DeliveredRecord(byte[]? Key, byte[]? Value, Func<string, 
 internal readonly record struct RecordEvent(long Time, int Instance, RecordStep Step, string? Place = null);
 
 /// <summary>
-/// What the proxy saw of each numbered record. It keeps the newest records, and the first and last events of each.
+/// What the proxy saw of each numbered record. It keeps the newest records, and a limited number of events of each.
 /// Thread-safe.
 /// </summary>
 /// <param name="clock">The history's clock.</param>
@@ -24,7 +24,8 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
     private readonly Dictionary<long, List<RecordEvent>> _records = [];
     private readonly HashSet<long> _shortened = [];
     private readonly Queue<long> _oldest = [];
-    private readonly Queue<RecordEvent> _instanceEvents = [];
+    private readonly Queue<(RecordEvent Event, string? Topic)> _instanceEvents = [];
+    private readonly HashSet<string> _inputs = [];
     private long _forgottenUntil = -1;
 
     /// <summary>Returns the id of a record that the program receives.</summary>
@@ -36,13 +37,16 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
     /// <summary>Whether any delivery had an id. Otherwise a record without events may have been delivered.</summary>
     public bool KnowsDeliveries { get; private set; }
 
-    /// <summary>The exits of instances, and their moves to the end of a partition.</summary>
+    /// <summary>The exits of instances, and their moves to the end of an input partition.</summary>
     public RecordEvent[] InstanceEvents
     {
         get
         {
             lock (_gate)
-                return [.. _instanceEvents];
+            {
+                return [.. _instanceEvents.Where(each => each.Topic is null || _inputs.Contains(each.Topic))
+                    .Select(each => each.Event)];
+            }
         }
     }
 
@@ -69,18 +73,26 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
         }
     }
 
-    public void NoteExit(int instance) => NoteInstance(instance, RecordStep.Exited, null);
+    public void NoteExit(int instance) => NoteInstance(instance, RecordStep.Exited, null, null);
 
-    public void NoteReset(int instance, string place) => NoteInstance(instance, RecordStep.Skipped, place);
+    public void NoteReset(int instance, string topic, string place) =>
+        NoteInstance(instance, RecordStep.Skipped, topic, place);
+
+    /// <summary>Notes a topic from which the program receives numbered records.</summary>
+    public void NoteInput(string topic)
+    {
+        lock (_gate)
+            _inputs.Add(topic);
+    }
 
     private static long? FindInHeader(DeliveredRecord record) =>
         long.TryParse(record.Header("chaos-id"), CultureInfo.InvariantCulture, out long id) ? id : null;
 
-    private void NoteInstance(int instance, RecordStep step, string? place)
+    private void NoteInstance(int instance, RecordStep step, string? topic, string? place)
     {
         lock (_gate)
         {
-            _instanceEvents.Enqueue(new(clock(), instance, step, place));
+            _instanceEvents.Enqueue((new(clock(), instance, step, place), topic));
             if (_instanceEvents.Count > MaxInstanceEvents)
                 _instanceEvents.Dequeue();
         }
@@ -103,7 +115,9 @@ internal sealed class RecordTrail(Func<long> clock, int maxRecords = 100_000)
         }
         else if (events.Count == MaxEvents)
         {
-            events.RemoveAt(MaxEvents / 2);
+            int retry = events.FindIndex(
+                MaxEvents / 4, MaxEvents / 2, each => each.Step is RecordStep.WriteSent or RecordStep.WriteFailed);
+            events.RemoveAt(retry < 0 ? MaxEvents / 2 : retry);
             _shortened.Add(id);
         }
 

@@ -11,6 +11,12 @@ internal sealed class AmqpConnection(
     private const int HeaderBytes = 8;
     private const int MaxFrameBytes = 1 << 20;
 
+    /// <summary>
+    /// A rejected write without confirmation is lost, as in a broker crash. Its connection closes this much later, so
+    /// the acknowledgements that follow the write still arrive.
+    /// </summary>
+    private static readonly TimeSpan CloseDelay = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
 
     /// <summary>Forwards the program's protocol header, which selects the version.</summary>
@@ -27,9 +33,11 @@ internal sealed class AmqpConnection(
 
     protected override async Task ReadProgramAsync(CancellationToken token)
     {
+        using var closing = CancellationTokenSource.CreateLinkedTokenSource(token);
+        bool isClosing = false;
         while (true)
         {
-            AmqpMessage message = await ReadAsync(Connection.Client, version.FromProgram, token);
+            AmqpMessage message = await ReadAsync(Connection.Client, version.FromProgram, closing.Token);
             Traffic.NoteRequest();
             if (message.Exchange is not null)
                 await Traffic.PassAsync(message.Exchange, token);
@@ -41,6 +49,11 @@ internal sealed class AmqpConnection(
                     return;
                 lock (_gate)
                     (toBroker, toProgram) = message.Reject();
+                if (toProgram is [] && !isClosing)
+                {
+                    isClosing = true;
+                    closing.CancelAfter(CloseDelay);
+                }
             }
 
             await Connection.Server.WriteAsync(toBroker, token);

@@ -12,7 +12,7 @@ internal sealed class KafkaOffsets(RecordTrail trail)
 
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicId, string> _names = [];
-    private readonly Dictionary<string, PartitionState> _partitions = [];
+    private readonly Dictionary<(string, int), PartitionState> _partitions = [];
     private readonly OpenTransactions _transactions = new();
 
     /// <summary>Sets the message's <see cref="Exchange.Marks"/> and <see cref="Exchange.Records"/>.</summary>
@@ -175,7 +175,7 @@ internal sealed class KafkaOffsets(RecordTrail trail)
         bool hasRead = partition.Positions.ContainsKey(exchange.Instance) && offset <= partition.DeliveredEnd;
         if (offset == partition.ListedEnd && offset > partition.Committed && !hasRead)
         {
-            trail.NoteReset(exchange.Instance, partition.At(offset));
+            trail.NoteReset(exchange.Instance, partition.Topic, partition.At(offset));
             foreach (long id in partition.Delivered.Find(0, offset - 1, removes: true))
                 exchange.Mark(RecordStep.Skipped, id, partition.At(offset));
         }
@@ -191,21 +191,26 @@ internal sealed class KafkaOffsets(RecordTrail trail)
             exchange.Records++;
             exchange.Mark(RecordStep.Delivered, id, partition.At(offset));
             if (id is { } known)
+            {
                 partition.Delivered.Add(offset, known);
+                trail.NoteInput(partition.Topic);
+            }
         }
     }
 
     private PartitionState Find(string? topic, TopicId id, int index)
     {
-        string name = $"{(string.IsNullOrEmpty(topic) ? _names.GetValueOrDefault(id) ?? $"{id}" : topic)}-{index}";
-        return _partitions.GetValueOrDefault(name) ?? (_partitions[name] = new(name));
+        string name = string.IsNullOrEmpty(topic) ? _names.GetValueOrDefault(id) ?? $"{id}" : topic;
+        return _partitions.GetValueOrDefault((name, index)) ?? (_partitions[(name, index)] = new(name, index));
     }
 
     private sealed record OffsetRange(
         PartitionState Partition, long First, long Last, RecordStep Step = RecordStep.Committed);
 
-    private sealed class PartitionState(string name)
+    private sealed class PartitionState(string topic, int index)
     {
+        public string Topic => topic;
+
         public Unsettled<long> Delivered { get; } = new();
 
         /// <summary>The last fetch offset of each instance.</summary>
@@ -218,6 +223,6 @@ internal sealed class KafkaOffsets(RecordTrail trail)
         /// <summary>The latest offset, if the program has requested it since its last fetch.</summary>
         public long? ListedEnd { get; set; }
 
-        public string At(long offset) => $"{name} offset {offset}";
+        public string At(long offset) => $"{topic}-{index} offset {offset}";
     }
 }

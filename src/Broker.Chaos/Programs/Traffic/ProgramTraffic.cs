@@ -25,9 +25,9 @@ internal sealed class ProgramTraffic
     /// <summary>Cancelling an instance's source closes its connections.</summary>
     private readonly Dictionary<int, CancellationTokenSource> _connections = [];
 
+    private readonly Dictionary<int, long> _lastCommits = [];
     private Trap[] _traps = [];
     private Trap? _interruption;
-    private long? _lastCommit;
     private (long First, long Last)? _active;
 
     /// <param name="findInstance">Returns the instance that has opened a connection.</param>
@@ -44,6 +44,9 @@ internal sealed class ProgramTraffic
 
     public ProgramWork Work { get; private set; }
 
+    /// <summary>The proxy's first internal error. It closed a connection, so the run is inconclusive.</summary>
+    public string? Failure { get; private set; }
+
     /// <summary>Whether the program has ever requested records or joined a group.</summary>
     public bool Consumes => (Seen & (Moment.Read | Moment.Rejoin | Moment.RebalanceNotice)) != 0;
 
@@ -56,7 +59,7 @@ internal sealed class ProgramTraffic
     /// <summary>The number of messages at <see cref="Moment.Rejoin"/>.</summary>
     public int Rejoins { get; private set; }
 
-    /// <summary>The time between the last two messages at <see cref="Moment.Commit"/>.</summary>
+    /// <summary>The time between an instance's last two messages at <see cref="Moment.Commit"/>.</summary>
     public TimeSpan CommitInterval { get; private set; }
 
     /// <summary>The times of the program's first and last request; null if it has sent none.</summary>
@@ -76,9 +79,9 @@ internal sealed class ProgramTraffic
     public Func<SocketPorts, Task<bool>> IsHelper { get; set; } = _ => Task.FromResult(false);
 
     /// <inheritdoc cref="Trap"/>
-    public Trap Hold(Moment moments, bool isOnce = false, Action<Exchange>? onCaught = null)
+    public Trap Hold(Moment moments, bool isOnce = false, Action<Exchange>? onCaught = null, int? instance = null)
     {
-        Trap trap = new(moments, isOnce, onCaught);
+        Trap trap = new(moments, isOnce, onCaught, instance);
         lock (_gate)
             _traps = [.. _traps.Where(each => !each.IsReleased), trap];
         return trap;
@@ -101,6 +104,8 @@ internal sealed class ProgramTraffic
         Trail.NoteExit(instance);
         Close(instance);
         _offsets.ForgetPositions(instance);
+        lock (_gate)
+            _lastCommits.Remove(instance);
     }
 
     /// <summary>The run's own clients use only the proxy's Kafka listeners, and have known client ids.</summary>
@@ -177,14 +182,18 @@ internal sealed class ProgramTraffic
 
         lock (_gate)
         {
+            // Replies and notifications often use automatic acknowledgement, and commit nothing of the input.
+            if (moment == Moment.SettledDelivery && exchange.Marks is []
+                && (Trail.KnowsDeliveries || Seen.HasFlag(Moment.OneWayCommit)))
+            {
+                moment = Moment.Delivery;
+            }
+
             Seen |= moment;
             HasKnownSender |= moment != Moment.None && exchange.Instance != Callers.Unknown;
             Rejoins += moment == Moment.Rejoin ? 1 : 0;
             if (moment.HasFlag(Moment.Commit))
-            {
-                CommitInterval = TimeSpan.FromSeconds((_clock() - (_lastCommit ?? _active?.First ?? 0)) / 1e9);
-                _lastCommit = _clock();
-            }
+                NoteCommit(exchange.Instance);
 
             // A consumer with automatic acknowledgement sends nothing while it works.
             if (exchange.Records > 0)
@@ -193,6 +202,13 @@ internal sealed class ProgramTraffic
                 OnOutput?.Invoke(exchange);
             return (moment, _traps);
         }
+    }
+
+    private void NoteCommit(int instance)
+    {
+        if (_lastCommits.TryGetValue(instance, out long last) || CommitInterval == TimeSpan.Zero)
+            CommitInterval = TimeSpan.FromSeconds((_clock() - Math.Max(last, _active?.First ?? 0)) / 1e9);
+        _lastCommits[instance] = _clock();
     }
 
     private async Task ForwardProgramAsync(ProxiedConnection connection, byte[] first, CancellationToken closing)
@@ -214,7 +230,14 @@ internal sealed class ProgramTraffic
             ClientProtocol.Http => new HttpConnection(connection, instance, this, _calls),
             _ => null,
         };
-        await (parsed?.ForwardAsync(end.Token) ?? connection.CopyAsync(end.Token));
+        try
+        {
+            await (parsed?.ForwardAsync(end.Token) ?? connection.CopyAsync(end.Token));
+        }
+        catch (Exception failure) when (!ProxyListeners.IsDisconnect(failure))
+        {
+            Failure ??= $"the proxy could not read the program's {connection.Protocol} traffic: {failure.Message}";
+        }
 
         // A message that is still held in the other direction must not count as forwarded later.
         await end.CancelAsync();

@@ -6,7 +6,9 @@ namespace Broker.Chaos.Programs.Traffic;
 /// </summary>
 /// <param name="isOnce">Whether it holds only the first such message.</param>
 /// <param name="onCaught">Runs at once for the first message, and never after the trap is disposed.</param>
-internal sealed class Trap(Moment moments, bool isOnce, Action<Exchange>? onCaught = null) : IDisposable
+/// <param name="instance">Null for all instances.</param>
+internal sealed class Trap(Moment moments, bool isOnce, Action<Exchange>? onCaught = null, int? instance = null)
+    : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource<Exchange> _caught = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,7 +31,7 @@ internal sealed class Trap(Moment moments, bool isOnce, Action<Exchange>? onCaug
     {
         lock (_gate)
         {
-            if ((moment & moments) == 0 || IsReleased)
+            if ((moment & moments) == 0 || IsReleased || (instance is not null && instance != exchange.Instance))
                 return Task.CompletedTask;
             if (First is null)
                 onCaught?.Invoke(exchange);
