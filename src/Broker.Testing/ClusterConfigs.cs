@@ -66,6 +66,7 @@ internal static class ClusterConfigs
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",
             ["group.initial.rebalance.delay.ms"] = "0",
+            ["group.streams.initial.rebalance.delay.ms"] = "0",
             ["group.min.session.timeout.ms"] = "1000",
             ["group.consumer.heartbeat.interval.ms"] = "200",
             ["disk.reserve.bytes"] = "0",

@@ -51,6 +51,7 @@ internal static class GroupEndpoints
             isLagKnown ? partitions.Sum(each => each.Lag) : null, [.. found.Members.Select(GroupMemberInfo.Of)])
         {
             Operations = call.OperationsOn(Resource.Group(group)),
+            Streams = await call.RunAsync(caller => call.Admin.Groups.DescribeStreamsAsync(caller, group, found)),
         };
     }
 
@@ -98,6 +99,9 @@ internal sealed record GroupInfo(
     IReadOnlyList<GroupMemberInfo> Members)
 {
     public required IReadOnlyList<string> Operations { get; init; }
+
+    [Description("The topology and tasks of a Kafka Streams application. Null for other groups.")]
+    public StreamsDetails? Streams { get; init; }
 }
 
 internal sealed record GroupMemberInfo(

@@ -313,6 +313,7 @@ public static class BrokerOptionsLoader
         MaxSessionTimeout = values.Get(Settings.GroupMaxSession),
         MaxSize = values.Get(Settings.GroupMaxSize),
         Share = ShareSettings.Read(values),
+        Streams = StreamsSettings.Read(values),
         Consumers = new ConsumerGroupOptions
         {
             SessionTimeout = values.Get(Settings.ConsumerSession),

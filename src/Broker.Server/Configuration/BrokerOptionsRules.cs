@@ -21,6 +21,7 @@ internal static class BrokerOptionsRules
         CheckVoter(options, errors);
         RemoteStorageSettings.Check(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
+        StreamsSettings.Check(options.Groups.Streams, errors);
         HttpApiSettings.Check(options, errors);
         SchemaRegistrySettings.Check(options, errors);
         AmqpSettings.Check(options, errors);

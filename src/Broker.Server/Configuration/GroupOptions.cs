@@ -19,4 +19,6 @@ public sealed record GroupOptions
     public required ConsumerGroupOptions Consumers { get; init; }
 
     internal ShareGroupOptions Share { get; init; } = new();
+
+    internal StreamsGroupOptions Streams { get; init; } = new();
 }

@@ -402,7 +402,7 @@ public static class Settings
         OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
-        ConsumerMigration, .. ShareSettings.All,
+        ConsumerMigration, .. StreamsSettings.All, .. ShareSettings.All,
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. RemoteStorageSettings.All,
         .. BackupSettings.All,

@@ -5,6 +5,7 @@ using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.Share;
 using Broker.Server.Groups.State;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups;
 
@@ -108,7 +109,18 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         growth = GroupSizes.Consumer(group, member with { Id = request.MemberId, Subscription = subscription })
             - GroupSizes.Consumer(group, known)
             + AssignmentOf(subscription.Topics.Union(matched).Except(stored?.Topics.Keys ?? []));
-        return Admit(group, client, NewGroup(group), growth, known is not null);
+        long lasting = 0;
+        if (request.Streams?.Topology is { } topology && stored is not { Members.IsEmpty: false })
+        {
+            var layout = new TopologyLayout(topology, topics.Current.Shapes);
+            lasting = Math.Max(0, GroupSizes.Topology(topology) - GroupSizes.Topology(stored?.Topology));
+            growth += GroupSizes.Names(topology.TopicNames)
+                + (topology.Subtopologies.Sum(layout.TaskCountOf) * GroupSizes.AssignedPartition);
+        }
+
+        string? refusal = Admit(group, client, NewGroup(group) + lasting, growth, known is not null);
+        growth += lasting;
+        return refusal;
     }
 
     /// <summary>Returns the result of a share group operation, or a refusal if it exceeds a budget.</summary>

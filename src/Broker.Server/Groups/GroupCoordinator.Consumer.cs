@@ -8,7 +8,7 @@ using Broker.Server.Groups.Moving;
 
 namespace Broker.Server.Groups;
 
-/// <summary>The requests of the consumer protocol (KIP-848).</summary>
+/// <summary>The requests of the consumer protocol (KIP-848) and the streams protocol (KIP-1071).</summary>
 internal sealed partial class GroupCoordinator
 {
     private readonly ConsumerGroups _consumers;
@@ -23,7 +23,8 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(HeartbeatResult.Refuse(error, ask.MemberId));
             if (_shares.Contains(group))
             {
-                string message = $"Group '{group}' is a share group, not a consumer group; use another group id.";
+                string type = ask.Streams is null ? "consumer" : "streams";
+                string message = $"Group '{group}' is a share group, not a {type} group; use another group id.";
                 return Task.FromResult(HeartbeatResult.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
             }
 
@@ -44,10 +45,23 @@ internal sealed partial class GroupCoordinator
         }
     }
 
+    /// <summary>The streams groups with members, if this is the active coordinator.</summary>
+    public ConsumerGroup[] StreamsGroups()
+    {
+        lock (_gate)
+            return _consumers.StreamsGroups();
+    }
+
     /// <summary>Converts a classic group to the consumer protocol, if allowed. An idle group yields null.</summary>
     private (ErrorCode Error, string? Why, ConsumerGroup? Moved) Move(LiveGroup live, HeartbeatArgs ask)
     {
         ClassicGroup group = live.Group;
+        if (!group.IsIdle && ask.Streams is not null)
+        {
+            return (ErrorCode.GroupIdNotFound, $"Group '{group.GroupId}' has classic protocol members. Stop them, and "
+                + "wait until their sessions have timed out, before you use group.protocol=streams.", null);
+        }
+
         if (!group.IsIdle && (!ask.IsJoin || group.ProtocolType is not (null or Subscriptions.ProtocolType)))
             return (ErrorCode.GroupIdNotFound, $"Group '{group.GroupId}' does not use the consumer protocol.", null);
         if (!group.IsIdle && !_resources.Groups.Consumers.CanUpgrade)
@@ -87,8 +101,13 @@ internal sealed partial class GroupCoordinator
     private bool OwnsSinceClaimedEpoch(ConsumerGroup group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets) =>
         group.Members.TryGetValue(claim.MemberId, out ConsumerMember? member)
         && claim.Generation < member.Current.Epoch
-        && offsets.All(offset => _topics.Current.Shapes.TryGetValue(offset.Partition.Topic, out TopicShape topic)
-            && member.Current.EpochOf(new PartitionId(topic.Id, offset.Partition.Partition)) <= claim.Generation);
+        && offsets.All(offset => AssignedIdsOf(group, offset.Partition.Topic)
+            .Any(id => member.Current.EpochOf(new PartitionId(id, offset.Partition.Partition)) <= claim.Generation));
+
+    /// <summary>The ids under which a group's assignments list a topic's partitions.</summary>
+    private IEnumerable<TopicId> AssignedIdsOf(ConsumerGroup group, string topic) =>
+        group.Topology?.ReadersOf(topic).Select(part => part.Key)
+        ?? (_topics.Current.Shapes.TryGetValue(topic, out TopicShape shape) ? [shape.Id] : []);
 
     private void Expire(LiveConsumerGroup live)
     {

@@ -186,7 +186,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 error = ErrorCode.GroupIdNotFound;
             Func<string, bool> isRead = _ => false;
             if (error == ErrorCode.None && _consumers.IsLive(group))
-                isRead = topic => _table.ConsumerOf(group)?.Topics.ContainsKey(topic) == true;
+                isRead = topic => _table.ConsumerOf(group)?.Reads(topic) == true;
             else if (error == ErrorCode.None)
                 error = _groups.CheckOffsetDelete(group, out isRead);
             if (error != ErrorCode.None)

@@ -42,6 +42,10 @@ internal sealed partial class GroupEvents(ILogger logger)
 
         if (after.Epoch != before.Epoch)
             Rebalancing(after.Id, before.Epoch, ReasonOf(before, after, expired));
+        if (after.Epoch != before.Epoch && after.State == ConsumerGroupState.NotReady)
+            LogNotReady(after.Id, after.Layout!.Problem!.Detail);
+        if (before.Streams.ShutdownRequester is null && after.Streams.ShutdownRequester is { } requester)
+            LogShutdown(after.Id, requester);
     }
 
     /// <summary>Reports a committed change to a share group.</summary>
@@ -73,6 +77,8 @@ internal sealed partial class GroupEvents(ILogger logger)
     {
         if (MembershipChange(before.Members.Keys, after.Members.Keys, expired) is { } reason)
             return reason;
+        if (before.Streams.StandbyReplicas != after.Streams.StandbyReplicas)
+            return "the number of standby replicas changed";
         ConsumerMember? changed = after.Members.Values.FirstOrDefault(
             member => !before.Members[member.Id].Subscription.SharesAs(member.Subscription));
         return changed is null ? "topic metadata changed" : $"member {changed.Id} changed its subscription";
@@ -83,4 +89,10 @@ internal sealed partial class GroupEvents(ILogger logger)
 
     [LoggerMessage(2403, LogLevel.Information, "Group {Group} removed member {Member}: its {Timeout} timeout expired")]
     private partial void LogExpired(string group, string member, string timeout);
+
+    [LoggerMessage(2488, LogLevel.Information, "Streams group {Group} is not ready. {Reason}")]
+    private partial void LogNotReady(string group, string reason);
+
+    [LoggerMessage(2489, LogLevel.Information, "Streams group {Group} is shutting down at the request of {Member}")]
+    private partial void LogShutdown(string group, string member);
 }

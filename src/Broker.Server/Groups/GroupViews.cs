@@ -3,6 +3,7 @@ using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Share;
 using Broker.Server.Groups.State;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups;
 
@@ -41,6 +42,8 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     {
         if (table.ShareOf(id) is { } share)
             return new ListedGroup(id, ShareGroup.Type, share.State, ShareGroup.Type);
+        if (DescribeConsumer(id) is { Topology: not null } streams)
+            return new ListedGroup(id, StreamsState.Type, streams.State.ToString(), StreamsState.Type);
         if (DescribeConsumer(id) is { } consumer)
             return new ListedGroup(id, Subscriptions.ProtocolType, consumer.State.ToString(), Consumer);
         return live.Find(id) is { } found

@@ -95,6 +95,7 @@ internal sealed class ApiVersionsHandler : ApiHandler
             GroupFeature.ConsumerProtocol,
             image.Level >= FeatureLevel.ConsumerGroups ? GroupFeature.ConsumerProtocol : null);
         Fill("share.version", 1, 1, image.Level >= FeatureLevel.ShareGroups ? 1 : null);
+        Fill("streams.version", 1, 1, image.Level >= FeatureLevel.StreamsGroups ? 1 : null);
 
         void Fill(string name, short oldest, short newest, int? level)
         {

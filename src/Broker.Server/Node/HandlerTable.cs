@@ -119,6 +119,8 @@ internal static class HandlerTable
         new ConsumerGroupDescribeHandler(services.GroupService, services.Cluster, services.Authorizer),
         new ShareGroupHeartbeatHandler(services.ShareGroupService),
         new ShareGroupDescribeHandler(services.ShareGroupService, services.Cluster, services.Authorizer),
+        new StreamsGroupHeartbeatHandler(services.StreamsGroupService),
+        new StreamsGroupDescribeHandler(services.GroupService, services.StreamsGroupService, services.Authorizer),
         new DescribeShareGroupOffsetsHandler(services.ShareOffsetService),
         new AlterShareGroupOffsetsHandler(services.ShareOffsetService),
         new DeleteShareGroupOffsetsHandler(services.ShareOffsetService),

@@ -16,6 +16,7 @@ using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Services.Queues;
 using Broker.Server.Services.Share;
+using Broker.Server.Services.Streams;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Microsoft.Extensions.Logging;
@@ -122,6 +123,9 @@ internal sealed class NodeServices
 
     public GroupService GroupService =>
         field ??= new(Cluster, Groups, ShareOffsetService, LiveOptions, Authorizer, Audit);
+
+    public StreamsGroupService StreamsGroupService =>
+        field ??= new(Cluster, Groups, new(TopicService, Time), Options.Groups.Streams, Authorizer);
 
     public QueueUses QueueUses => field ??= new(Time);
 

@@ -6,6 +6,7 @@ using Broker.Server.Controller;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
+using Broker.Server.Groups.Streams;
 using Broker.Server.Security;
 using Broker.Server.Services.Share;
 
@@ -41,7 +42,7 @@ internal sealed class GroupService(
         return result;
     }
 
-    /// <summary>A consumer protocol group also requires Describe on the topics that its members name.</summary>
+    /// <summary>A consumer or streams group also requires Describe on the topics that its members name.</summary>
     public GroupDetails Describe(CallContext call, string group, bool allowEmptyId = true)
     {
         if (_finder.Find(call, AclOperation.Describe, group, out ErrorCode error, allowEmptyId) is not { } coordinator)
@@ -49,7 +50,8 @@ internal sealed class GroupService(
 
         (error, (ConsumerGroup? consumer, (GroupState state, GroupMetadata? classic))) =
             coordinator.Look(known => (known.DescribeConsumer(group), known.Describe(group)));
-        IEnumerable<string> topics = consumer?.Members.Values.SelectMany(member => member.Subscription.Topics) ?? [];
+        IEnumerable<string> topics = consumer?.Topology?.TopicNames
+            ?? consumer?.Members.Values.SelectMany(member => member.Subscription.Topics) ?? [];
         return topics.Any(topic => authorizer.Denies(call, AclOperation.Describe, Resource.Topic(topic)))
             ? new GroupDetails(ErrorCode.TopicAuthorizationFailed)
             : new GroupDetails(error, WithVisibleTopics(call, consumer), state, classic);
@@ -68,13 +70,14 @@ internal sealed class GroupService(
         return error;
     }
 
-    public string AssignorOf(ConsumerGroup group) => TargetAssignment.AssignorOf(group, Options.Assignors);
+    public string AssignorOf(ConsumerGroup group) =>
+        group.Topology is null ? TargetAssignment.AssignorOf(group, Options.Assignors) : StickyAssignor.Name;
 
     /// <summary>A consumer protocol group in the terms of the classic protocol.</summary>
     public GroupMetadata ClassicForm(ConsumerGroup group) => new(
         group.Id,
         group.Epoch,
-        Subscriptions.ProtocolType,
+        group.Topology is null ? Subscriptions.ProtocolType : StreamsState.Type,
         group.Members.IsEmpty ? null : AssignorOf(group),
         null,
         [
@@ -87,14 +90,19 @@ internal sealed class GroupService(
                 RebalanceTimeout = member.Subscription.RebalanceTimeout,
                 SessionTimeout = Options.SessionTimeout,
                 Subscription = default,
-                Assignment = Subscriptions.Write(member.Current.Assigned, group.Topics),
+                Assignment = Subscriptions.Write(PartitionsOf(group, member), group.Topics),
             }),
         ]);
+
+    private static PartitionSet PartitionsOf(ConsumerGroup group, ConsumerMember member) => group.Layout is { } layout
+        ? PartitionSet.Of(layout.InputsOf(member.Current.Assigned.Where(TaskIds.IsActive))
+            .Select(input => new PartitionId(group.Topics[input.Topic].Id, input.Partition)))
+        : member.Current.Assigned;
 
     // Patterns match all topics. Denying the request for a hidden match would reveal that such a topic exists.
     private ConsumerGroup? WithVisibleTopics(CallContext call, ConsumerGroup? group)
     {
-        if (group is null || !authorizer.IsEnabled)
+        if (group is not { Topology: null } || !authorizer.IsEnabled)
             return group;
         foreach (ConsumerMember member in group.Members.Values)
         {

@@ -46,12 +46,15 @@ internal sealed class DescribeGroupCommand : ClientCommand
                 ["coordinator"] = group.Coordinator.Value,
                 ["members"] = group.Members.Select(ForMachines).ToJson(),
                 ["partitions"] = group.Progress.Select(ForMachines).ToJson(),
+                ["streams"] = group.Streams is null ? null : StreamsGroupOutput.ForMachines(group.Streams),
             });
             return;
         }
 
         Console.WriteLine($"group {group.Id}  state {group.State}  coordinator {group.Coordinator}");
         Console.WriteLine($"protocol {OrUnknown(group.Protocol)}  type {OrUnknown(group.ProtocolType)}");
+        if (group.Streams is not null)
+            StreamsGroupOutput.Print(group.Streams);
         if (group.Members.Count > 0)
         {
             Console.WriteLine();

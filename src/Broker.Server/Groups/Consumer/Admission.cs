@@ -62,10 +62,11 @@ internal static class Admission
 
         if (member is null && group.Members.Count >= maxSize)
         {
+            string setting = ask.Streams is null ? "group.consumer.max.size" : "group.streams.max.size";
             return (group, Refuse(
                 ask,
                 ErrorCode.GroupMaxSizeReached,
-                $"Group '{group.Id}' has reached group.consumer.max.size ({maxSize} members)."));
+                $"Group '{group.Id}' has reached {setting} ({maxSize} members)."));
         }
 
         // A member that left temporarily, missed its join response or was fenced gets the partitions still kept for it.

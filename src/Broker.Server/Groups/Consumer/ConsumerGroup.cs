@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups.Consumer;
 
 /// <summary>
 /// The stored state of a consumer protocol group (KIP-848). Immutable: <see cref="Round"/> computes the next state, and
-/// <see cref="Log.Changes"/> turns the difference into records.
+/// <see cref="Log.Changes"/> turns the difference into records. A streams group (KIP-1071) is one that has a
+/// topology, and whose assignments consist of <see cref="TaskIds"/>.
 /// </summary>
 internal sealed record ConsumerGroup(string Id)
 {
@@ -31,14 +33,26 @@ internal sealed record ConsumerGroup(string Id)
     /// <summary>Keyed by member id.</summary>
     public ImmutableSortedDictionary<string, ConsumerMember> Members { get; init; } = NoMembers;
 
+    /// <summary>Null unless this is a streams group.</summary>
+    public Topology? Topology { get; init; }
+
+    public StreamsState Streams { get; init; }
+
+    /// <summary>The tasks of a streams group that has members.</summary>
+    public TopologyLayout? Layout => Topology?.LayoutFor(Topics);
+
     /// <summary>The group has no state to store.</summary>
-    public bool IsBlank => Epoch == 0 && TargetEpoch == 0 && Topics.IsEmpty && Members.IsEmpty;
+    public bool IsBlank =>
+        Epoch == 0 && TargetEpoch == 0 && Topics.IsEmpty && Members.IsEmpty && Topology is null && Streams == default;
 
     public ConsumerGroupState State =>
         Members.IsEmpty ? ConsumerGroupState.Empty
+        : Layout?.Problem is not null ? ConsumerGroupState.NotReady
         : Epoch > TargetEpoch ? ConsumerGroupState.Assigning
         : Members.Values.All(member => member.IsSettledIn(TargetEpoch)) ? ConsumerGroupState.Stable
         : ConsumerGroupState.Reconciling;
+
+    public bool Reads(string topic) => Topology?.ReadersOf(topic).Any() ?? Topics.ContainsKey(topic);
 
     public ConsumerMember? FindInstance(string instance) =>
         Members.Values.FirstOrDefault(member => member.Subscription.InstanceId == instance);

@@ -13,4 +13,7 @@ internal enum ConsumerGroupState
     Reconciling,
 
     Stable,
+
+    /// <summary>A topic of a streams group is missing, or has the wrong number of partitions.</summary>
+    NotReady,
 }

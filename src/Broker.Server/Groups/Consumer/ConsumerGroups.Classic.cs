@@ -11,6 +11,8 @@ internal sealed partial class ConsumerGroups
 
     public Task<JoinAnswer> JoinAsync(string id, JoinAsk ask)
     {
+        if (table.ConsumerOf(id) is { Topology: not null, Members.IsEmpty: false })
+            return Task.FromResult(JoinAnswer.Refuse(ErrorCode.InconsistentGroupProtocol, ask.MemberId));
         string member = ask.MemberId.Length > 0 ? ask.MemberId : $"{ask.InstanceId ?? ask.ClientId}-{_newId()}";
         if (ask is { MemberId.Length: 0, InstanceId: null, RequiresKnownMember: true })
             return Task.FromResult(JoinAnswer.Refuse(ErrorCode.MemberIdRequired, member));

@@ -3,6 +3,7 @@ using Broker.Server.Groups.Consumer.Log;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.Moving;
 using Broker.Server.Groups.State;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups.Consumer;
 
@@ -11,8 +12,8 @@ namespace Broker.Server.Groups.Consumer;
 // and a burst of heartbeats costs only a few writes.
 
 /// <summary>
-/// The consumer protocol groups of one coordinator. An empty group has no entry here. Every call must hold the
-/// coordinator's lock.
+/// The consumer protocol groups and streams groups of one coordinator. An empty group has no entry here. Every call
+/// must hold the coordinator's lock.
 /// </summary>
 /// <param name="append">
 /// Appends records atomically. Reports the outcome and then, possibly later, that the write can no longer commit. Both
@@ -38,6 +39,13 @@ internal sealed partial class ConsumerGroups(
 
     /// <summary>Whether the group has members or pending heartbeats.</summary>
     public bool IsLive(string id) => _groups.ContainsKey(id);
+
+    /// <summary>The streams groups that have members.</summary>
+    public ConsumerGroup[] StreamsGroups() =>
+    [
+        .. _groups.Keys.Select(table.ConsumerOf).OfType<ConsumerGroup>()
+            .Where(group => group is { Topology: not null, Members.IsEmpty: false }),
+    ];
 
     /// <summary>Starts a term, in which every stored member has a full session timeout.</summary>
     public void Begin()
@@ -146,7 +154,8 @@ internal sealed partial class ConsumerGroups(
             [.. asks.Select(each => each.Ask)],
             known,
             areTopicsNew: !ReferenceEquals(known.Shapes, live.Seen),
-            resources.Groups.Consumers);
+            resources.Groups.Consumers,
+            PolicyOf(live, before));
         live.Moved = null;
         GroupRecord[] records = RecordsOf(before, after);
         void Tell(ErrorCode error)
@@ -169,8 +178,17 @@ internal sealed partial class ConsumerGroups(
             Write(live, records, Tell);
     }
 
-    private TimeSpan SessionTimeoutOf(string id) =>
-        resources.Groups.Consumers.For(id, resources.Image()).SessionTimeout;
+    private StreamsPolicy PolicyOf(LiveConsumerGroup live, ConsumerGroup group)
+    {
+        var options = resources.Groups.Streams.For(live.Id, resources.Image());
+        if (group.Members.IsEmpty)
+            live.DelayEnd = Now + options.InitialRebalanceDelay;
+        return new StreamsPolicy(options.MaxSize, options.StandbyReplicas, IsDelayed: Now < live.DelayEnd);
+    }
+
+    private TimeSpan SessionTimeoutOf(string id) => table.ConsumerOf(id)?.Topology is null
+        ? resources.Groups.Consumers.For(id, resources.Image()).SessionTimeout
+        : resources.Groups.Streams.For(id, resources.Image()).SessionTimeout;
 
     private bool IsClassic(string id) => table.MetadataOf(id) is { Metadata.Members.Count: > 0 };
 
@@ -230,6 +248,13 @@ internal sealed partial class ConsumerGroups(
 
         live.Sessions.Heard(ask.MemberId, ask.Owned, Now);
         bool isKnown = !ask.IsFull && answer.Assigned?.Equals(live.Sessions.OwnedBy(ask.MemberId)) == true;
+        if (ask.Streams is not null && !ask.IsLeave && table.ConsumerOf(live.Id) is { Topology: not null } group)
+        {
+            // In an older epoch, the member may have received tasks that it has not reported yet.
+            isKnown &= ask.Epoch == answer.Epoch;
+            answer = answer with { Group = group };
+        }
+
         return isKnown ? answer with { Assigned = null } : answer;
     }
 

@@ -1,4 +1,5 @@
 using Broker.Server.Groups.Moving;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups.Consumer;
 
@@ -37,6 +38,9 @@ internal sealed record HeartbeatArgs
     /// <summary>Null for a member of the consumer protocol.</summary>
     public ClassicSide? Classic { get; init; }
 
+    /// <summary>Set for a StreamsGroupHeartbeat request.</summary>
+    public StreamsHeartbeat? Streams { get; init; }
+
     public bool IsJoin => Epoch == Joins;
 
     public bool IsLeave => Epoch is Leaves or CurrentAssignment.Away;
@@ -57,5 +61,6 @@ internal sealed record HeartbeatArgs
         Pattern = Pattern is null ? known.Pattern : Pattern.Length == 0 ? null : Pattern,
         Assignor = Assignor ?? known.Assignor,
         Classic = Classic,
+        Process = Streams?.Change(known.Process),
     };
 }

@@ -9,6 +9,9 @@ namespace Broker.Server.Groups.Consumer;
 internal sealed record HeartbeatResult(
     ErrorCode Error, string? Message, string MemberId, int Epoch, PartitionSet? Assigned)
 {
+    /// <summary>For a member of a streams group, the committed state after its heartbeat.</summary>
+    public ConsumerGroup? Group { get; init; }
+
     public static HeartbeatResult Refuse(ErrorCode error, string memberId, string? message = null) =>
         new(error, message, memberId, 0, null);
 }

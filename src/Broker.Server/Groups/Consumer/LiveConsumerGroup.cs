@@ -24,6 +24,9 @@ internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Acti
     /// <summary>The topic metadata of the last successful round. Null before this coordinator's first.</summary>
     public IReadOnlyDictionary<string, TopicShape>? Seen { get; set; }
 
+    /// <summary>The end of a streams group's initial rebalance delay. A new coordinator does not delay.</summary>
+    public TimeSpan DelayEnd { get; set; }
+
     /// <summary>When the timer fires, or null if it is not set.</summary>
     public TimeSpan? ArmedFor { get; set; }
 

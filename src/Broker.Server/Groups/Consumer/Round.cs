@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups.Consumer;
 
@@ -16,25 +17,35 @@ internal static class Round
     /// <param name="topics">The cluster's topics.</param>
     /// <param name="areTopicsNew">The topics may have changed since the last round.</param>
     /// <param name="options">The broker's group settings.</param>
+    /// <param name="streams">Applies to a streams group, and to heartbeats of that protocol.</param>
     public static (ConsumerGroup Group, IReadOnlyList<HeartbeatResult> Answers) Decide(
         ConsumerGroup group,
         IReadOnlyList<string> lost,
         IReadOnlyList<HeartbeatArgs> asks,
         KnownTopics topics,
         bool areTopicsNew,
-        ConsumerGroupOptions options)
+        ConsumerGroupOptions options,
+        StreamsPolicy streams = default)
     {
         ConsumerGroup now = lost.Aggregate(group, (left, member) => left.Without(member));
+        bool isReplaced = false;
         var answers = new HeartbeatResult?[asks.Count];
         for (int i = 0; i < answers.Length; i++)
         {
-            (now, answers[i]) = Admission.Admit(now, asks[i], options.MaxSize);
+            // A member that is removed and joins again in one round has lost its target assignment.
+            string id = asks[i].MemberId;
+            isReplaced |= asks[i].IsJoin && group.Members.ContainsKey(id) && !now.Members.ContainsKey(id);
+            (now, answers[i]) = asks[i].Streams is null && now.Topology is null
+                ? Admission.Admit(now, asks[i], options.MaxSize)
+                : StreamsAdmission.Admit(now, asks[i], asks[i].Streams is null ? options.MaxSize : streams.MaxSize);
             if (asks[i].IsLeave)
                 answers[i] ??= new HeartbeatResult(ErrorCode.None, null, asks[i].MemberId, asks[i].Epoch, null);
         }
 
-        bool mustShare = HasNewWishes(group, now);
-        if (mustShare || areTopicsNew)
+        bool mustShare = isReplaced || now.Topology != group.Topology || HasNewWishes(group, now);
+        if (now.Topology is not null)
+            now = StreamsTarget.Update(now, topics, mustShare, areTopicsNew, streams);
+        else if (mustShare || areTopicsNew)
             now = TargetAssignment.Share(now, topics, mustShare, options.Assignors);
 
         var holders = new Holders(now);
@@ -44,7 +55,7 @@ internal static class Round
                 (now, answers[i]) = Reconcile(now, asks[i], holders);
         }
 
-        return (now, answers!);
+        return (now.Topology is null ? now : EndpointPartitions.Track(group, now), answers!);
     }
 
     private static (ConsumerGroup Group, HeartbeatResult Answer) Reconcile(
@@ -54,8 +65,10 @@ internal static class Round
         if (!group.Members.TryGetValue(ask.MemberId, out ConsumerMember? member))
             return (group, HeartbeatResult.Refuse(ErrorCode.UnknownMemberId, ask.MemberId));
 
-        CurrentAssignment next = Reconciliation.Next(
-            member, ask.Owned, group.TargetEpoch, partition => holders.IsFreeFor(partition, member.Id));
+        Predicate<PartitionId> isFree = group.Topology is null
+            ? partition => holders.IsFreeFor(partition, member.Id)
+            : TaskIds.FreeFor(group, member);
+        CurrentAssignment next = Reconciliation.Next(member, ask.Owned, group.TargetEpoch, isFree);
         var answer = new HeartbeatResult(ErrorCode.None, null, member.Id, next.Epoch, next.Assigned);
         if (next.Equals(member.Current))
             return (group, answer);

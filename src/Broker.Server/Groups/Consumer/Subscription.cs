@@ -1,4 +1,5 @@
 using Broker.Server.Groups.Moving;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups.Consumer;
 
@@ -32,10 +33,13 @@ internal sealed record Subscription
     /// <summary>Null for a member of the consumer protocol.</summary>
     public ClassicSide? Classic { get; init; }
 
+    /// <summary>Null unless the member is a thread of a Kafka Streams application.</summary>
+    public StreamsProcess? Process { get; init; }
+
     /// <summary>Whether the two are equal in every field that affects the assignment.</summary>
     public bool SharesAs(Subscription other) =>
         Topics.SequenceEqual(other.Topics) && Pattern == other.Pattern && Assignor == other.Assignor
-        && RackId == other.RackId;
+        && RackId == other.RackId && Process == other.Process;
 
     public bool Equals(Subscription? other) =>
         other is not null && SharesAs(other) && InstanceId == other.InstanceId && ClientId == other.ClientId

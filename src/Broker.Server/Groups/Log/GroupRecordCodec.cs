@@ -32,6 +32,8 @@ internal static class GroupRecordCodec
         GroupMetadataRecord metadata => (
             Bytes(MetadataKey, new GroupMetadataKey { Group = metadata.Group }),
             metadata.Stored is { } stored ? Bytes(MetadataValue, StoredGroupCodec.ValueOf(stored)) : null),
+        TopologyRecord topology => StreamsRecordCodec.Encode(topology),
+        StreamsStateRecord state => StreamsRecordCodec.Encode(state),
         ConsumerGroupRecord consumer => Encode(consumer),
         ShareRecord share => ShareRecordCodec.Encode(share),
         _ => throw new InvalidOperationException($"{record} cannot be serialized."),
@@ -59,6 +61,8 @@ internal static class GroupRecordCodec
                     group.Group, value is { } metadata ? StoredGroupCodec.Read(group.Group, metadata) : null);
             case ShareRecordCodec.GroupType or ShareRecordCodec.MemberType or ShareRecordCodec.AssignmentType:
                 return ShareRecordCodec.Decode(version, ref reader, value);
+            case StreamsRecordCodec.TopologyType or StreamsRecordCodec.StateType:
+                return StreamsRecordCodec.Decode(version, ref reader, value);
             default:
                 return ConsumerRecordCodec.Decode(version, ref reader, value);
         }
@@ -98,7 +102,7 @@ internal static class GroupRecordCodec
         };
     }
 
-    private static byte[] Bytes(short version, IMessagePart message)
+    public static byte[] Bytes(short version, IMessagePart message)
     {
         using var writer = new ProtocolWriter();
         writer.WriteInt16(version);

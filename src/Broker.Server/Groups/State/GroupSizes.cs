@@ -3,6 +3,7 @@ using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.Share;
+using Broker.Server.Groups.Streams;
 using static Broker.Server.Budgets.StateBudget;
 
 namespace Broker.Server.Groups.State;
@@ -49,16 +50,27 @@ internal static class GroupSizes
             return 0;
 
         long text = (2 * (SizeOf(group) + SizeOf(member.Id))) + SizeOf(subscription.InstanceId)
-            + SizeOf(subscription.ClientId) + SizeOf(subscription.RackId) + SizeOf(subscription.Pattern);
+            + SizeOf(subscription.ClientId) + SizeOf(subscription.RackId) + SizeOf(subscription.Pattern)
+            + Of(subscription.Process);
         long partitions = Math.Max(member.Target.Count, holding.Assigned.Count + holding.Revoking.Count);
         return Member(text + Names(subscription.Topics) + Of(subscription.Classic?.Protocols ?? []))
             + (partitions * AssignedPartition);
     }
 
+    /// <summary>With its encoded form, its indexes and its layout.</summary>
+    public static long Topology(Topology? topology) => topology is null ? 0
+        : 1024 + (4L * topology.Encoded.Length) + topology.Subtopologies.Sum(part => 512
+            + (192L * (part.Sources.Length + part.RepartitionSinks.Length))
+            + part.CopartitionGroups.Sum(names => 32 + (8L * names.Length))
+            + part.InternalTopics.Sum(topic => 320 + (80L * topic.Configs.Length)));
+
     public static long Share(string group, ShareMember? member) => member is null ? 0
         : Member(SizeOf(group) + SizeOf(member.ClientId) + SizeOf(member.RackId) + Names(member.Topics));
 
     private static long Member(long contents) => Math.Max(MinMember, 768 + (2 * contents));
+
+    private static long Of(StreamsProcess? process) => process is null ? 0
+        : Name(process.Id) + SizeOf(process.Endpoint?.Host) + process.Tags.Sum(t => Name(t.Key) + SizeOf(t.Value));
 
     private static long Of(IReadOnlyList<MemberProtocol> protocols) =>
         protocols.Sum(protocol => Name(protocol.Name) + protocol.Metadata.Length);

@@ -104,6 +104,8 @@ internal sealed class GroupTable
         MemberRecord { Member: var id } when group.Consumer is { Members: { IsEmpty: false } members } =>
             (0, GroupSizes.Active + GroupSizes.Consumer(record.Group, members.GetValueOrDefault(id))),
         TopicsRecord => (0, GroupSizes.Names(group.Consumer?.Topics.Keys)),
+        TopologyRecord => (GroupSizes.Topology(group.Consumer?.Topology), 0),
+        StreamsStateRecord => (0, StateBudget.SizeOf(group.Consumer?.Streams.ShutdownRequester)),
         ShareRecord.OfGroup => (GroupSizes.Names(group.Share?.Topics), 0),
         ShareRecord.OfMember { Id: var id } when group.Share is { Members: { IsEmpty: false } members } =>
             (0, GroupSizes.Active + GroupSizes.Share(record.Group, members.GetValueOrDefault(id))),

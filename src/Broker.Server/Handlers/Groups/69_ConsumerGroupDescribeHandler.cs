@@ -31,7 +31,7 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
             (entry.ErrorCode, ConsumerGroup? group, _, _) = groups.Describe(context.Call, id, allowEmptyId: false);
             if (entry.ErrorCode != ErrorCode.None)
                 continue;
-            if (group is null)
+            if (group is not { Topology: null })
             {
                 (entry.ErrorCode, entry.ErrorMessage) =
                     (ErrorCode.GroupIdNotFound, $"Group '{id}' does not exist or does not use the consumer protocol.");

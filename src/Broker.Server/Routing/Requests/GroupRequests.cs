@@ -49,10 +49,21 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
             .ThenBy(each => each.MemberId, StringComparer.Ordinal)
             .Select(each => new AssignedMember(
                 each.MemberId, each.GroupInstanceId, each.ClientId, each.ClientHost,
-                found.ProtocolType == Groups.Subscriptions.ProtocolType
+                found.ProtocolType is Groups.Subscriptions.ProtocolType or Groups.Streams.StreamsState.Type
                     ? Groups.Subscriptions.PartitionsOf(each.MemberAssignment)
                     : []));
         return new(found.GroupState, found.ProtocolType, found.ProtocolData, reply.Broker, [.. members]);
+    }
+
+    /// <summary>Null unless the group is a streams group.</summary>
+    public async Task<StreamsDetails?> DescribeStreamsAsync(CallContext call, string group)
+    {
+        var reply = await requests.TryCoordinatorAsync(
+            call, group, new StreamsGroupDescribeRequest { GroupIds = { group } }, 0, each => each.Groups[0].ErrorCode);
+        if (reply.Error == ErrorCode.GroupIdNotFound)
+            return null;
+        Check(group, reply.Error, reply.Message);
+        return StreamsDetails.Of(reply.Response!.Groups[0]);
     }
 
     public async Task<Dictionary<TopicPartition, long>> FetchOffsetsAsync(CallContext call, string group)

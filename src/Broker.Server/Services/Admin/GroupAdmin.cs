@@ -4,6 +4,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Groups.Streams;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -63,6 +64,12 @@ internal sealed class GroupAdmin(
         call = ForCoordinator(call, group);
         return (await shares.DescribeAsync(call, group), await shares.FetchBacklogAsync(call, group));
     }
+
+    /// <summary>Null unless the group is a streams group.</summary>
+    public async Task<StreamsDetails?> DescribeStreamsAsync(CallContext call, string group, GroupMembership found) =>
+        found.ProtocolType == StreamsState.Type && cluster.Image.Level >= FeatureLevel.StreamsGroups
+            ? await groups.DescribeStreamsAsync(ForCoordinator(call, group), group)
+            : null;
 
     public Task DeleteAsync(CallContext call, string group) => groups.DeleteAsync(ForCoordinator(call, group), group);
 

@@ -182,6 +182,7 @@ internal sealed class ConfigAlteration(
     private (ErrorCode, string?)? CheckGroup(in CallContext call, ConfigResource group, ClusterImage image) =>
         GroupConfigPlanner.Require(image, group.Changes) is { } tooOld
             ? RefusalCode.Of(ControllerFault.Refused, tooOld)
+            : options.Own.Groups.Streams.Check(group.Changes) is { } excess ? (ErrorCode.InvalidConfig, excess)
             : ShareConfigCheck.Of(call, group, options.Own.Groups.Share, image, authorizer);
 
     private GroupConfigSpec SpecOf(in CallContext call, ConfigResource group, ClusterImage image) => new(

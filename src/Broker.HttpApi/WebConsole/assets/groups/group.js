@@ -1,4 +1,5 @@
 /** @import { Member } from "./members.js" */
+/** @import { Streams } from "./streams.js" */
 import { get, path, send } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
@@ -6,15 +7,17 @@ import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { confirmDeletion } from "../ui/dialog.js";
 import { PagedList } from "../ui/paging.js";
-import { empty, loaded } from "../ui/states.js";
+import { empty, failure, loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { brokerName, button, figures, heading, link, needs } from "../ui/widgets.js";
 import { historyCharts } from "./history-charts.js";
 import { memberList, stateBadge } from "./members.js";
 import { resetOffsets } from "./reset.js";
+import { streamsSections } from "./streams.js";
 
 /**
- * @typedef {{ state: string, coordinator: number, lag: ?number, operations: string[], members: Member[] }} Group
+ * @typedef {{ state: string, coordinator: number, lag: ?number, operations: string[], members: Member[],
+ *     streams: ?Streams }} Group
  * @typedef {{ topic: string, partition: number, committed: ?number, endOffset: ?number, lag: ?number }} Position
  */
 
@@ -39,6 +42,7 @@ export function groupPage(lifetime, id) {
     /** @type {PagedList<Position>} */
     const offsets = new PagedList(lifetime, `${route}/offsets`, {}, 2000);
     const members = memberList();
+    const streams = streamsSections();
     const charts = historyCharts(lifetime, route);
 
     const reset = () => resetOffsets(route, id, offsets.poll.data?.items.map(each => each.topic) ?? [], () => {
@@ -56,6 +60,7 @@ export function groupPage(lifetime, id) {
             button("Delete group", remove, { class: "danger", ...needs(poll.data.operations, "Delete") }),
         ], link("/groups", "Groups")),
         loaded(poll, group => [
+            failure(group.streams?.problem),
             figures({
                 State: stateBadge(group.state),
                 "Total lag": count(group.lag),
@@ -65,6 +70,7 @@ export function groupPage(lifetime, id) {
             charts.lag("Lag over time"),
             h("h2", {}, "Members"),
             members(group.members),
+            group.streams && streams(group.streams),
             h("h2", {}, "Offsets"),
             offsets.view(offsetTable, empty("No committed offsets")),
         ]),

@@ -1,3 +1,5 @@
+using Broker.Server.Groups.Streams;
+
 namespace Broker.Server.Groups.Consumer.Log;
 
 /// <summary>Computes the records that turn one state of a group into another.</summary>
@@ -33,6 +35,10 @@ internal static class Changes
                 yield return new SubscriptionRecord(group, member.Id, member.Subscription);
         }
 
+        if (!Topology.AreEqual(before.Topology, after.Topology))
+            yield return new TopologyRecord(group, after.Topology);
+        if (after.Streams != before.Streams)
+            yield return new StreamsStateRecord(group, after.Streams);
         if (!after.Topics.SequenceEqual(before.Topics))
             yield return new TopicsRecord(group, after.Topics);
         if (after.Epoch != before.Epoch)

@@ -75,7 +75,7 @@ internal static class ConsumerRecordCodec
     private static ConsumerGroupMemberKey KeyOf(MemberRecord record) =>
         new() { Group = record.Group, Member = record.Member };
 
-    private static TValue? Read<TValue>(ReadOnlyMemory<byte>? bytes)
+    public static TValue? Read<TValue>(ReadOnlyMemory<byte>? bytes)
         where TValue : class, IMessagePart, new()
     {
         if (bytes is not { } there)

@@ -41,6 +41,7 @@ internal static class MemberCodec
             SubscribedTopicRegex = said.Pattern,
             RebalanceTimeoutMs = (int)Math.Min(said.RebalanceTimeout.TotalMilliseconds, int.MaxValue),
             ServerAssignor = said.Assignor,
+            StreamsMemberMetadata = StreamsRecordCodec.MemberOf(said.Process),
         };
         value.SubscribedTopicNames.AddRange(said.Topics);
         if (said.Classic is not { } classic)
@@ -67,6 +68,7 @@ internal static class MemberCodec
         Pattern = string.IsNullOrEmpty(value.SubscribedTopicRegex) ? null : value.SubscribedTopicRegex,
         RebalanceTimeout = TimeSpan.FromMilliseconds(value.RebalanceTimeoutMs),
         Assignor = value.ServerAssignor,
+        Process = StreamsRecordCodec.ProcessOf(value.StreamsMemberMetadata),
         Classic = value.ClassicMemberMetadata is { } classic
             ? new ClassicSide(
                 TimeSpan.FromMilliseconds(classic.SessionTimeoutMs),
