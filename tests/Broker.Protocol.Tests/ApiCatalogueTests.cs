@@ -51,6 +51,8 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.CreateAcls, 1, 1, 3, 2)]
     [InlineData(ApiKey.DeleteAcls, 1, 1, 3, 2)]
     [InlineData(ApiKey.UnregisterBroker, 0, 0, 0, 0)]
+    [InlineData(ApiKey.StreamsGroupHeartbeat, 0, 0, 0, 0)]
+    [InlineData(ApiKey.StreamsGroupDescribe, 0, 0, 0, 0)]
     [InlineData(ApiKey.Admin, 0, 0, 0, 0)]
     public void The_versions_are_those_of_the_design(ApiKey key, short min, short served, short max, short flexible)
     {

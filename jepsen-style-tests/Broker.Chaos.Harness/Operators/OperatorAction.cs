@@ -14,7 +14,7 @@ internal abstract class OperatorAction(string verb, int weight)
         new Reset(), new DeleteRecords(), new DeleteGroup(), new DeleteQueue(), new DeleteTopic(), new BackUp(),
         new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(), new Purge(), new Peek(), new ExpireJobs(),
         new DropOldest(), new RejectOverflow(), new ExpireQueue(), new Compete(isExclusive: true),
-        new Compete(isExclusive: false), new LimitTeam(), new BindExchange(), new ReleaseStalled(),
+        new Compete(isExclusive: false), new LimitTeam(), new BindExchange(), new ReleaseStalled(), new RunStreams(),
     ];
 
     public string Verb => verb;

@@ -8,7 +8,7 @@ namespace Broker.Client.Groups;
 /// </summary>
 /// <param name="State">
 /// <c>Stable</c>, <c>PreparingRebalance</c>, <c>CompletingRebalance</c> or <c>Empty</c>; in the consumer protocol
-/// (KIP-848) also <c>Assigning</c> or <c>Reconciling</c>.
+/// (KIP-848) also <c>Assigning</c> or <c>Reconciling</c>, and in a streams group <c>NotReady</c>.
 /// </param>
 /// <param name="ProtocolType"><c>consumer</c> for a consumer group; empty for a group that only stores offsets.</param>
 /// <param name="Protocol">The partition assignor while the group is stable; otherwise empty.</param>

@@ -91,7 +91,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         isExisting: true) is null;
 
     /// <summary>Null if the heartbeat is admitted, and otherwise the reason.</summary>
-    public string? Admit(string group, BudgetClient client, HeartbeatArgs request, out long growth)
+    public string? Admit(string group, BudgetClient client, HeartbeatArgs request, int standbys, out long growth)
     {
         growth = 0;
         ConsumerGroup? stored = table.ConsumerOf(group);
@@ -112,10 +112,9 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         long lasting = 0;
         if (request.Streams?.Topology is { } topology && stored is not { Members.IsEmpty: false })
         {
-            var layout = new TopologyLayout(topology, topics.Current.Shapes);
+            long tasks = TopologyLayout.EstimateTasks(topology, topics.Current.Shapes, standbys);
             lasting = Math.Max(0, GroupSizes.Topology(topology) - GroupSizes.Topology(stored?.Topology));
-            growth += GroupSizes.Names(topology.TopicNames)
-                + (topology.Subtopologies.Sum(layout.TaskCountOf) * GroupSizes.AssignedPartition);
+            growth += GroupSizes.Names(topology.TopicNames) + (tasks * GroupSizes.AssignedPartition);
         }
 
         string? refusal = Admit(group, client, NewGroup(group) + lasting, growth, known is not null);

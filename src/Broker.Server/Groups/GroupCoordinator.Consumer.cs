@@ -28,7 +28,8 @@ internal sealed partial class GroupCoordinator
                 return Task.FromResult(HeartbeatResult.Refuse(ErrorCode.GroupIdNotFound, ask.MemberId, message));
             }
 
-            if (_budget.Admit(group, client, ask, out long growth) is { } full)
+            int standbys = ask.IsJoin ? _resources.Groups.Streams.For(group, _resources.Image()).StandbyReplicas : 0;
+            if (_budget.Admit(group, client, ask, standbys, out long growth) is { } full)
                 return Task.FromResult(HeartbeatResult.Refuse(ErrorCode.PolicyViolation, ask.MemberId, full));
 
             ConsumerGroup? moved = null;

@@ -7,6 +7,7 @@ using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
+using Broker.Server.Groups.Streams;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
 using Broker.Server.Timing;
@@ -22,6 +23,8 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     private readonly ConcurrentDictionary<PartitionId, GroupCoordinator> _coordinators = new();
 
     public GroupEvents Events => resources.Events;
+
+    public BlockedGroups Blocked { get; } = new(resources.Time);
 
     /// <summary>Returns the coordinators in partition order.</summary>
     public IReadOnlyList<GroupCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];

@@ -1,3 +1,4 @@
+using Broker.Protocol;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Health;
@@ -5,11 +6,8 @@ using Broker.Server.Health;
 namespace Broker.Server.Monitoring;
 
 /// <summary>Reports the streams groups that this broker coordinates, and warns of those that cannot run.</summary>
-internal sealed class StreamsGroupMonitor(GroupCoordinators groups, TimeProvider time)
+internal sealed class StreamsGroupMonitor(GroupCoordinators groups)
 {
-    /// <summary>A new application is not ready until its internal topics have been created.</summary>
-    private const long GraceMs = 30_000;
-
     public void Register(BrokerMeter meter, HealthConditions health)
     {
         meter.Gauges(
@@ -20,18 +18,18 @@ internal sealed class StreamsGroupMonitor(GroupCoordinators groups, TimeProvider
 
     public string? Check()
     {
-        long before = time.GetUtcNow().ToUnixTimeMilliseconds() - GraceMs;
-        int stuck = All().Count(group => group.Since <= before && group.State == ConsumerGroupState.NotReady);
-        return stuck == 0 ? null
-            : "Streams groups that get no tasks because a topic is missing or has the wrong number of partitions: "
-                + $"{stuck}. `broker group list` shows them as NotReady, and `broker group describe` gives the reason.";
+        int blocked = groups.Blocked.Lasting().Count(IsCoordinatedHere);
+        return blocked == 0 ? null
+            : "Streams groups that cannot run because of a missing topic, a wrong partition count or an unfinished "
+                + $"shutdown: {blocked}. The broker's log names them, and `broker group describe` gives the reason.";
     }
 
-    private IEnumerable<ConsumerGroup> All() => groups.All().SelectMany(coordinator => coordinator.StreamsGroups());
+    private bool IsCoordinatedHere(string group) => groups.Find(group, out GroupCoordinator? found) == ErrorCode.None
+        && found!.Look(views => views.DescribeConsumer(group)).Found is { Topology: not null };
 
     private IEnumerable<(string, long)> CountByState()
     {
-        var byState = All().ToLookup(group => group.State);
+        var byState = groups.All().SelectMany(each => each.StreamsGroups()).ToLookup(group => group.State);
         return Enum.GetValues<ConsumerGroupState>().Where(state => state != ConsumerGroupState.Empty)
             .Select(state => (state.ToString(), byState[state].LongCount()));
     }

@@ -86,7 +86,7 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
 
     public void ObserveClients(NodeParts parts, NodeServices services, ApiDispatcher dispatcher)
     {
-        new StreamsGroupMonitor(services.Groups, services.Time).Register(_meter, parts.Health);
+        new StreamsGroupMonitor(services.Groups).Register(_meter, parts.Health);
         TopicTraffic traffic = _traffic = new TopicTraffic(
             options.Metrics.MaxSeries, topic => services.Cluster.Image.FindTopic(topic) is not null);
         traffic.Register(_meter);

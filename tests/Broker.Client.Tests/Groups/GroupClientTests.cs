@@ -95,6 +95,23 @@ public sealed class GroupClientTests : IAsyncDisposable
         Assert.Equal("one", Assert.Single(group.Members).Id);
     }
 
+    [Fact]
+    public async Task A_group_that_only_StreamsGroupDescribe_knows_is_described()
+    {
+        ConsumerGroupDescribeResponse consumer = new() { Groups = { new() { ErrorCode = ErrorCode.GroupIdNotFound } } };
+        StreamsGroupDescribeResponse streams = new() { Groups = { new() { GroupState = "Empty" } } };
+        streams.Groups[0].Topology = new() { Subtopologies = [new() { SourceTopics = { "work" } }] };
+        _broker.On<IRequest>(ApiKey.DescribeGroups, _ => Described("Dead", []));
+        _broker.On<IRequest>(ApiKey.ConsumerGroupDescribe, _ => consumer);
+        _broker.On<IRequest>(ApiKey.StreamsGroupDescribe, _ => streams);
+        _broker.On<IRequest>(ApiKey.OffsetFetch, _ => Committed());
+
+        GroupDescription group = await DescribeAsync();
+
+        Assert.Equal(("Empty", "streams"), (group.State, group.ProtocolType));
+        Assert.Equal(["work"], Assert.Single(group.Streams!.Subtopologies).SourceTopics);
+    }
+
     [Theory]
     [InlineData(ErrorCode.GroupIdNotFound)]
     [InlineData(ErrorCode.UnsupportedVersion)]
@@ -102,6 +119,9 @@ public sealed class GroupClientTests : IAsyncDisposable
     {
         ConsumerGroupDescribeResponse response = new();
         response.Groups.Add().ErrorCode = code;
+        _broker.On<IRequest>(
+            ApiKey.StreamsGroupDescribe,
+            _ => new StreamsGroupDescribeResponse { Groups = { new() { ErrorCode = code } } });
         _broker.On<IRequest>(ApiKey.ConsumerGroupDescribe, _ => response);
         _broker.On<DescribeGroupsRequest>(ApiKey.DescribeGroups, _ => Described("Dead", []));
         RequestException none = await Assert.ThrowsAsync<RequestException>(DescribeAsync);

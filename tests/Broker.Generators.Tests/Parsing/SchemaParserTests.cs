@@ -34,6 +34,7 @@ public sealed class SchemaParserTests
     [InlineData("Name bool = 1", 4, "can't be the default")]
     [InlineData("Name string = null", 4, "can't be the default")]
     [InlineData("A [Part]\n        X int8\n    B [Part]\n        X int8", 6, "defined twice")]
+    [InlineData("A [Part] 1+\n        X int8\n    B [Part]", 6, "is defined for versions")]
     public void A_contradiction_is_named(string field, int line, string message) =>
         AssertProblem(SchemaParser.Contradiction, $"{Head}request\n    {field}\n{End}", line, message);
 

@@ -23,7 +23,7 @@ public sealed class SettingsTests
             typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
                 .Select(field => (SettingDefinition)field.GetValue(null)!)
                 .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
-                .Concat(RemoteStorageSettings.All)
+                .Concat(RemoteStorageSettings.All).Concat(StreamsSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
                 .Concat(RemoteLogSettings.All).Concat(BackupSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)

@@ -31,7 +31,7 @@ public sealed class ApiVersionsHandlerTests : IDisposable
             + "19:2-7 20:1-6 21:0-2 22:0-5 23:2-4 24:0-5 25:0-4 26:0-5 27:1-2 28:0-5 29:1-3 30:1-3 31:1-3 "
             + "32:1-4 33:0-2 35:1-5 36:0-2 37:0-3 42:0-2 43:0-2 44:0-1 45:0-1 46:0-0 47:0-0 48:0-1 49:0-1 "
             + "50:0-0 51:0-0 55:0-2 57:0-2 60:0-2 61:0-0 64:0-0 65:0-0 66:0-2 68:0-1 69:0-1 74:0-1 75:0-0 "
-            + "76:1-1 77:1-1 78:1-2 79:1-2 80:0-1 81:0-0 90:0-1 91:0-0 92:0-0",
+            + "76:1-1 77:1-1 78:1-2 79:1-2 80:0-1 81:0-0 88:0-0 89:0-0 90:0-1 91:0-0 92:0-0",
             string.Join(' ', response.ApiKeys.Select(api => $"{api.ApiKey}:{api.MinVersion}-{api.MaxVersion}")));
     }
 
@@ -43,13 +43,16 @@ public sealed class ApiVersionsHandlerTests : IDisposable
     {
         var request = new ApiVersionsRequest { ClientSoftwareName = "c", ClientSoftwareVersion = "1" };
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
-        string[] expected =
-            told ? ["broker.version 1-11", "transaction.version 1-2", "group.version 1-1", "share.version 1-1"] : [];
+        string[] expected = !told ? [] :
+        [
+            "broker.version 1-11", "transaction.version 1-2", "group.version 1-1", "share.version 1-1",
+            "streams.version 1-1",
+        ];
         Assert.Equal(
             expected,
             response.SupportedFeatures.Select(feature => $"{feature.Name} {feature.MinVersion}-{feature.MaxVersion}"));
         Assert.Equal(
-            told ? [11, 2, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
+            told ? [11, 2, 1, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
         Assert.Equal(told ? _bench.Cluster.Image.Index : -1, response.FinalizedFeaturesEpoch);
     }
 

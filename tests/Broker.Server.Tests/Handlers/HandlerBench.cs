@@ -56,6 +56,7 @@ internal sealed class HandlerBench : IDisposable
             {
                 Offsets = TestOptions.With(arguments).Offsets,
                 Groups = TestOptions.With(arguments).Groups,
+                Image = () => Cluster.Image,
                 Deadlines = Deadlines,
                 NewId = new MemberIds(default).Next,
                 Logger = NullLogger.Instance,

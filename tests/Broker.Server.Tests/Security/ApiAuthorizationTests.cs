@@ -67,6 +67,8 @@ public sealed class ApiAuthorizationTests : IDisposable
         [ApiKey.DescribeTopicPartitions] = [OnTopic(Describe)],
         [ApiKey.ShareGroupHeartbeat] = [OnGroup(Read), OnTopic(Describe)],
         [ApiKey.ShareGroupDescribe] = [OnGroup(Describe)],
+        [ApiKey.StreamsGroupHeartbeat] = [OnGroup(Read), OnTopic(Describe)],
+        [ApiKey.StreamsGroupDescribe] = [OnGroup(Describe)],
         [ApiKey.DescribeShareGroupOffsets] = [OnGroup(Describe)],
         [ApiKey.AlterShareGroupOffsets] = [OnGroup(Read), OnTopic(Read)],
         [ApiKey.DeleteShareGroupOffsets] = [OnGroup(Delete), OnTopic(Read)],
@@ -92,6 +94,7 @@ public sealed class ApiAuthorizationTests : IDisposable
         ApiKey.DescribeQuorum, ApiKey.UpdateFeatures, ApiKey.UnregisterBroker, ApiKey.AddRaftVoter,
         ApiKey.RemoveRaftVoter, ApiKey.ListConfigResources, ApiKey.ConsumerGroupHeartbeat, ApiKey.ShareGroupHeartbeat,
         ApiKey.AlterShareGroupOffsets, ApiKey.DeleteShareGroupOffsets, ApiKey.ShareFetch, ApiKey.ShareAcknowledge,
+        ApiKey.StreamsGroupHeartbeat,
     ];
 
     private readonly HandlerBench _bench = new(AuthorizerOn);

@@ -47,6 +47,8 @@ internal static class SecuredBench
 
         // A request that opens a share session cannot acknowledge.
         (request as ShareFetchRequest)?.Topics[0].Partitions[0].AcknowledgementBatches.Clear();
+        if (request is StreamsGroupHeartbeatRequest streams)
+            streams.Topology = new() { Subtopologies = { new() { SourceTopics = { Name } } } };
         return request;
 
         void Fill(object part)

@@ -14,8 +14,6 @@ namespace Broker.Simulation.Clients;
 /// </summary>
 internal sealed class ConsumerMemberClient(KafkaClient client, string group, GroupLedger ledger, Func<bool> isOver)
 {
-    // It is there as soon as there are groups, and nobody deletes it.
-    private const string Topic = InternalTopics.ConsumerOffsets;
     private const short Version = 9;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
@@ -27,6 +25,12 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
     private int _process;
     private int _epoch;
     private bool _saysAll = true;
+
+    /// <summary>Set for a member of a streams group.</summary>
+    public StreamsHeartbeats? Streams { get; init; }
+
+    // The offsets topic exists as soon as there are groups, and is never deleted.
+    private string Topic => Streams is null ? InternalTopics.ConsumerOffsets : StreamsHeartbeats.Topic;
 
     private string Id => string.Create(CultureInfo.InvariantCulture, $"{client.Name}-{_process}");
 
@@ -104,6 +108,8 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
     private async Task<bool> FindAsync()
     {
         KafkaLink link = await client.LinkAsync(client.AnyBroker());
+        if (Streams is not null && _topic.IsEmpty)
+            await Streams.CreateInputAsync(link);
         var request = new FindCoordinatorRequest();
         request.CoordinatorKeys.Add(group);
         FindCoordinatorResponse response = await link.AskAsync(request, 4, Patience);
@@ -115,6 +121,20 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
     }
 
     private async Task<ErrorCode> LiveAsync(KafkaLink link)
+    {
+        (ErrorCode error, int epoch, int[]? assigned) =
+            await (Streams?.SendAsync(link, group, Id, _epoch, _owned.Keys) ?? HeartbeatAsync(link));
+        if (error != ErrorCode.None)
+        {
+            client.Note($"is {error} in {group}, epoch {_epoch}");
+            return error;
+        }
+
+        ErrorCode late = await FollowAsync(link, epoch, assigned);
+        return late == ErrorCode.None ? await WorkAsync(link) : late;
+    }
+
+    private async Task<(ErrorCode, int, int[]?)> HeartbeatAsync(KafkaLink link)
     {
         var request = new ConsumerGroupHeartbeatRequest
         {
@@ -133,23 +153,16 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
         }
 
         ConsumerGroupHeartbeatResponse response = await link.AskAsync(request, 1, Patience);
-        if (response.ErrorCode != ErrorCode.None)
-        {
-            client.Note($"is {response.ErrorCode} in {group}, epoch {_epoch}");
-            return response.ErrorCode;
-        }
-
-        ErrorCode late = await FollowAsync(link, response);
-        return late == ErrorCode.None ? await WorkAsync(link) : late;
+        int[]? assigned = response.Assignment?.TopicPartitions.SelectMany(topic => topic.Partitions).ToArray();
+        return (response.ErrorCode, response.MemberEpoch, assigned);
     }
 
-    private async Task<ErrorCode> FollowAsync(KafkaLink link, ConsumerGroupHeartbeatResponse told)
+    private async Task<ErrorCode> FollowAsync(KafkaLink link, int epoch, int[]? all)
     {
-        (int before, _epoch, _saysAll) = (_epoch, told.MemberEpoch, false);
+        (int before, _epoch, _saysAll) = (_epoch, epoch, false);
         int gone = -1;
-        if (told.Assignment is { } assignment)
+        if (all is not null)
         {
-            SortedSet<int> all = [.. assignment.TopicPartitions.SelectMany(topic => topic.Partitions)];
             foreach (int partition in _owned.Keys.Where(partition => !all.Contains(partition)).ToList())
             {
                 _owned.Remove(partition);
@@ -160,7 +173,7 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
                 _owned.TryAdd(partition, -1);
         }
 
-        if (told.Assignment is not null || before != _epoch)
+        if (all is not null || before != _epoch)
         {
             client.Note($"has [{string.Join(',', _owned.Keys)}] of {group} in epoch {_epoch}");
             ledger.Owned(Id, _epoch, _owned.Keys);
@@ -228,6 +241,8 @@ internal sealed class ConsumerMemberClient(KafkaClient client, string group, Gro
 
     private async Task<ErrorCode> LeaveAsync(KafkaLink link)
     {
+        if (Streams is not null)
+            return (await Streams.SendAsync(link, group, Id, -1, [])).Error;
         var request = new ConsumerGroupHeartbeatRequest { GroupId = group, MemberId = Id, MemberEpoch = -1 };
         return (await link.AskAsync(request, 1, Patience)).ErrorCode;
     }

@@ -16,6 +16,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         new("cluster", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Default, lines))),
         new("losses", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Losing, lines))),
         new("groups", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Committing, lines))),
+        new("streams", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Streaming, lines))),
         new("configs", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Configuring, lines))),
         new("transactions", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Transacting, lines))),
         new("compaction", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Compacting, lines))),

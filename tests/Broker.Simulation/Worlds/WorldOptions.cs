@@ -20,6 +20,9 @@ public sealed record WorldOptions
     /// <summary>Groups commit offsets and fetch them.</summary>
     public static readonly WorldOptions Committing = new() { HasGroups = true };
 
+    /// <summary>One of the groups is a Kafka Streams application with standby tasks.</summary>
+    public static readonly WorldOptions Streaming = Committing with { HasStreams = true };
+
     /// <summary>Configs of topics are changed.</summary>
     public static readonly WorldOptions Configuring = new() { AltersConfigs = true };
 
@@ -142,6 +145,9 @@ public sealed record WorldOptions
 
     /// <summary>Clients commit offsets for groups.</summary>
     public bool HasGroups { get; init; }
+
+    /// <summary>With <see cref="HasGroups"/>: the streams protocol replaces the consumer protocol.</summary>
+    public bool HasStreams { get; init; }
 
     /// <summary>A client changes configs of topics.</summary>
     public bool AltersConfigs { get; init; }

@@ -1,6 +1,8 @@
+using Broker.Chaos.Harness.Operators.Operations;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Client.Groups;
 using Broker.Model;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
@@ -56,6 +58,36 @@ internal static class GroupScenarios
 
         Assert.Single((await run.SdkAsync(sdk => sdk.Groups.DescribeConsumerGroupAsync(name, Token), grants)).Members);
         Assert.Single((await run.HttpAsync($"GET groups/{name}", null, grants))["members"]!.AsArray());
+    }
+
+    public static async Task StreamsAsync(AdminScenario run)
+    {
+        (string name, string changelog) = (run.Name, $"{run.Name}-changelog");
+        Grant[] toDescribe = [Group(name, Describe), Topic(name, Describe), Topic(changelog, Describe)];
+        await run.Root.Admin.CreateTopicAsync(name, new() { Partitions = 1 }, Token);
+        await run.HttpAsync(
+            $"PATCH groups/{name}/configs",
+            new { configs = Config("streams.session.timeout.ms", "3600000") },
+            Group(name, AlterConfigs));
+
+        await run.SdkAsync(
+            sdk => ExpectAsync(1, () => CountTasksAsync(sdk)),
+            [.. toDescribe, Group(name, Read), Topic(changelog, Create)]);
+
+        var group = await run.SdkAsync(sdk => sdk.Groups.DescribeAsync(name, Token), toDescribe);
+        Assert.Equal([run.First], Assert.Single(group.Members).Assigned!);
+        Assert.Contains("0_0", await run.CliAsync($"group describe {name}", toDescribe), StringComparison.Ordinal);
+        var streams = (await run.HttpAsync($"GET groups/{name}", null, toDescribe))["streams"]!;
+        Assert.Equal("0_0", (string?)streams["members"]![0]!["activeTasks"]![0]);
+        await run.SdkAsync(sdk => sdk.Groups.RemoveMemberAsync(name, group.Members[0], Token), Group(name, Read));
+        await run.SdkAsync(sdk => sdk.Groups.DeleteAsync(name, Token), Group(name, Delete));
+
+        async Task<int> CountTasksAsync(BrokerClient sdk)
+        {
+            var joined = await new CoordinatorCalls(sdk.Options, sdk.Connections, sdk.Admin)
+                .AskAsync(name, RunStreams.JoinOf(name, name, changelog), response => response.ErrorCode, Token);
+            return joined.OrThrow("the join failed").ActiveTasks!.Count;
+        }
     }
 
     public static async Task TransactionsAsync(AdminScenario run)

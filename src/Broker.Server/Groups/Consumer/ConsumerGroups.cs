@@ -250,8 +250,9 @@ internal sealed partial class ConsumerGroups(
         bool isKnown = !ask.IsFull && answer.Assigned?.Equals(live.Sessions.OwnedBy(ask.MemberId)) == true;
         if (ask.Streams is not null && !ask.IsLeave && table.ConsumerOf(live.Id) is { Topology: not null } group)
         {
-            // In an older epoch, the member may have received tasks that it has not reported yet.
-            isKnown &= ask.Epoch == answer.Epoch;
+            // The member may be losing tasks that it has received, but not reported yet.
+            isKnown &= ask.Epoch == answer.Epoch
+                && group.Members.GetValueOrDefault(ask.MemberId)?.Current.State != MemberState.Revoking;
             answer = answer with { Group = group };
         }
 

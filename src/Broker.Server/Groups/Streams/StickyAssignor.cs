@@ -14,6 +14,7 @@ internal sealed class StickyAssignor
     private readonly Instance[] _instances;
     private readonly Worker[] _workers;
     private readonly ILookup<PartitionId, Worker> _previous;
+    private readonly Dictionary<PartitionId, Instance> _owners = [];
 
     private StickyAssignor(IEnumerable<ConsumerMember> members)
     {
@@ -44,16 +45,12 @@ internal sealed class StickyAssignor
         ];
     }
 
-    private static Worker? LeastLoaded(IEnumerable<Worker> workers) =>
-        workers.MinBy(each => ((double)each.Instance.Copies.Count / each.Instance.Workers.Length, each.Tasks.Count));
-
     private void AssignActive(PartitionId[] tasks)
     {
         // Each member gets the quota, and some get one more. A process gets only its share of those extra tasks.
         (int quota, int extras) = Math.DivRem(tasks.Length, _workers.Length);
         foreach (Instance instance in _instances)
             instance.Extras = (int)Math.Ceiling((double)extras * instance.Workers.Length / _workers.Length);
-        HashSet<PartitionId> placed = [];
 
         // In this order, a member that has too many tasks gives up some of every subtopology.
         Place(tasks.OrderBy(task => task.Index), task => _previous[task]);
@@ -64,14 +61,14 @@ internal sealed class StickyAssignor
 
         void Place(IEnumerable<PartitionId> order, Func<PartitionId, IEnumerable<Worker>> candidates)
         {
-            foreach (PartitionId task in order)
+            foreach (PartitionId task in order.Where(task => !_owners.ContainsKey(task)))
             {
-                if (placed.Contains(task) || LeastLoaded(candidates(task).Where(HasCapacity)) is not { } worker)
+                if (candidates(task).Where(HasCapacity).MinBy(each => each.Load) is not { } worker)
                     continue;
                 if (worker.Tasks.Count == quota)
                     (extras, worker.Instance.Extras) = (extras - 1, worker.Instance.Extras - 1);
                 worker.Add(task);
-                placed.Add(task);
+                _owners.Add(task, worker.Instance);
             }
         }
 
@@ -86,16 +83,23 @@ internal sealed class StickyAssignor
         Place(task => _previous[TaskIds.Standby(task)], quota);
         Place(task => _previous[task], quota);
         Place(task => _previous[TaskIds.Standby(task)].Concat(_previous[task]).SelectMany(Peers), quota);
+        Place(_ => _workers, quota);
         Place(_ => _workers, double.MaxValue);
 
         static Worker[] Peers(Worker worker) => worker.Instance.Workers;
 
         void Place(Func<PartitionId, IEnumerable<Worker>> candidates, double limit) => open.RemoveAll(task =>
         {
-            Worker? worker = LeastLoaded(
-                candidates(task).Where(each => each.Tasks.Count < limit && !each.Instance.Copies.Contains(task)));
-            worker?.Add(TaskIds.Standby(task));
-            return worker is not null;
+            // When a process fails, its tasks spread over all others, so its standbys must do the same.
+            Dictionary<Instance, double> backups = _owners[task].Backups;
+            Worker? worker = candidates(task)
+                .Where(each => each.Tasks.Count < limit && !each.Instance.Copies.Contains(task))
+                .MinBy(each => (backups.GetValueOrDefault(each.Instance), each.Load));
+            if (worker is null)
+                return false;
+            backups[worker.Instance] = backups.GetValueOrDefault(worker.Instance) + (1.0 / Peers(worker).Length);
+            worker.Add(TaskIds.Standby(task));
+            return true;
         });
     }
 
@@ -109,6 +113,9 @@ internal sealed class StickyAssignor
         /// <summary>Its tasks in either role, by their active ids.</summary>
         public HashSet<PartitionId> Copies { get; } = [];
 
+        /// <summary>The standbys of its active tasks that each other process has, per thread there.</summary>
+        public Dictionary<Instance, double> Backups { get; } = [];
+
         public int Extras { get; set; }
     }
 
@@ -119,6 +126,9 @@ internal sealed class StickyAssignor
         public Instance Instance => instance;
 
         public List<PartitionId> Tasks { get; } = [];
+
+        public (double OfProcess, int Own) Load =>
+            ((double)instance.Copies.Count / instance.Workers.Length, Tasks.Count);
 
         public void Add(PartitionId task)
         {

@@ -74,6 +74,14 @@ internal sealed class TopologyLayout
         return counts;
     }
 
+    /// <summary>About how many active and standby tasks a topology will have, even if it cannot run yet.</summary>
+    public static long EstimateTasks(Topology topology, IReadOnlyDictionary<string, TopicShape> topics, int standbys)
+    {
+        Dictionary<string, int> counts = DeriveCounts(topology, topic => topics.GetValueOrDefault(topic).Partitions);
+        return topology.Subtopologies.Sum(part => Math.Clamp(part.Inputs.Max(topic => counts[topic]), 1, MaxTasks)
+            * (part.Changelogs.Length > 0 ? 1L + standbys : 1));
+    }
+
     /// <summary>The partitions that a topic has now; 0 if it does not exist.</summary>
     public int CountOf(string topic) => Topics.GetValueOrDefault(topic).Partitions;
 
@@ -123,10 +131,15 @@ internal sealed class TopologyLayout
             [.. parts.SelectMany(part => part.RepartitionSources).Where(t => t.Partitions == 0).Select(t => t.Name)];
 
         // With sources of different sizes, the derived count depends on the order of traversal, which differs between
-        // Kafka's two protocols. A topic that either has created must keep working.
+        // Kafka's two protocols. A topic that either has created must keep working. So must a join of repartition
+        // topics whose sources have grown.
         HashSet<int> derivable = [.. counts.Values];
-        foreach (string topic in adjustable.Where(topic => derivable.Contains(CountOf(topic))))
-            counts[topic] = CountOf(topic);
+        HashSet<string> inJoins = [.. parts.SelectMany(part => part.CopartitionGroups).SelectMany(names => names)];
+        foreach (string topic in adjustable.Where(topic => CountOf(topic) > 0))
+        {
+            if (derivable.Contains(CountOf(topic)) || inJoins.Contains(topic))
+                counts[topic] = CountOf(topic);
+        }
 
         foreach (string[] joined in parts.SelectMany(part => part.CopartitionGroups))
         {

@@ -34,6 +34,7 @@ internal sealed class StreamsGroupService(
         HeartbeatResult result = await coordinator.HeartbeatAsync(group, request, call.Client);
         if (result.Group is not { Topology: { } topology, Layout: { } layout } state)
             return new StreamsResult(result, [], null);
+        groups.Blocked.Report(group, layout.Problem is not null || state.Streams.ShutdownRequester is not null);
 
         // These parts name the group's topics, which the member may not have declared, or may no longer see.
         int epoch = state.Streams.EndpointEpoch;

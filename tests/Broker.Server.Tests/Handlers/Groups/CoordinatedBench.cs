@@ -15,8 +15,13 @@ internal sealed class CoordinatedBench : IDisposable
     private readonly DiskReads _diskReads = new(new ThreadScheduler(), 1);
 
     public CoordinatedBench(params string[] arguments)
+        : this(TimeProvider.System, arguments)
     {
-        Handlers = new HandlerBench(arguments);
+    }
+
+    public CoordinatedBench(TimeProvider time, params string[] arguments)
+    {
+        Handlers = new HandlerBench(FeatureLevel.Newest, time, arguments);
         Handlers.Cluster.AddTopic("orders", 2);
         var id = new PartitionId(Handlers.Cluster.AddTopic(InternalTopics.ConsumerOffsets, 1).Id, 0);
         var partition = new Partition(

@@ -54,6 +54,13 @@ public sealed class ClusterSeedTests
     [InlineData(1)]
     [InlineData(1 + PerTest)]
     [InlineData(1 + (2 * PerTest))]
+    public void An_active_task_has_one_owner_and_all_tasks_resume_from_seed(int first) =>
+        TrySeeds(first, WorldOptions.Streaming);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1 + PerTest)]
+    [InlineData(1 + (2 * PerTest))]
     public void Configs_are_changed_and_no_answered_change_is_denied_from_seed(int first) =>
         TrySeeds(first, WorldOptions.Configuring);
 

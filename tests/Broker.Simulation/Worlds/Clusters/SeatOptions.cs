@@ -53,6 +53,13 @@ internal static class SeatOptions
             {
                 InitialRebalanceDelay = TimeSpan.FromMilliseconds(world.Seed % 300),
                 MinSessionTimeout = TimeSpan.FromMilliseconds(100),
+                Streams = loaded.Groups.Streams with
+                {
+                    SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31 % 1500)),
+                    HeartbeatInterval = TimeSpan.FromMilliseconds(100),
+                    InitialRebalanceDelay = TimeSpan.FromMilliseconds(world.Seed % 300),
+                    StandbyReplicas = 1,
+                },
                 Consumers = loaded.Groups.Consumers with
                 {
                     SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31 % 1500)),

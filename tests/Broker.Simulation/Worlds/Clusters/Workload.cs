@@ -265,7 +265,10 @@ internal sealed class Workload
         for (int i = _world.Options.HasGroups ? 3 : 0; i > 0; i--)
         {
             KafkaClient client = Add($"consumer-member-{i}");
-            var member = new ConsumerMemberClient(client, "balanced", _balanced, () => IsShared(_balanced));
+            var member = new ConsumerMemberClient(client, "balanced", _balanced, () => IsShared(_balanced))
+            {
+                Streams = _world.Options.HasStreams ? new(client, $"process-{i % 2}", _balanced.Partitions) : null,
+            };
             Begin(client, member.RunAsync);
         }
     }
