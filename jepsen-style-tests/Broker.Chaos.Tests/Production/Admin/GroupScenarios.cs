@@ -58,9 +58,10 @@ internal static class GroupScenarios
 
         Assert.Single((await run.SdkAsync(sdk => sdk.Groups.DescribeConsumerGroupAsync(name, Token), grants)).Members);
         Assert.Single((await run.HttpAsync($"GET groups/{name}", null, grants))["members"]!.AsArray());
+        await StreamThreadsAsync(run with { Name = $"{name}-streams" });
     }
 
-    public static async Task StreamsAsync(AdminScenario run)
+    private static async Task StreamThreadsAsync(AdminScenario run)
     {
         (string name, string changelog) = (run.Name, $"{run.Name}-changelog");
         Grant[] toDescribe = [Group(name, Describe), Topic(name, Describe), Topic(changelog, Describe)];
