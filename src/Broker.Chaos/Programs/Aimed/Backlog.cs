@@ -7,7 +7,11 @@ namespace Broker.Chaos.Programs.Aimed;
 /// Pauses an instance when it commits in the middle of a backlog, and lets the broker store that commit. If the commit
 /// covers unfinished work, a kill then loses it. This needs no access to the program's output.
 /// </summary>
-internal sealed class Backlog(UserProgram program, Random dice) : IDisposable
+/// <param name="slowsDown">
+/// Whether to run the instance in short slices until its commit timer fires. That keeps a fast program busy, but lets
+/// the pending call of a slow one finish.
+/// </param>
+internal sealed class Backlog(UserProgram program, Random dice, bool slowsDown) : IDisposable
 {
     private const int MaxSlices = 20;
     private const int MaxWorkMs = 30;
@@ -16,7 +20,7 @@ internal sealed class Backlog(UserProgram program, Random dice) : IDisposable
     private static readonly TimeSpan MaxHold = TimeSpan.FromSeconds(5);
 
     /// <summary>The backlog is released this long before a commit timer is due.</summary>
-    private static readonly TimeSpan TimerLead = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TimerLead = TimeSpan.FromMilliseconds(300);
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(2);
@@ -49,7 +53,7 @@ internal sealed class Backlog(UserProgram program, Random dice) : IDisposable
             return program.TimeUp.IsCancellationRequested ? null : last;
 
         using Trap commit = _traffic.Hold(sent, isOnce: true, _ => Catch(), last.Instance);
-        if (hasTimer)
+        if (hasTimer && slowsDown)
             await SlowDownAsync(commit);
         if (await wait(commit) is not { } held)
             return null;
@@ -79,7 +83,6 @@ internal sealed class Backlog(UserProgram program, Random dice) : IDisposable
         await next.WaitAsync(Step, program.TimeUp);
     }
 
-    /// <summary>Runs the instance in short slices, so that a fast one is still busy when its timer fires.</summary>
     private async Task SlowDownAsync(Trap commit)
     {
         for (int slice = 0; slice < MaxSlices && await commit.WaitAsync(Slice, program.TimeUp) is null; slice++)

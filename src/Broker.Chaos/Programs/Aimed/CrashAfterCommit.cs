@@ -20,7 +20,7 @@ internal sealed class CrashAfterCommit : AimedFault
     private static readonly TimeSpan AutoCommitInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>A kill with a backlog can fall between two records, so it is repeated within this time.</summary>
-    private static readonly TimeSpan RepeatTime = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan RepeatTime = TimeSpan.FromSeconds(20);
 
     public override string Name => "crash-after-commit";
 
@@ -55,7 +55,7 @@ internal sealed class CrashAfterCommit : AimedFault
         long started = Stopwatch.GetTimestamp();
         for (int kills = 0; kills < MaxKills && Stopwatch.GetElapsedTime(started) < RepeatTime; kills++)
         {
-            using Backlog backlog = new(program, dice);
+            using Backlog backlog = new(program, dice, slowsDown: kills == 1);
             if (await backlog.PauseAtCommitAsync(trap => WaitForAsync(trap, program)) is not { } held
                 || await StopAsync(program, held.Instance, kills: true) is not { } killed)
             {
