@@ -37,7 +37,7 @@ public sealed class MessageRoundTripTests
     [Fact]
     public void Every_version_of_a_record_agrees_with_a_plain_reading_of_its_schema()
     {
-        Assert.Equal(20, SchemaFiles.Records.Count);
+        Assert.Equal(21, SchemaFiles.Records.Count);
         foreach (RecordSchema record in SchemaFiles.Records)
         {
             Type type = typeof(IMessagePart).Assembly.GetType(
