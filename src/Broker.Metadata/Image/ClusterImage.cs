@@ -72,6 +72,9 @@ public sealed record ClusterImage
     /// <summary>The cluster was created at <see cref="FeatureLevel.AdaptiveCatchUp"/> or later.</summary>
     public bool AdaptsCatchUp { get; init; }
 
+    /// <summary>The cluster was created at <see cref="FeatureLevel.CheckpointIds"/>, which is the same level.</summary>
+    public bool EvictsIdsEarly => AdaptsCatchUp;
+
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;
 

@@ -14,6 +14,10 @@ internal sealed class BudgetAccount(StateBudget budget)
     public string? Admit(string owner, long growth, bool isExisting, ClientShare share = ClientShare.OfOwner) =>
         growth > 0 ? budget.Admit(owner, growth, isExisting, Usage(owner), share) : null;
 
+    /// <inheritdoc cref="StateBudget.Allows"/>
+    public bool Allows(string owner, long growth, bool isExisting) =>
+        budget.Allows(owner, growth, isExisting, Usage(owner));
+
     /// <param name="bytes">Negative to free memory.</param>
     public void Add(string owner, long bytes)
     {

@@ -58,6 +58,9 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     public long Used => Volatile.Read(ref _used);
 
+    /// <summary>The limit, or the current use if that already fills another broker's budget.</summary>
+    public long EffectiveLimit => _peers.Length > 0 ? Math.Min(Limit, Used) : Limit;
+
     public long Refusals => Volatile.Read(ref _refusals);
 
     public BudgetLevel LocalLevel => LevelOf(Used);
@@ -145,8 +148,8 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     }
 
     /// <summary>Whether <see cref="Admit"/> would allow the growth. Does not count a refusal.</summary>
-    public bool Allows(string owner, long growth, bool isExisting) =>
-        HasSpace(growth, null) || FindObstacle(RequestOf(owner, growth, isExisting, null)) is null;
+    public bool Allows(string owner, long growth, bool isExisting, (long Used, long Held)? inPartition = null) =>
+        HasSpace(growth, inPartition) || FindObstacle(RequestOf(owner, growth, isExisting, inPartition)) is null;
 
     /// <summary>Null if the owner's state may grow by that much, and otherwise the message for the client.</summary>
     /// <param name="isExisting">Whether an existing entry grows, which may use more of the reserve.</param>

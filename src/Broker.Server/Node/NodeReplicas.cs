@@ -90,7 +90,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
             control.BlockedMoves,
             environment.Time,
             logger);
-        var expiry = new StateExpiry(() => control.Watch.Image, control.LiveOptions, control.Budgets, Expire, _time);
+        var expiry = new StateExpiry(
+            () => control.Watch.Image, control.LiveOptions, control.Budgets, Expire, Transactions.Evict, _time);
         Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, expiry, _time, logger)
         {
             KeepFrom = id => Queues.Replicas.Find(id)?.RetainedFrom(),
@@ -280,6 +281,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             NextProducerId = control.Client.NextProducerIdAsync,
             Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
             AllowsOverlap = () => control.View.Image.Level >= FeatureLevel.OverlappingTransactions,
+            AllowsEviction = () => control.View.Image.Level >= FeatureLevel.CheckpointIds,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
     }

@@ -239,9 +239,15 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     {
         if (Producers.Expire(before) == 0)
             return false;
-        Gate.Forget(producer => !Producers.Contains(producer));
-        Budget.Recount();
+        ProducersRemoved();
         return true;
+    }
+
+    /// <summary>On the group's loop. Frees the rest of the state of producers that have left the table.</summary>
+    public void ProducersRemoved()
+    {
+        Gate.Forget(producer => !Producers.Contains(producer), Leader.Epoch);
+        Budget.Recount();
     }
 
     /// <summary>On the group's loop. From now on, remote storage serves the records below this offset.</summary>
@@ -458,7 +464,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         Producers.Committed(commit);
         Transactions.Committed(commit);
         Remote.Committed(commit);
-        Budget.Recount();
+        Budget.Committed();
         if (highWatermark.Value <= _highWatermark)
             return;
         // Readers load these in the opposite order, so they never see a last stable offset above the high watermark.

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Server.Budgets;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
@@ -15,10 +16,21 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
     /// <summary>A partition may always index this many, so that other partitions cannot block it.</summary>
     internal const int GuaranteedAborted = 64;
 
+    private const int MinEvictedPerCheckpoint = 64;
+
     private readonly BudgetAccount _producers = new(resources.Budgets.Producers);
     private readonly BudgetAccount _aborted = new(resources.Budgets.AbortedTransactions);
+    private int _producersAfterEviction;
+    private int _evictedSinceCheckpoint;
 
     public bool HasProducers => _producers.Bytes > 0;
+
+    public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers.IsHalfUsed
+        && resources.Image().Level >= FeatureLevel.CheckpointIds;
+
+    /// <summary>A restart would load more evicted producers from the log than the partition has now.</summary>
+    public bool NeedsCheckpoint => Volatile.Read(ref _evictedSinceCheckpoint)
+        >= Math.Max(MinEvictedPerCheckpoint, _producers.Bytes / NewEntries.ProducerBytes);
 
     /// <summary>Whether <see cref="TrimAborted"/> would free anything.</summary>
     public bool CanTrimAborted =>
@@ -36,6 +48,23 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
         CountAborted();
         if (_aborted.Bytes > before && IsPressing && resources.MayOmitAborts())
             TrimAborted();
+    }
+
+    /// <summary>An eviction visits every producer, so the next one waits until their number has grown.</summary>
+    public void Committed()
+    {
+        Recount();
+        int count = partition.Producers.Count;
+        _producersAfterEviction = Math.Min(_producersAfterEviction, count);
+        if (count - _producersAfterEviction > count / 32)
+            EvictProducers();
+    }
+
+    /// <summary>Evicts from an idle partition too. Returns whether the checkpoint must be rewritten.</summary>
+    public bool TrimProducers()
+    {
+        EvictProducers();
+        return Interlocked.Exchange(ref _evictedSinceCheckpoint, 0) > 0;
     }
 
     /// <summary>
@@ -69,6 +98,19 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
             || resources.MayOmitAborts()
             ? null
             : _aborted.Admit(partition.Topic, AbortedBytes, producers.Contains(batch.Producer));
+    }
+
+    private void EvictProducers()
+    {
+        if (!ShouldEvictProducers)
+            return;
+
+        int evicted = partition.Producers.EvictSingleUse();
+        _producersAfterEviction = partition.Producers.Count;
+        if (evicted == 0)
+            return;
+        Interlocked.Add(ref _evictedSinceCheckpoint, evicted);
+        partition.ProducersRemoved();
     }
 
     private void CountAborted() => _aborted.Set(partition.Topic, (long)Transactions.AbortedCount * AbortedBytes);

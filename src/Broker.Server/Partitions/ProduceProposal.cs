@@ -152,7 +152,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
             {
                 case SequenceVerdict.Duplicate:
                     return Repeat(original);
-                case SequenceVerdict.OutOfOrder when !Target.Producers.Contains(batch.Producer):
+                case SequenceVerdict.OutOfOrder when Target.Producers.MayLackSequence(batch):
                     if (_mayStartSequence)
                         break;
                     _ = RejectGapAsync(isProducerUnknown: true);

@@ -14,11 +14,13 @@ namespace Broker.Server.Reconciliation;
 /// <see cref="RetentionKeeper"/>.
 /// </summary>
 /// <param name="expireCoordinators">Expires offsets, transactional ids and share-partitions.</param>
+/// <param name="evictIds">Evicts transactional ids if necessary. Runs in every step.</param>
 internal sealed class StateExpiry(
     Func<ClusterImage> image,
     LiveOptions live,
     StateBudgets budgets,
     Action<BrokerOptions> expireCoordinators,
+    Action evictIds,
     TimeProvider time)
 {
     private static readonly TimeSpan UrgentInterval = TimeSpan.FromSeconds(30);
@@ -43,12 +45,15 @@ internal sealed class StateExpiry(
             replica.ExpireState(() => partition.ExpireProducers(idleSince));
         }
 
+        if (partition.Budget.NeedsCheckpoint || (_isDue && partition.Budget.ShouldEvictProducers))
+            replica.ExpireState(partition.Budget.TrimProducers);
         if (partition.Budget.CanTrimAborted)
             replica.ExpireState(partition.Budget.TrimAborted);
     }
 
     public void End()
     {
+        evictIds();
         if (!_isDue)
             return;
         _expiredAt = time.GetTimestamp();

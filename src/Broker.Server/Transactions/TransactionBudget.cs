@@ -30,6 +30,9 @@ internal sealed class TransactionBudget(StateBudgets budgets)
         _open.Close();
     }
 
+    /// <summary>Whether the id's owner has space for it. Does not count a refusal.</summary>
+    public bool AllowsId(string id) => _ids.Allows(FairShare.OwnerOf(id), SizeOf(id), isExisting: false);
+
     /// <summary>Starts the write of an id that does not exist yet; null if the budget refuses it.</summary>
     public Task<T>? AddId<T>(string id, BudgetClient client, Func<Task<T>> write)
     {

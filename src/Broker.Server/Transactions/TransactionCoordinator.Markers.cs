@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Rules;
 
@@ -90,7 +91,7 @@ internal sealed partial class TransactionCoordinator
     {
         try
         {
-            await _resources.Markers.EndAsync(ending, term, led);
+            await _resources.Markers.EndAsync(ending, term, IsSingleUse(ending.Id, ending) ? LeadsAsync : null, led);
         }
         catch (OperationCanceledException) when (led.IsCancellationRequested)
         {
@@ -105,5 +106,8 @@ internal sealed partial class TransactionCoordinator
             _markers[ending.Id] = (ending.Number, ending.IsCommit, true);
             _partition.Guard(id => Follow(id), ending.Id);
         }
+
+        async Task<bool> LeadsAsync() =>
+            _partition.IsAttached && await ConfirmAsync() == ErrorCode.None && !led.IsCancellationRequested;
     }
 }

@@ -71,7 +71,7 @@ internal sealed partial class TransactionCoordinator
         string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout)
     {
         long begun = _resources.Time.GetTimestamp();
-        bool overlaps = _resources.AllowsOverlap();
+        bool overlaps = MayOverlap(id);
         ErrorCode error;
         do
         {

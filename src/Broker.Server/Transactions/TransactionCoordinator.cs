@@ -75,7 +75,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
         TransactionDecision Decide(TransactionState? state, ProducerId? fresh, long now)
         {
             TransactionDecision decision = TransactionRules.EndAndRenew(state, producer, epoch, commit, fresh, now);
-            bool reserves = _backToBack.Contains(id) && _resources.AllowsOverlap();
+            bool reserves = _backToBack.Contains(id) && MayOverlap(id);
             return reserves ? TransactionRules.Reserve(decision, now) : decision;
         }
     }
@@ -297,7 +297,7 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             if (decision.Next is not { } next)
                 return decision.Error == ErrorCode.None ? ConfirmAsync() : Task.FromResult(decision.Error);
 
-            return _table.Find(id) is not null
+            return _table.Find(id) is not null || ReplacesOlderIds(id)
                 ? WriteAsync()
                 : _budget.AddId(id, client, WriteAsync) ?? Task.FromResult(ErrorCode.PolicyViolation);
 
@@ -323,6 +323,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             deferred.State = deferred.State with { Reserved = null };
         if (record.State is { Status: not TransactionStatus.PrepareCommit, Reserved: not null } reserving)
             record = record with { State = reserving with { Reserved = null } };
+        if (record.State is { IsReused: true } reused && _table.Find(record.Id)?.IsReused != true)
+            record = record with { State = reused with { IsReused = _resources.AllowsEviction() } };
 
         if (record.State is { Status: TransactionStatus.PrepareCommit })
         {
@@ -330,13 +332,19 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             _committing.Add(record.Id);
         }
 
-        _underway.Add(record.Id);
-        byte[] batch = CoordinatorBatch.Of([TransactionRecordCodec.Encode(record)], Now);
+        Propose([record], done);
+    }
+
+    private void Propose(TransactionRecord[] records, Action<ErrorCode> done)
+    {
+        foreach (TransactionRecord record in records)
+            _underway.Add(record.Id);
+        byte[] batch = CoordinatorBatch.Of(records.Select(TransactionRecordCodec.Encode), Now);
         Term term = _term;
         var proposal = new CoordinatorProposal(
             batch, term, _partition.Settings.MinInSyncReplicas, _resources.Deadlines, done)
         {
-            Settled = () => Settled(record.Id, term),
+            Settled = () => Array.ForEach(records, record => Settled(record.Id, term)),
         };
         proposal.Begin(_partition.Replica, _resources.Deadlines.After(_resources.WriteTimeout));
     }

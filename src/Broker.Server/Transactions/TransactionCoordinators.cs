@@ -8,6 +8,7 @@ using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
 using Broker.Server.Timing;
+using Broker.Server.Transactions.Eviction;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Verifying;
 
@@ -25,6 +26,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
 
     // Enumerate only to sort, because hash order is not deterministic.
     private readonly ConcurrentDictionary<PartitionId, TransactionCoordinator> _coordinators = new();
+    private readonly IdEvictor _evictor = new(cluster, resources);
 
     public CommitPause Pause => resources.Pause;
 
@@ -55,6 +57,9 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
             coordinator.Expire(now - (long)expiration.TotalMilliseconds);
     }
 
+    /// <summary>Deletes the ids of old checkpoints if their budget needs the space. One caller at a time.</summary>
+    public void Evict() => _evictor.Step(All);
+
     /// <summary>Handles the verification request of a local or remote partition leader.</summary>
     public async Task<VerificationReply> VerifyAsync(VerificationRequest ask)
     {
@@ -63,10 +68,15 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
             return VerificationReply.Refuse(error);
 
         (var producer, var partition) = (new ProducerId(ask.Producer), new TopicPartition(ask.Topic, ask.Partition));
-        if (!ask.Joins)
+        bool isSingleUse = coordinator.IsSingleUse(ask.Id);
+        if (!ask.Joins && !isSingleUse)
             return coordinator.Verify(ask.Id, producer, ask.Epoch, partition);
 
-        Task<VerificationReply> answer = coordinator.AdmitAsync(ask.Id, producer, ask.Epoch, partition);
+        Task<VerificationReply> answer = ask.Joins
+            ? coordinator.AdmitAsync(ask.Id, producer, ask.Epoch, partition)
+            : Task.FromResult(coordinator.Verify(ask.Id, producer, ask.Epoch, partition));
+        if (isSingleUse)
+            answer = coordinator.ConfirmAsync(answer);
         return await answer.WithinAsync(Patience, resources.Time, CancellationToken.None)
             ? await answer
             : VerificationReply.Refuse(ErrorCode.ConcurrentTransactions);

@@ -24,6 +24,9 @@ internal sealed record TransactionResources
     /// <summary>Whether the feature level lets a transaction begin while the previous one is being ended.</summary>
     public Func<bool> AllowsOverlap { get; init; } = () => false;
 
+    /// <summary>Whether the feature level lets ids of old checkpoints and their producers be evicted.</summary>
+    public Func<bool> AllowsEviction { get; init; } = () => false;
+
     public CommitPause Pause { get; } = new();
 
     public required ILogger Logger { get; init; }

@@ -64,6 +64,12 @@ internal sealed record TransactionState(string Id)
     /// </summary>
     public short PresumedAfter { get; init; } = -1;
 
+    /// <summary>
+    /// The id has the form of a <see cref="CheckpointId"/>, but a producer has begun a second transaction with it, so
+    /// it is never evicted.
+    /// </summary>
+    public bool IsReused { get; init; }
+
     /// <summary>When this producer's last transaction began, in Unix milliseconds; -1 if it has begun none.</summary>
     public long StartTime => Status == TransactionStatus.Empty ? -1 : Number;
 

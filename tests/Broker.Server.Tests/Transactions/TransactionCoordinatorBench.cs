@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
@@ -45,6 +46,10 @@ internal sealed class TransactionCoordinatorBench : IDisposable
     public TransactionCoordinator Coordinator { get; private set; }
 
     public bool AllowsOverlap { get; set; }
+
+    public bool AllowsEviction { get; set; }
+
+    public StateBudgets Budgets { get; } = new();
 
     public TransactionState? State => Coordinator.Find(Id).State;
 
@@ -107,6 +112,8 @@ internal sealed class TransactionCoordinatorBench : IDisposable
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
             Markers = new MarkerWriter(Cluster, Markers, Markers.WriteLocallyAsync, Time),
             AllowsOverlap = () => AllowsOverlap,
+            AllowsEviction = () => AllowsEviction,
+            Budgets = Budgets,
             Logger = NullLogger.Instance,
         });
         IReplicaStateMachine machine = new CoordinatorReplica<TransactionRecord>(partition, coordinator);

@@ -26,7 +26,8 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
 
     private static readonly Func<AdminScenario, Task>[] Sequential =
     [
-        ClusterScenarios.ChecksAsync, ClusterScenarios.BalancerAsync, ClusterScenarios.ReassignmentsAsync,
+        ClusterScenarios.ChecksAsync, CheckpointScenarios.CheckpointIdsAsync,
+        ClusterScenarios.BalancerAsync, ClusterScenarios.ReassignmentsAsync,
         ClusterScenarios.MaintenanceAsync, ClusterScenarios.DrainsAsync, ClusterScenarios.DiagnosticsAsync,
         ClusterScenarios.VotersAsync, ClusterScenarios.UnregisterAsync,
     ];

@@ -30,6 +30,11 @@ public sealed class ProducerTable
 
     internal bool IsInTransaction(ProducerId producer) => _producers.GetValueOrDefault(producer)?.Window.IsOpen == true;
 
+    /// <summary>The producer is unknown, or may have been removed and then added again by a marker.</summary>
+    internal bool MayLackSequence(in ProducerBatch batch) =>
+        !_producers.TryGetValue(batch.Producer, out Producer? known)
+        || (known.Window.Count == 0 && known.Window.Epoch == batch.Epoch);
+
     public SequenceVerdict Check(in ProducerBatch batch, out StoredBatch original)
     {
         original = default;
@@ -158,6 +163,24 @@ public sealed class ProducerTable
         if (idle.Count > _producers.Count)
             _producers.TrimExcess();
         return idle.Count;
+    }
+
+    /// <summary>
+    /// Removes the older half of the finished producers of single-use ids, whose markers have no transaction number.
+    /// <see cref="Forgotten"/> stays, because running producers have lower ids. One that returns continues as an
+    /// unknown producer.
+    /// </summary>
+    internal int EvictSingleUse()
+    {
+        ProducerId[] finished = [.. _producers
+            .Where(each => each.Value.Uncommitted == 0
+                && each.Value.Window is { IsOpen: false, CoordinatorEpoch: >= 0, EndedNumber: < 0 })
+            .OrderBy(each => (each.Value.Window.TouchedAt, each.Key.Value)).Select(each => each.Key)];
+        foreach (ProducerId id in finished.Take(finished.Length / 2))
+            _producers.Remove(id);
+        if (_producers.Count < _producers.Capacity / 8)
+            _producers.TrimExcess();
+        return finished.Length / 2;
     }
 
     /// <summary>The state as of the commit index, sorted by producer id.</summary>

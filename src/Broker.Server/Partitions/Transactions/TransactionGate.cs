@@ -116,15 +116,18 @@ internal sealed class TransactionGate(PartitionId partition, Action<TransactionE
     }
 
     /// <summary>Removes the producers that have expired from the producer table.</summary>
-    public void Forget(Predicate<ProducerId> isForgotten)
+    /// <param name="term">The current term. Another leader may have ended a transaction of an earlier one.</param>
+    public void Forget(Predicate<ProducerId> isForgotten, Term term)
     {
         lock (_gate)
         {
             List<ProducerId> gone = [.. _producers
-                .Where(each => each.Value is { Asking: null, IsOpen: false } && isForgotten(each.Key))
-                .Select(each => each.Key)];
+                .Where(each => each.Value.Questions == 0 && (!each.Value.IsOpen || each.Value.Term < term))
+                .Select(each => each.Key).Where(producer => isForgotten(producer))];
             foreach (ProducerId producer in gone)
                 _producers.Remove(producer);
+            if (_producers.Count < _producers.Capacity / 8)
+                _producers.TrimExcess();
         }
     }
 

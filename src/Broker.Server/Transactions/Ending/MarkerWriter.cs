@@ -30,14 +30,19 @@ internal sealed class MarkerWriter(
 
     /// <summary>Completes when every partition that still exists has the marker, or has fenced the request.</summary>
     /// <param name="coordinator">The coordinator's term, which is the marker's coordinator epoch.</param>
-    public async Task EndAsync(TransactionState state, Term coordinator, CancellationToken cancellation)
+    /// <param name="confirm">
+    /// For a single-use id, a read barrier of the coordinator. Its markers have no transaction number, which lets
+    /// partitions drop the producer.
+    /// </param>
+    public async Task EndAsync(
+        TransactionState state, Term coordinator, Func<Task<bool>>? confirm, CancellationToken cancellation)
     {
         // The caller holds a lock.
         await Task.Yield();
         ImmutableSortedSet<TopicPartition> left = state.Partitions;
         for (TimeSpan pause = ShortestPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
-            left = await TryAsync(state, left, coordinator, cancellation);
+            left = await TryAsync(state, left, coordinator, confirm, cancellation);
             if (left.Count == 0)
                 return;
             await Task.Delay(pause, time, cancellation);
@@ -48,11 +53,12 @@ internal sealed class MarkerWriter(
         TransactionState state,
         ImmutableSortedSet<TopicPartition> partitions,
         Term coordinator,
+        Func<Task<bool>>? confirm,
         CancellationToken cancellation)
     {
         var calls = new SortedDictionary<BrokerId, List<(TopicPartition Partition, MarkerRequest Wish)>>();
         var gone = new List<TopicPartition>();
-        bool numbers = cluster.Image.Level >= FeatureLevel.OverlappingTransactions;
+        bool numbers = confirm is null && cluster.Image.Level >= FeatureLevel.OverlappingTransactions;
         foreach (TopicPartition partition in partitions)
         {
             if (FindTopic(partition) is not { } topic)
@@ -68,6 +74,10 @@ internal sealed class MarkerWriter(
                 calls.Add(leader.Leader, wishes = []);
             wishes.Add((partition, WishOf(state, topic, partition, leader, coordinator) with { IsNumbered = numbers }));
         }
+
+        // The terms were read first, so a successor's transaction cannot have begun in an earlier one.
+        if (calls.Count > 0 && confirm is not null && !await confirm())
+            return partitions;
 
         ImmutableSortedSet<TopicPartition>.Builder left = partitions.ToBuilder();
         IReadOnlyList<TopicPartition>[] ended = new IReadOnlyList<TopicPartition>[calls.Count];

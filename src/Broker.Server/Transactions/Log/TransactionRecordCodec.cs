@@ -49,6 +49,7 @@ internal static class TransactionRecordCodec
             TransactionPartitions = null,
             ReservedNumber = state.Reserved?.Number ?? -1,
             PresumedAfter = state.PresumedAfter,
+            IsReused = state.IsReused,
         };
         if (state.Prior is { } prior)
             value.Prior = Bytes(ValueVersion, ValueOf(prior));
@@ -94,6 +95,7 @@ internal static class TransactionRecordCodec
             Prior = value.Prior is { } prior ? Read(id, prior) : null,
             Reserved = value.ReservedNumber < 0 ? null : new Reservation(value.ReservedNumber, partitions),
             PresumedAfter = value.PresumedAfter,
+            IsReused = value.IsReused,
         };
     }
 

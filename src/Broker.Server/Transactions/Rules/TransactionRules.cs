@@ -15,7 +15,7 @@ namespace Broker.Server.Transactions.Rules;
 //   PrepareCommit        → CompleteCommit                 all partitions have their markers
 //   PrepareAbort         → CompleteAbort
 //   Empty, Complete*     → PrepareAbort, next epoch       EndTxn with an epoch bump aborts an empty transaction
-//   Empty, Complete*     → (nothing)                      unused for too long
+//   Empty, Complete*     → (nothing)                      unused for too long, or evicted
 // There are no others. A prepared outcome is final: neither a request nor a timeout changes it. A transaction with a
 // prior (TransactionState.Prior) cannot end, because its marker could overtake the prior's.
 
@@ -102,6 +102,8 @@ internal static class TransactionRules
             Partitions = all,
             UpdatedAt = now,
             Number = isOpen ? state.Number : state.Reserved?.Number ?? NextNumber(state, now),
+            IsReused = state.IsReused
+                || (!isOpen && state.Status != TransactionStatus.Empty && CheckpointId.Parse(state.Id) is not null),
         });
     }
 

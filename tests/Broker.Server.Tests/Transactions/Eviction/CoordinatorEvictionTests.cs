@@ -1,0 +1,96 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Partitions.Transactions;
+using Broker.Server.Transactions;
+using Broker.Server.Transactions.Verifying;
+using Xunit;
+using static Broker.Server.Tests.Transactions.TransactionCoordinatorBench;
+
+namespace Broker.Server.Tests.Transactions.Eviction;
+
+public sealed class CoordinatorEvictionTests : IDisposable
+{
+    private const int Limit = 20_000;
+    private const string First = "sink-0-1";
+
+    private readonly TransactionCoordinatorBench _bench = new() { AllowsOverlap = true, AllowsEviction = true };
+
+    public CoordinatorEvictionTests()
+    {
+        _bench.Budgets.TransactionalIds.Configure(Limit);
+        _bench.Group.Lead(term: 1);
+    }
+
+    private TransactionCoordinator Coordinator => _bench.Coordinator;
+
+    public void Dispose() => _bench.Dispose();
+
+    [Theory]
+    [InlineData(true, ErrorCode.None)]
+    [InlineData(false, ErrorCode.PolicyViolation)]
+    public async Task From_its_feature_level_a_job_replaces_its_own_ids_in_a_full_budget(bool isAllowed, ErrorCode last)
+    {
+        _bench.AllowsEviction = isAllowed;
+        await InitAsync("payments");
+        await BeginAsync();
+        for (int checkpoint = 2; checkpoint < 200; checkpoint++)
+            await InitAsync($"sink-0-{checkpoint}");
+
+        Assert.Equal(last, (await InitAsync("sink-0-200")).Error);
+        Assert.InRange(_bench.Budgets.TransactionalIds.Used, Limit / 2, Limit * 21 / 20);
+        Assert.Equal(isAllowed, _bench.Budgets.TransactionalIds.Refusals == 0);
+        Assert.Equal(isAllowed, Coordinator.Find("sink-0-2").State is null);
+        Assert.NotNull(Coordinator.Find("payments").State);
+        Assert.Equal(TransactionStatus.Ongoing, Coordinator.Find(First).State!.Status);
+    }
+
+    [Fact]
+    public async Task An_id_that_is_used_after_the_plan_is_not_evicted()
+    {
+        (_, ProducerId producer, _) = await InitAsync(First);
+        TransactionState[] planned = Coordinator.Stored();
+
+        Task<ErrorCode> adding = Coordinator.AddAsync(First, producer, 0, Accounts(1));
+        Assert.Empty(Coordinator.Evict(planned));
+        await _bench.DoneAsync(adding);
+        Assert.Empty(Coordinator.Evict(planned));
+    }
+
+    [Fact]
+    public async Task A_second_transaction_waits_for_the_unnumbered_markers_and_marks_the_id_as_reused()
+    {
+        ProducerId producer = await BeginAsync();
+        await _bench.DoneAsync(Coordinator.EndAndRenewAsync(First, producer, 0, true, CancellationToken.None));
+        await Eventually.HoldsAsync(() => _bench.Markers.Waiting == 1);
+        Assert.False(Assert.Single(_bench.Markers.Wishes).IsNumbered);
+
+        Task<VerificationReply> second = Coordinator.AdmitAsync(First, producer, 1, Accounts(1)[0]);
+        Assert.False(_bench.Group.HasProposals);
+        _bench.Markers.Answer(EndOutcome.Ended);
+        Assert.Null((await _bench.DoneAsync(second)).Prior);
+
+        _bench.RestartFrom(_bench.Group.Checkpoint());
+        Assert.False(Coordinator.IsSingleUse(First));
+    }
+
+    [Fact]
+    public async Task A_coordinator_that_may_be_deposed_verifies_no_write()
+    {
+        VerificationReply reply = Coordinator.Verify(First, await BeginAsync(), 0, Accounts(1)[0]);
+        Assert.Equal(reply, await Coordinator.ConfirmAsync(Task.FromResult(reply)));
+
+        _bench.Group.IsCutOff = true;
+
+        Assert.Equal((short)ErrorCode.NotCoordinator, (await Coordinator.ConfirmAsync(Task.FromResult(reply))).Error);
+    }
+
+    private Task<(ErrorCode Error, ProducerId Producer, short Epoch)> InitAsync(string id) =>
+        _bench.DoneAsync(Coordinator.InitAsync(id, 60_000, null, CancellationToken.None));
+
+    private async Task<ProducerId> BeginAsync()
+    {
+        (_, ProducerId producer, _) = await InitAsync(First);
+        Assert.Equal(ErrorCode.None, await _bench.DoneAsync(Coordinator.AddAsync(First, producer, 0, Accounts(1))));
+        return producer;
+    }
+}
