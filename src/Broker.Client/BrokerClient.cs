@@ -46,7 +46,7 @@ public sealed class BrokerClient : IBrokerClient
         Restores = new RestoreClient(this);
         Teams = new TeamClient(Admin);
         Exchanges = new ExchangeClient(Admin);
-        Balancer = new BalancerClient(options, _pool, Admin, BrokerConfigs);
+        Balancer = new BalancerClient(this, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
         Disks = new DiskClient(options, _pool);
         Partitions = new PartitionClient(options, _pool, _metadata, Admin);

@@ -42,6 +42,8 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     /// <summary>The APIs that it serves only up to an older version.</summary>
     public Dictionary<ApiKey, short> MaxVersions { get; } = [];
 
+    public bool IsApacheKafka { get; init; }
+
     /// <summary>Of all of them.</summary>
     public TopicId TopicId { get; set; }
 
@@ -144,6 +146,8 @@ internal sealed class ScriptedBroker : IAsyncDisposable
     private ApiVersionsResponse Versions()
     {
         var response = new ApiVersionsResponse();
+        if (IsApacheKafka)
+            response.SupportedFeatures.Add().Name = "metadata.version";
         foreach (ApiDescription api in ApiCatalogue.All.Where(a => a.Key is not (ApiKey.SaslHandshake or ApiKey.Admin)))
         {
             ApiVersionsResponse.ApiVersion served = response.ApiKeys.Add();

@@ -1,5 +1,5 @@
+using Broker.Client.Administration;
 using Broker.Model.Acls;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Access;
 using Broker.Protocol.Messages;
 
@@ -86,7 +86,7 @@ public sealed class AclClient : IAclClient
         AccessDependenciesResponse? response = await _admin.Operations
             .TryRunAsync(AccessOperations.ListDependencies, new(principal), Failed, token).ConfigureAwait(false);
         return response?.Dependencies
-            ?? throw new RequestException(ErrorCode.UnsupportedVersion, Failed, "the broker is too old; upgrade it");
+            ?? throw ApacheKafka.OrOlder(Failed, "the broker is too old; upgrade it");
     }
 
     private static DeleteAclsRequest.DeleteAclsFilter Encode(AclFilter filter) =>

@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Teams;
@@ -54,7 +55,7 @@ public sealed class TeamClient : ITeamClient
         where TRequest : class
         where TResponse : class =>
         await _admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw new RequestException(
-            ErrorCode.UnsupportedVersion, failed,
+        ?? throw ApacheKafka.OrOlder(
+            failed,
             "team limits need feature level 11: upgrade all brokers, and run 'broker cluster finalize'");
 }

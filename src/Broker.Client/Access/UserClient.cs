@@ -73,6 +73,18 @@ public sealed class UserClient : IUserClient
     private async Task AlterAsync(AlterUserScramCredentialsRequest request, string what, CancellationToken token)
     {
         AlterUserScramCredentialsResponse response = await _admin.TellAsync(request, token).ConfigureAwait(false);
+
+        // Apache Kafka changes only one mechanism of a user in each request.
+        if (response.Results.Any(result => result.ErrorCode == ErrorCode.DuplicateResource)
+            && request.Upsertions.Count + request.Deletions.Count > 1)
+        {
+            foreach (var upsertion in request.Upsertions.ToArray())
+                await AlterAsync(new() { Upsertions = { upsertion } }, what, token).ConfigureAwait(false);
+            foreach (var deletion in request.Deletions.ToArray())
+                await AlterAsync(new() { Deletions = { deletion } }, what, token).ConfigureAwait(false);
+            return;
+        }
+
         foreach (AlterUserScramCredentialsResponse.UserResult result in response.Results)
             AdminClient.ThrowIfFailed(result.ErrorCode, what, result.ErrorMessage);
     }

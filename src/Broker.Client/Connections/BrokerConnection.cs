@@ -58,6 +58,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
     public bool IsIdle =>
         _options.Clock.GetElapsedTime(Volatile.Read(ref _activeAt)) >= IdleTime && !HasRequestsInFlight;
 
+    public bool IsApacheKafka => _versions.IsApacheKafka;
+
     public bool HasProduced { get; private set; }
 
     /// <summary>The broker's cluster; null until it has reported or confirmed that.</summary>

@@ -10,12 +10,16 @@ internal sealed class VersionTable
     private readonly Dictionary<ApiKey, short> _highest = [];
     private HostAndPort _broker;
 
+    /// <summary>Whether the broker has Kafka's feature level, as it does in KRaft mode.</summary>
+    public bool IsApacheKafka { get; private set; }
+
     public static ApiVersionsRequest Request() =>
         new() { ClientSoftwareName = ClientSoftware.Sdk, ClientSoftwareVersion = SdkVersion.Number };
 
     public void Learn(ApiVersionsResponse response, HostAndPort broker)
     {
         _broker = broker;
+        IsApacheKafka = response.SupportedFeatures.Any(feature => feature.Name == "metadata.version");
         foreach (ApiVersionsResponse.ApiVersion served in response.ApiKeys)
         {
             if (ApiCatalogue.TryFind((ApiKey)served.ApiKey, out ApiDescription? known))

@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
@@ -85,7 +86,7 @@ public sealed class ExchangeClient : IExchangeClient
         where TRequest : class
         where TResponse : class =>
         await _admin.Operations.TryRunAsync(operation, request, $"cannot {action}", token).ConfigureAwait(false)
-        ?? throw new RequestException(
-            ErrorCode.UnsupportedVersion, $"cannot {action}",
+        ?? throw ApacheKafka.OrOlder(
+            $"cannot {action}",
             "exchanges need feature level 11: upgrade all brokers, and run 'broker cluster finalize'");
 }

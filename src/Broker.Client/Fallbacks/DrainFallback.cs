@@ -21,7 +21,7 @@ internal sealed class DrainFallback(BrokerClient client, BrokerId leaving)
 
     public async Task RunAsync(Action<int>? progress, CancellationToken token)
     {
-        await client.Draining.SetAsync(leaving, true, token).ConfigureAwait(false);
+        await client.Draining.WriteAsync(leaving, true, token).ConfigureAwait(false);
 
         // A move may be rejected or reverted, so each round plans again.
         int stale = 0;

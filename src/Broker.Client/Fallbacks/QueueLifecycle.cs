@@ -52,6 +52,7 @@ internal sealed class QueueLifecycle(BrokerClient client)
             ReplicationFactor = settings.ReplicationFactor,
             Configs = ofTopic,
         };
+        await ApacheKafka.ThrowIfKafkaAsync(client, failed, token, ErrorCode.InvalidConfig).ConfigureAwait(false);
         bool hasTopic = await ValidateTopicAsync(name, topic, failed, token).ConfigureAwait(false);
         await ValidateConfigsAsync(ConfigResourceType.Group, name, ofGroup, failed, token).ConfigureAwait(false);
         bool exists = hasTopic && await IsQueueAsync(name, token).ConfigureAwait(false);

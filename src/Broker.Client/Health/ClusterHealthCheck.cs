@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
@@ -82,6 +83,6 @@ public static class ClusterHealthCheck
         return await client.Admin.Operations.TryRunOnAnyAsync(
             [broker.Address], HealthOperations.DescribeDiagnostics, new(broker.Id), failed,
             client.Options.RequestTimeout, token).ConfigureAwait(false)
-            ?? throw new RequestException(ErrorCode.UnsupportedVersion, failed, "it runs a release before 1.2.0");
+            ?? throw ApacheKafka.OrOlder(failed, "it runs a release before 1.2.0");
     }
 }

@@ -1,3 +1,4 @@
+using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
 using Broker.Model;
@@ -17,14 +18,13 @@ public sealed class BalancerClient : IBalancerClient
     private const sbyte KeepPin = 1;
     private const sbyte Unpin = 2;
 
-    private readonly ClientOptions _options;
+    private readonly BrokerClient _client;
     private readonly ConnectionPool _pool;
     private readonly AdminClient _admin;
     private readonly BrokerConfigClient _configs;
 
-    internal BalancerClient(
-        ClientOptions options, ConnectionPool pool, AdminClient admin, BrokerConfigClient configs) =>
-        (_options, _pool, _admin, _configs) = (options, pool, admin, configs);
+    internal BalancerClient(BrokerClient client, ConnectionPool pool, AdminClient admin, BrokerConfigClient configs) =>
+        (_client, _pool, _admin, _configs) = (client, pool, admin, configs);
 
     /// <summary>Returns the state, the brokers' loads and the moves. Needs Describe on the cluster.</summary>
     public Task<BalancerStatus> DescribeAsync(CancellationToken token = default) => QueryAsync(false, token);
@@ -147,7 +147,7 @@ public sealed class BalancerClient : IBalancerClient
             {
                 BrokerConnection connection = await _pool.GetAsync(broker.Address, token).ConfigureAwait(false);
                 var response =
-                    await connection.SendAsync(request, _options.RequestTimeout, token).ConfigureAwait(false);
+                    await connection.SendAsync(request, _client.Options.RequestTimeout, token).ConfigureAwait(false);
                 AdminClient.ThrowIfFailed(response.ErrorCode, "cannot count the replicas", response.ErrorMessage);
                 if (response.ReplicaCounts.Count > 0)
                     return response;
@@ -161,15 +161,19 @@ public sealed class BalancerClient : IBalancerClient
         return null;
     }
 
-    private Task SetAsync(BrokerId? broker, string key, bool value, CancellationToken token) =>
-        _configs.AlterAsync(broker, new Dictionary<string, string?> { [key] = value ? "true" : "false" }, [], token);
+    private async Task SetAsync(BrokerId? broker, string key, bool value, CancellationToken token)
+    {
+        await ApacheKafka.ThrowIfKafkaAsync(_client, $"cannot set {key}", token).ConfigureAwait(false);
+        Dictionary<string, string?> config = new() { [key] = value ? "true" : "false" };
+        await _configs.AlterAsync(broker, config, [], token).ConfigureAwait(false);
+    }
 
     private async Task<BalancerStatus> QueryAsync(bool isPreview, CancellationToken token)
     {
         ListPartitionReassignmentsResponse response =
             await SendAsync(new() { IncludeBalancer = true, PreviewBalancer = isPreview }, token).ConfigureAwait(false);
-        return Describe(response.Balancer ?? throw new RequestException(
-            ErrorCode.UnsupportedVersion, "cannot describe the balancer", "the broker has none; upgrade the cluster"));
+        return Describe(response.Balancer ?? throw ApacheKafka.OrOlder(
+            "cannot describe the balancer", "the broker has none; upgrade the cluster"));
     }
 
     private async Task<ListPartitionReassignmentsResponse> SendAsync(

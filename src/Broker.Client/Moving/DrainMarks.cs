@@ -1,4 +1,5 @@
 using System.Globalization;
+using Broker.Client.Administration;
 using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
@@ -92,6 +93,14 @@ public sealed class DrainMarks : IDrainMarks
     /// </exception>
     /// <exception cref="UnreachableException">The connection failed; the change may have been made.</exception>
     public async Task SetAsync(BrokerId broker, bool isDraining, CancellationToken token = default)
+    {
+        if (isDraining)
+            await ApacheKafka.ThrowIfKafkaAsync(_client, $"cannot mark broker {broker}", token).ConfigureAwait(false);
+        await WriteAsync(broker, isDraining, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Also succeeds on Apache Kafka, where a drain moves the replicas although the mark is ignored.</summary>
+    internal async Task WriteAsync(BrokerId broker, bool isDraining, CancellationToken token)
     {
         IncrementalAlterConfigsRequest request = new();
         IncrementalAlterConfigsRequest.AlterConfigsResource resource = request.Resources.Add();

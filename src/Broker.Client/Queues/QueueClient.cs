@@ -291,8 +291,7 @@ public sealed class QueueClient : IQueueClient
         return rest with { Redriven = redriven + rest.Redriven, Skipped = skipped + rest.Skipped };
     }
 
-    private static RequestException TooOld(string failed) => new(
-        ErrorCode.UnsupportedVersion,
+    private static RequestException TooOld(string failed) => ApacheKafka.OrOlder(
         failed,
         "it needs brokers of 1.2.0 or later and, after an upgrade, `broker cluster finalize`");
 

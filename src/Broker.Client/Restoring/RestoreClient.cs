@@ -1,4 +1,4 @@
-using Broker.Protocol;
+using Broker.Client.Administration;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Restoring;
 
@@ -53,6 +53,6 @@ public sealed class RestoreClient : IRestoreClient
         where TRequest : class
         where TResponse : class =>
         await _client.Admin.Operations.TryRunAsync(operation, request, failed, token).ConfigureAwait(false)
-        ?? throw new RequestException(
-            ErrorCode.UnsupportedVersion, failed, "upgrade all brokers to 1.1.0, and run 'broker cluster finalize'");
+        ?? throw ApacheKafka.OrOlder(
+            failed, "upgrade all brokers to 1.1.0, and run 'broker cluster finalize'");
 }
