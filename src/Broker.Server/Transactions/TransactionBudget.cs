@@ -45,7 +45,11 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     }
 
     /// <summary>Starts to add partitions to a transaction; null if a budget refuses them.</summary>
-    public Task<T>? AddPartitions<T>(TransactionState? state, IEnumerable<TopicPartition> partitions, Func<Task<T>> add)
+    /// <param name="isSingleUse">
+    /// Partitions evict its producer, so the budget for open transactions limits it until a second transaction.
+    /// </param>
+    public Task<T>? AddPartitions<T>(
+        TransactionState? state, bool isSingleUse, IEnumerable<TopicPartition> partitions, Func<Task<T>> add)
     {
         if (state is null)
             return add();
@@ -54,7 +58,10 @@ internal sealed class TransactionBudget(StateBudgets budgets)
         TopicPartition[] added = [.. partitions.Where(partition => !state.Partitions.Contains(partition))];
         (string owner, long growth) = (FairShare.OwnerOf(state.Id), added.Sum(SizeOf));
         bool isFirst = state.Number < 0;
-        return _open.Admit(owner, growth, !isFirst) is null && (!isFirst || AdmitsProducer(state.Id, added))
+        bool isSecond = isSingleUse && state.Status is not (TransactionStatus.Empty or TransactionStatus.Ongoing);
+        bool addsProducer = isSecond || (isFirst && !isSingleUse);
+        return _open.Admit(owner, growth, !isFirst) is null
+            && (!addsProducer || AdmitsProducer(state.Id, [.. partitions]))
             ? budgets.OpenTransactions.HoldAsync(owner, growth, add())
             : null;
     }

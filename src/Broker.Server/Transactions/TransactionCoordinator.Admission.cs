@@ -43,7 +43,7 @@ internal sealed partial class TransactionCoordinator
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(VerificationReply.Refuse(error));
 
-            return _budget.AddPartitions(_table.Find(id), [partition], AskAsync)
+            return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), [partition], AskAsync)
                 ?? Task.FromResult(VerificationReply.Refuse(ErrorCode.PolicyViolation));
         }
 

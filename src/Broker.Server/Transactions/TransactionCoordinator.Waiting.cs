@@ -61,10 +61,11 @@ internal sealed partial class TransactionCoordinator
         {
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(error);
-            return _budget.AddPartitions(
-                    _table.Find(id), partitions, () => AddAdmittedAsync(id, producer, epoch, partitions, timeout))
+            return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), partitions, StartAsync)
                 ?? Task.FromResult(ErrorCode.PolicyViolation);
         }
+
+        Task<ErrorCode> StartAsync() => AddAdmittedAsync(id, producer, epoch, partitions, timeout);
     }
 
     private async Task<ErrorCode> AddAdmittedAsync(

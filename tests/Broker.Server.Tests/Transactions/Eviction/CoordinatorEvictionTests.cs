@@ -74,6 +74,16 @@ public sealed class CoordinatorEvictionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_full_budget_for_producers_refuses_only_the_second_transaction()
+    {
+        _bench.Budgets.Producers.Configure(0);
+        ProducerId producer = await BeginAsync();
+        await _bench.DoneAsync(Coordinator.EndAsync(First, producer, 0, commit: true));
+
+        Assert.Equal(ErrorCode.PolicyViolation, await Coordinator.AddAsync(First, producer, 0, Accounts(1)));
+    }
+
+    [Fact]
     public async Task A_coordinator_that_may_be_deposed_verifies_no_write()
     {
         VerificationReply reply = Coordinator.Verify(First, await BeginAsync(), 0, Accounts(1)[0]);
