@@ -282,6 +282,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Markers = new MarkerWriter(control.View, parts.Peers.Mesh, markers.WriteAsync, environment.Time),
             AllowsOverlap = () => control.View.Image.Level >= FeatureLevel.OverlappingTransactions,
             AllowsEviction = () => control.View.Image.Level >= FeatureLevel.CheckpointIds,
+            EvictsEarly = () => control.View.Image.EvictsIdsEarly,
             Logger = environment.Loggers.CreateLogger("Broker.Transactions"),
         });
     }

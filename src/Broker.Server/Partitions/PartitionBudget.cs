@@ -25,8 +25,9 @@ internal sealed class PartitionBudget(Partition partition, PartitionResources re
 
     public bool HasProducers => _producers.Bytes > 0;
 
-    public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers.IsHalfUsed
-        && resources.Image().Level >= FeatureLevel.CheckpointIds;
+    public bool ShouldEvictProducers => HasProducers && resources.Budgets.Producers is { IsHalfUsed: true } budget
+        && resources.Image() is { Level: >= FeatureLevel.CheckpointIds } image
+        && (image.EvictsIdsEarly || budget.IsNearlyFull || budget.Used > budget.EffectiveLimit / 4 * 3);
 
     /// <summary>A restart would load more evicted producers from the log than the partition has now.</summary>
     public bool NeedsCheckpoint => Volatile.Read(ref _evictedSinceCheckpoint)

@@ -9,27 +9,29 @@ namespace Broker.Server.Transactions;
 /// <param name="Series">The text before the checkpoint's number.</param>
 internal readonly record struct CheckpointId(string Job, string Series, long Checkpoint)
 {
-    /// <summary>A lower number on its own usually names an instance, as in <c>payments-3</c>.</summary>
+    /// <summary>A lower or zero-padded number on its own usually names an instance, as in <c>payments-3</c>.</summary>
     private const int MinWithoutSubtask = 100;
+
+    public bool HasSubtask => Job != Series;
 
     /// <summary>Null if the id has another form, or is one of the broker's own.</summary>
     public static CheckpointId? Parse(string id)
     {
         if (id.StartsWith("__routed-", StringComparison.Ordinal) || Split(id) is not var (series, checkpoint))
             return null;
-        if (Split(id.AsSpan(0, series)) is var (job, _))
+        if (Split(id.AsSpan(0, series - 1)) is var (job, _))
             return new CheckpointId(id[..job], id[..series], checkpoint);
-        return checkpoint >= MinWithoutSubtask ? new CheckpointId(id[..series], id[..series], checkpoint) : null;
+        bool isCounter = checkpoint >= MinWithoutSubtask && id[series] != '0';
+        return isCounter ? new CheckpointId(id[..series], id[..series], checkpoint) : null;
     }
 
-    // A number with leading zeros has a fixed width, unlike a counter that grows without end.
     private static (int PrefixLength, long Number)? Split(ReadOnlySpan<char> text)
     {
         int separator = text.LastIndexOfAnyExceptInRange('0', '9');
         ReadOnlySpan<char> digits = text[(separator + 1)..];
-        return separator >= 0 && !char.IsLetter(text[separator]) && digits is not ['0', _, ..]
+        return separator >= 0 && !char.IsLetter(text[separator])
             && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? (separator, number)
+            ? (separator + 1, number)
             : null;
     }
 }

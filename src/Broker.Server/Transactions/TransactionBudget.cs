@@ -10,6 +10,9 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     private readonly BudgetAccount _ids = new(budgets.TransactionalIds);
     private readonly BudgetAccount _open = new(budgets.OpenTransactions);
 
+    // Single-use ids whose producer the budget would have refused. A second transaction would make it permanent.
+    private readonly HashSet<string> _overBudget = new(StringComparer.Ordinal);
+
     /// <summary>Includes the timer of an open transaction, so a follower that takes over needs no more.</summary>
     public static long SizeOf(string id) => 384 + (2 * StateBudget.SizeOf(id));
 
@@ -19,6 +22,8 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     {
         if (idBytes == 0 && partitionBytes == 0)
             return;
+        if (idBytes < 0)
+            _overBudget.Remove(id);
         string owner = FairShare.OwnerOf(id);
         _ids.Add(owner, idBytes);
         _open.Add(owner, partitionBytes);
@@ -58,13 +63,18 @@ internal sealed class TransactionBudget(StateBudgets budgets)
         TopicPartition[] added = [.. partitions.Where(partition => !state.Partitions.Contains(partition))];
         (string owner, long growth) = (FairShare.OwnerOf(state.Id), added.Sum(SizeOf));
         bool isFirst = state.Number < 0;
-        bool isSecond = isSingleUse && state.Status is not (TransactionStatus.Empty or TransactionStatus.Ongoing);
-        bool addsProducer = isSecond || (isFirst && !isSingleUse);
+        bool isSecond = state.Status is not (TransactionStatus.Empty or TransactionStatus.Ongoing);
+        if (isFirst && isSingleUse && !Array.TrueForAll(added, HasSpaceForProducer))
+            _overBudget.Add(state.Id);
+        bool addsProducer = isSingleUse ? isSecond && _overBudget.Contains(state.Id) : isFirst;
         return _open.Admit(owner, growth, !isFirst) is null
             && (!addsProducer || AdmitsProducer(state.Id, [.. partitions]))
             ? budgets.OpenTransactions.HoldAsync(owner, growth, add())
             : null;
     }
+
+    private bool HasSpaceForProducer(TopicPartition partition) => InternalTopics.IsInternal(partition.Topic)
+        || budgets.Producers.Allows(partition.Topic, NewEntries.ProducerBytes, isExisting: false);
 
     private bool AdmitsProducer(string id, TopicPartition[] partitions)
     {

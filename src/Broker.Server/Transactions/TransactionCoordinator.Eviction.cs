@@ -75,8 +75,13 @@ internal sealed partial class TransactionCoordinator
         if (!_resources.AllowsEviction() || CheckpointId.Parse(id) is not { Job: var job })
             return false;
 
-        List<TransactionState> older = EvictionPlan.Superseded(_table.All.Where(
-            state => state.Id.StartsWith(job, StringComparison.Ordinal) && CheckpointId.Parse(state.Id)?.Job == job));
+        TransactionState[] own = [.. _table.All.Where(
+            state => state.Id.StartsWith(job, StringComparison.Ordinal) && CheckpointId.Parse(state.Id)?.Job == job)];
+
+        // A small application has not filled the budget, and its numbers may name running instances.
+        if (own.Length < _table.All.Count / 32)
+            return false;
+        List<TransactionState> older = EvictionPlan.Superseded(own, needsSubtask: !_resources.EvictsEarly());
         return Delete(older.Where(IsUnchanged).Take(1 + (older.Count / 16))).Length > 0;
     }
 

@@ -27,6 +27,9 @@ internal sealed record TransactionResources
     /// <summary>Whether the feature level lets ids of old checkpoints and their producers be evicted.</summary>
     public Func<bool> AllowsEviction { get; init; } = () => false;
 
+    /// <summary>False in an upgraded cluster, which evicts only Flink's form of id, from a full budget.</summary>
+    public Func<bool> EvictsEarly { get; init; } = () => false;
+
     public CommitPause Pause { get; } = new();
 
     public required ILogger Logger { get; init; }

@@ -49,6 +49,8 @@ internal sealed class TransactionCoordinatorBench : IDisposable
 
     public bool AllowsEviction { get; set; }
 
+    public TransactionResources Resources { get; private set; } = null!;
+
     public StateBudgets Budgets { get; } = new();
 
     public TransactionState? State => Coordinator.Find(Id).State;
@@ -105,7 +107,7 @@ internal sealed class TransactionCoordinatorBench : IDisposable
     private TransactionCoordinator Make(byte[]? checkpoint)
     {
         Partition partition = BenchParts.PlainPartition(Deadlines, _diskReads, Time);
-        var coordinator = new TransactionCoordinator(partition, new TransactionResources
+        Resources = new TransactionResources
         {
             WriteTimeout = TimeSpan.FromSeconds(5),
             Deadlines = Deadlines,
@@ -115,7 +117,8 @@ internal sealed class TransactionCoordinatorBench : IDisposable
             AllowsEviction = () => AllowsEviction,
             Budgets = Budgets,
             Logger = NullLogger.Instance,
-        });
+        };
+        var coordinator = new TransactionCoordinator(partition, Resources);
         IReplicaStateMachine machine = new CoordinatorReplica<TransactionRecord>(partition, coordinator);
         if (checkpoint is not null)
             machine.Restore(checkpoint);

@@ -1,3 +1,4 @@
+using Broker.Server.Budgets;
 using Broker.Server.Transactions.Rules;
 
 namespace Broker.Server.Transactions.Eviction;
@@ -5,16 +6,30 @@ namespace Broker.Server.Transactions.Eviction;
 /// <summary>Chooses the transactional ids to delete before they expire (decision 0107). Pure functions.</summary>
 internal static class EvictionPlan
 {
-    /// <summary>A job can restart from this many of its latest checkpoints, however full the budget is.</summary>
-    public const int KeptCheckpoints = 10;
+    private const int KeptCheckpoints = 10;
+    private const long StaleAfterMs = 3_600_000;
 
     /// <summary>
     /// The ids that reduce a budget's use to five eighths: the oldest of the jobs that have more than an equal share.
     /// Superseded ids may always use a sixteenth, so a flood of other names does not evict those of a small job.
     /// </summary>
-    public static List<TransactionState> Choose(IReadOnlyCollection<TransactionState> states, long limit)
+    public static List<TransactionState> Choose(
+        IReadOnlyCollection<TransactionState> states, long limit, long now, bool needsSubtask)
     {
-        var jobs = Superseded(states).GroupBy(state => CheckpointId.Parse(state.Id)!.Value.Job)
+        // With a new prefix for each run, the last checkpoints of the finished runs add up.
+        List<TransactionState> superseded = Superseded(states, needsSubtask);
+        HashSet<string> large = [.. states.ExceptBy(superseded.Select(state => state.Id), state => state.Id)
+            .GroupBy(state => FairShare.OwnerOf(state.Id)).Where(owner => owner.Sum(SizeOf) > limit / 4)
+            .Select(owner => owner.Key)];
+        if (large.Count > 0)
+        {
+            superseded = Superseded(
+                states,
+                needsSubtask,
+                state => now - state.UpdatedAt > StaleAfterMs && large.Contains(FairShare.OwnerOf(state.Id)));
+        }
+
+        var jobs = superseded.GroupBy(state => CheckpointId.Parse(state.Id)!.Value.Job)
             .Select(job => (Ids: job, Bytes: job.Sum(SizeOf))).OrderBy(job => job.Bytes).ToArray();
         long others = states.Sum(SizeOf) - jobs.Sum(job => job.Bytes);
         long space = Math.Max((limit / 8 * 5) - others, limit / 16);
@@ -37,35 +52,51 @@ internal static class EvictionPlan
     }
 
     /// <summary>
-    /// The finished single-use ids whose series has since advanced by <see cref="KeptCheckpoints"/>, oldest first. Only
-    /// a commit supersedes a commit: failed checkpoints take ids too, and a job restarts from one that completed.
+    /// The finished single-use ids whose series has since advanced by <see cref="KeptCheckpoints"/>, oldest first.
     /// </summary>
-    /// <param name="states">Any subset of the cluster's ids. A smaller one only finds fewer.</param>
-    public static List<TransactionState> Superseded(IEnumerable<TransactionState> states)
+    /// <param name="states">Any subset of the cluster's ids.</param>
+    /// <param name="needsSubtask">Leaves out ids that end in only one number.</param>
+    /// <param name="isStale">The ids for which one later checkpoint is enough.</param>
+    public static List<TransactionState> Superseded(
+        IEnumerable<TransactionState> states, bool needsSubtask, Predicate<TransactionState>? isStale = null)
     {
-        var newestFirst =
-            from state in states
-            let id = state.IsReused ? null : CheckpointId.Parse(state.Id)
-            where id is not null
-            orderby state.UpdatedAt descending, id.GetValueOrDefault().Checkpoint descending
-            select (state, id.GetValueOrDefault());
-        Dictionary<string, (long Begun, long Committed)> latest = new(StringComparer.Ordinal);
-        List<TransactionState> superseded = [];
-        foreach ((TransactionState state, CheckpointId id) in newestFirst)
+        List<(TransactionState State, CheckpointId Id)> candidates = [];
+        foreach (TransactionState state in states)
         {
-            (long begun, long committed) = latest.GetValueOrDefault(id.Series);
-            if ((state.IsCommit ? committed : begun) - id.Checkpoint >= KeptCheckpoints
-                && TransactionRules.IsUnused(state, before: long.MaxValue))
-            {
-                superseded.Add(state);
-            }
-
-            latest[id.Series] =
-                (Math.Max(begun, id.Checkpoint), state.IsCommit ? Math.Max(committed, id.Checkpoint) : committed);
+            if (!state.IsReused && CheckpointId.Parse(state.Id) is { } id && (id.HasSubtask || !needsSubtask))
+                candidates.Add((state, id));
         }
 
-        superseded.Reverse();
-        return superseded;
+        return [.. candidates.OrderByDescending(each => (each.State.UpdatedAt, each.Id.Checkpoint))
+            .GroupBy(each => each.Id.Series, each => (each.State, each.Id.Checkpoint))
+            .SelectMany(series => SupersededIn([.. series], isStale)).Reverse().OrderBy(state => state.UpdatedAt)];
+    }
+
+    private static IEnumerable<TransactionState> SupersededIn(
+        (TransactionState State, long Checkpoint)[] newestFirst, Predicate<TransactionState>? isStale)
+    {
+        long?[] open = [.. newestFirst.Where(each => each.State.Status == TransactionStatus.Ongoing)
+            .Select(each => (long?)each.Checkpoint)];
+        (long? firstOpen, long? lastOpen) = (open.Min(), open.Max());
+        (long begun, long committed, long commitStart) = (0, 0, 0);
+        foreach ((TransactionState state, long checkpoint) in newestFirst)
+        {
+            // A job restarts from a completed checkpoint, and repeats all commits that were pending in it. It then
+            // finds its open transactions by trying consecutive ids.
+            bool isNeeded = state.IsCommit
+                ? commitStart <= state.UpdatedAt
+                : checkpoint > committed && checkpoint > firstOpen && checkpoint < lastOpen;
+            long distance = (state.IsCommit ? committed : begun) - checkpoint;
+            if (!isNeeded && TransactionRules.IsUnused(state, before: long.MaxValue)
+                && (distance >= KeptCheckpoints || (distance > 0 && isStale?.Invoke(state) == true)))
+            {
+                yield return state;
+            }
+
+            begun = Math.Max(begun, checkpoint);
+            if (state.IsCommit)
+                (committed, commitStart) = (Math.Max(committed, checkpoint), Math.Max(commitStart, state.StartTime));
+        }
     }
 
     private static long SizeOf(TransactionState state) => TransactionBudget.SizeOf(state.Id);

@@ -3,6 +3,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Security;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Transactions.Eviction;
@@ -13,10 +14,11 @@ namespace Broker.Server.Transactions.Eviction;
 /// </summary>
 internal sealed partial class IdEvictor(IClusterView cluster, TransactionResources resources)
 {
-    /// <summary>A plan sorts all ids, so one that freed little is not repeated at once.</summary>
+    /// <summary>A plan sorts all ids, so one that freed little waits this long, or for more ids.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(30);
 
     private long? _freedLittleAt;
+    private long _usedAtPlan;
     private bool _wasFull;
 
     public void Step(Func<IReadOnlyList<TransactionCoordinator>> local)
@@ -24,7 +26,8 @@ internal sealed partial class IdEvictor(IClusterView cluster, TransactionResourc
         StateBudget budget = resources.Budgets.TransactionalIds;
         (long limit, ClusterImage image) = (budget.EffectiveLimit, cluster.Image);
         if (budget.Used <= limit / 4 * 3 || !resources.AllowsEviction()
-            || (_freedLittleAt is { } at && resources.Time.GetElapsedTime(at) < Backoff))
+            || (_freedLittleAt is { } at && resources.Time.GetElapsedTime(at) < Backoff
+                && budget.Used - _usedAtPlan <= limit / 32))
         {
             return;
         }
@@ -32,10 +35,15 @@ internal sealed partial class IdEvictor(IClusterView cluster, TransactionResourc
         // An upgraded cluster keeps every id up to the point where earlier releases refused new ones.
         IReadOnlyList<TransactionCoordinator> coordinators = local();
         _wasFull |= budget.Used >= limit || coordinators.Any(each => each.WasFull);
-        if (!_wasFull && !image.EvictsIdsEarly)
+        if (!_wasFull && !resources.EvictsEarly())
             return;
 
-        List<TransactionState> chosen = EvictionPlan.Choose([.. coordinators.SelectMany(each => each.Stored())], limit);
+        List<TransactionState> chosen = EvictionPlan.Choose(
+            [.. coordinators.SelectMany(each => each.Stored())],
+            limit,
+            resources.Time.ExpiryNow(),
+            needsSubtask: !resources.EvictsEarly());
+        _usedAtPlan = budget.Used;
         int partitions = image.FindTopic(InternalTopics.TransactionState)?.Partitions.Count ?? 1;
         var byPartition = chosen.ToLookup(state => KeyPartitions.Of(state.Id, partitions));
         string[] evicted = [.. coordinators.SelectMany(each => each.Evict(byPartition[each.Id.Index]))];

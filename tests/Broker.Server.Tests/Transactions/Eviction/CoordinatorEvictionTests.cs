@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Transactions;
+using Broker.Server.Transactions.Eviction;
 using Broker.Server.Transactions.Verifying;
 using Xunit;
 using static Broker.Server.Tests.Transactions.TransactionCoordinatorBench;
@@ -81,6 +82,51 @@ public sealed class CoordinatorEvictionTests : IDisposable
         await _bench.DoneAsync(Coordinator.EndAsync(First, producer, 0, commit: true));
 
         Assert.Equal(ErrorCode.PolicyViolation, await Coordinator.AddAsync(First, producer, 0, Accounts(1)));
+    }
+
+    [Fact]
+    public async Task A_budget_that_fills_later_does_not_refuse_a_running_producer()
+    {
+        ProducerId producer = await BeginAsync();
+        await _bench.DoneAsync(Coordinator.EndAsync(First, producer, 0, commit: true));
+        await Eventually.HoldsAsync(() => _bench.Markers.Waiting == 1);
+        _bench.Markers.Answer(EndOutcome.Ended);
+        _bench.Budgets.Producers.Configure(0);
+
+        Assert.Equal(ErrorCode.None, await _bench.DoneAsync(Coordinator.AddAsync(First, producer, 0, Accounts(1))));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_new_cluster_evicts_before_the_budget_is_full(bool isNew)
+    {
+        for (int checkpoint = 1; _bench.Budgets.TransactionalIds.Used < Limit * 9 / 10; checkpoint++)
+            await InitAsync($"sink-0-{checkpoint}");
+
+        new IdEvictor(_bench.Cluster, _bench.Resources with { EvictsEarly = () => isNew }).Step(() => [Coordinator]);
+        _bench.Commit();
+
+        Assert.Equal(isNew, Coordinator.Find(First).State is null);
+    }
+
+    [Fact]
+    public async Task No_marker_is_sent_without_its_read_barrier()
+    {
+        await BeginAsync();
+        using var deposed = new CancellationTokenSource();
+
+        Task ending = _bench.Resources.Markers.EndAsync(
+            Coordinator.Find(First).State!, new Term(1), FailAsync, deposed.Token);
+
+        await Eventually.HoldsAsync(() => ending.IsCompleted || _bench.Markers.Waiting > 0);
+        Assert.Empty(_bench.Markers.Wishes);
+
+        async Task<bool> FailAsync()
+        {
+            await deposed.CancelAsync();
+            return false;
+        }
     }
 
     [Fact]

@@ -13,10 +13,10 @@ public sealed class EvictionPlanTests
     private long Used => _states.Sum(state => TransactionBudget.SizeOf(state.Id));
 
     [Theory]
-    [InlineData("orders-sink-3-17", "orders-sink")]
-    [InlineData("0b1c4e5f-8a9b-2026-0-0", "0b1c4e5f-8a9b-2026")]
-    [InlineData("sink_3_17", "sink")]
-    [InlineData("sink7-100", "sink7")]
+    [InlineData("orders-sink-3-17", "orders-sink-")]
+    [InlineData("0b1c4e5f-8a9b-2026-0-0", "0b1c4e5f-8a9b-2026-")]
+    [InlineData("sink_3_0017", "sink_")]
+    [InlineData("sink7-100", "sink7-")]
     [InlineData("payments-99", null)]
     [InlineData("payments-0100", null)]
     [InlineData("payments100", null)]
@@ -66,7 +66,7 @@ public sealed class EvictionPlanTests
         Add("going-0", 1000, 1500);
         long limit = Used;
 
-        HashSet<TransactionState> evicted = [.. EvictionPlan.Choose(_states, limit)];
+        HashSet<TransactionState> evicted = [.. Choose()];
         _states.RemoveAll(evicted.Contains);
 
         ILookup<char, string> left = _states.ToLookup(state => state.Id[0], state => state.Id);
@@ -83,10 +83,53 @@ public sealed class EvictionPlanTests
         for (int i = 0; i < 2000; i++)
             Add($"flood{i}", 1, 1);
 
-        Assert.Empty(EvictionPlan.Choose(_states, Used));
+        Assert.Empty(Choose());
     }
 
-    private string[] Superseded() => [.. EvictionPlan.Superseded(_states).Select(state => state.Id)];
+    [Fact]
+    public void Commits_that_were_pending_in_one_checkpoint_do_not_supersede_each_other()
+    {
+        Add("sink-0", 101, 15);
+
+        Assert.Empty(EvictionPlan.Superseded(
+            _states.Select(state => state with { UpdatedAt = state.UpdatedAt + 15 }), needsSubtask: false));
+    }
+
+    [Fact]
+    public void The_ids_between_open_transactions_stay_for_a_restart_to_probe()
+    {
+        Add("sink-0", 101, 1, Ongoing);
+        Add("sink-0", 102, 38, Empty);
+        Add("sink-0", 140, 1, Ongoing);
+
+        Assert.Empty(Superseded());
+    }
+
+    [Fact]
+    public void An_upgraded_cluster_keeps_ids_with_one_number()
+    {
+        Add("account", 100, 50);
+
+        Assert.Empty(EvictionPlan.Superseded(_states, needsSubtask: true));
+    }
+
+    [Fact]
+    public void Many_finished_runs_shrink_after_an_hour_and_keep_their_last_commits()
+    {
+        Add("payments-0", 1, 9);
+        for (int run = 0; run < 100; run++)
+            Add($"run-{run}-0", 1, 9);
+        Assert.Empty(Choose());
+
+        List<TransactionState> evicted = Choose(now: 4_000_000);
+
+        Assert.InRange(evicted.Count, 300, 400);
+        Assert.All(evicted, state => Assert.Matches("^run.*[^9]$", state.Id));
+    }
+
+    private List<TransactionState> Choose(long now = 0) => EvictionPlan.Choose(_states, Used, now, needsSubtask: false);
+
+    private string[] Superseded() => [.. EvictionPlan.Superseded(_states, false).Select(state => state.Id)];
 
     private void Add(string series, int first, int count, TransactionStatus status = CompleteCommit)
     {
@@ -98,6 +141,7 @@ public sealed class EvictionPlanTests
                 Epoch = 0,
                 Timeout = 1000,
                 Status = status,
+                Number = _states.Count,
                 UpdatedAt = _states.Count,
             });
         }
