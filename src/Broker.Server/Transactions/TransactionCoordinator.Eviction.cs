@@ -1,4 +1,5 @@
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Transactions.Eviction;
 using Broker.Server.Transactions.Log;
 using Broker.Server.Transactions.Verifying;
@@ -10,6 +11,7 @@ internal sealed partial class TransactionCoordinator
 {
     private const int MaxEvictionBatchBytes = 512 << 10;
 
+    private readonly FreedIds _freed = new();
     private volatile bool _wasFull;
 
     /// <summary>Whether the budget has ever had no space for a new id of this coordinator.</summary>
@@ -75,6 +77,13 @@ internal sealed partial class TransactionCoordinator
         if (!_resources.AllowsEviction() || CheckpointId.Parse(id) is not { Job: var job })
             return false;
 
+        // Its older ids may be gone already. Half of the reserve stays for other applications.
+        StateBudget budget = _resources.Budgets.TransactionalIds;
+        return DeletesOlderIds(job) || (budget.Used - budget.Limit < budget.Limit / 10 && _freed.TryTake(job));
+    }
+
+    private bool DeletesOlderIds(string job)
+    {
         TransactionState[] own = [.. _table.All.Where(
             state => state.Id.StartsWith(job, StringComparison.Ordinal) && CheckpointId.Parse(state.Id)?.Job == job)];
 

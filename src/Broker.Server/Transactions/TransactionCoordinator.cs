@@ -190,6 +190,8 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             foreach (TransactionRecord record in records)
             {
                 _table.Apply(record);
+                if (record.State is null)
+                    _freed.Add(record.Id);
                 if (record.State is { Status: TransactionStatus.PrepareCommit } committing)
                     _history.Committed(committing.Partitions);
                 DropDeferred(record.Id);

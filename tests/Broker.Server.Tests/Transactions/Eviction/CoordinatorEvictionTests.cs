@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Budgets;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Eviction;
@@ -43,6 +44,19 @@ public sealed class CoordinatorEvictionTests : IDisposable
         Assert.Equal(isAllowed, Coordinator.Find("sink-0-2").State is null);
         Assert.NotNull(Coordinator.Find("payments").State);
         Assert.Equal(TransactionStatus.Ongoing, Coordinator.Find(First).State!.Status);
+    }
+
+    [Fact]
+    public async Task While_a_peer_is_full_a_job_gets_as_many_ids_as_it_has_lost()
+    {
+        await InitAsync(First);
+        Assert.Single(Coordinator.Evict(Coordinator.Stored()));
+        _bench.Commit();
+        _bench.Budgets.TransactionalIds.SetPeers([new BudgetReport(BudgetLevel.Exhausted)]);
+
+        Assert.Equal(ErrorCode.PolicyViolation, (await InitAsync("other-1-20")).Error);
+        Assert.Equal(ErrorCode.None, (await InitAsync("sink-1-20")).Error);
+        Assert.Equal(ErrorCode.PolicyViolation, (await InitAsync("sink-2-20")).Error);
     }
 
     [Fact]
