@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Budgets;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
@@ -45,6 +46,12 @@ internal sealed class TransactionCoordinatorBench : IDisposable
     public TransactionCoordinator Coordinator { get; private set; }
 
     public bool AllowsOverlap { get; set; }
+
+    public bool AllowsEviction { get; set; }
+
+    public TransactionResources Resources { get; private set; } = null!;
+
+    public StateBudgets Budgets { get; } = new();
 
     public TransactionState? State => Coordinator.Find(Id).State;
 
@@ -100,15 +107,18 @@ internal sealed class TransactionCoordinatorBench : IDisposable
     private TransactionCoordinator Make(byte[]? checkpoint)
     {
         Partition partition = BenchParts.PlainPartition(Deadlines, _diskReads, Time);
-        var coordinator = new TransactionCoordinator(partition, new TransactionResources
+        Resources = new TransactionResources
         {
             WriteTimeout = TimeSpan.FromSeconds(5),
             Deadlines = Deadlines,
             NextProducerId = _ => ValueTask.FromResult<ProducerId?>(new ProducerId(_producers++)),
             Markers = new MarkerWriter(Cluster, Markers, Markers.WriteLocallyAsync, Time),
             AllowsOverlap = () => AllowsOverlap,
+            AllowsEviction = () => AllowsEviction,
+            Budgets = Budgets,
             Logger = NullLogger.Instance,
-        });
+        };
+        var coordinator = new TransactionCoordinator(partition, Resources);
         IReplicaStateMachine machine = new CoordinatorReplica<TransactionRecord>(partition, coordinator);
         if (checkpoint is not null)
             machine.Restore(checkpoint);
