@@ -87,6 +87,7 @@ public sealed class UserCommandTests : IDisposable
     [Theory]
     [InlineData("cat", 3, false)]
     [InlineData("cat; exit 1", 0, false)]
+    [InlineData("while read -r id; do test ${id} != 2; done", 0, false)]
     [InlineData("read -r first", 0, true)]
     public async Task A_feed_acknowledges_only_by_reading_all_and_succeeding(string script, int required, bool fails)
     {

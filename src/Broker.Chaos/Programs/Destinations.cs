@@ -1,6 +1,8 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Workloads;
+using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
+using Broker.Protocol;
 
 namespace Broker.Chaos.Programs;
 
@@ -29,8 +31,12 @@ internal sealed class Destinations(BrokerClient client, Stage stage, ProgramOpti
         return new(name, options.Partitions, isQueue);
     }
 
-    public async Task<Destination?> DeadLettersOfAsync(Destination queue, CancellationToken token) =>
-        (await client.Queues.DescribeConfigsAsync(queue.Topic, token))
+    /// <summary>The share groups of the program, including those of its queues.</summary>
+    public async Task<string[]> ListQueuesAsync(CancellationToken token) =>
+        [.. (await client.Queues.ListAsync(token)).Groups.Select(group => group.Id).Where(id => !Probes.Owns(id))];
+
+    public async Task<Destination?> DeadLettersOfAsync(string group, CancellationToken token) =>
+        (await client.Queues.DescribeConfigsAsync(group, token))
             .FirstOrDefault(config => config.Name == DeadLetterConfig)?.Value is { Length: > 0 } topic
             ? await FindAsync(topic, prefersQueue: false, token)
             : null;
@@ -49,8 +55,24 @@ internal sealed class Destinations(BrokerClient client, Stage stage, ProgramOpti
                 .FirstOrDefault(queue => queue.Name == name)?.Topic ?? name;
         }
 
-        return (await client.Admin.ListTopicsAsync(token: token)).FirstOrDefault(each => each.Name == name) is { } topic
-            ? new(name, topic.Partitions.Count, await client.Queues.ExistsAsync(name, token))
-            : null;
+        try
+        {
+            // A broker catches up before it describes configs, but its list of topics can be stale.
+            await client.Configs.DescribeAsync(ConfigResourceType.Topic, name, token);
+        }
+        catch (RequestException missing) when (missing.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            return null;
+        }
+
+        TopicDescription? topic = null;
+        await Deadline.UntilAsync($"the topic {name}", options.IdleTimeout, IsListedAsync, token);
+        return new(name, topic!.Partitions.Count, await client.Queues.ExistsAsync(name, token));
+
+        async Task<bool> IsListedAsync()
+        {
+            topic = (await client.Admin.ListTopicsAsync(token: token)).FirstOrDefault(each => each.Name == name);
+            return topic is not null;
+        }
     }
 }

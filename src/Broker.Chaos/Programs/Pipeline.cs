@@ -27,7 +27,7 @@ internal sealed record Pipeline(string? Input, string? Output, RecordIds Ids)
     /// <summary>A shell command that prints the ids that a program without input must publish.</summary>
     public string? Expected { get; init; }
 
-    public bool FeedsEachRecord => Feed?.Contains(RecordIds.Placeholder, StringComparison.Ordinal) == true;
+    public bool FeedsEachRecord => UserCommand.IdPlaceholder().IsMatch(Feed ?? "");
 
     public string InputName => Expected is not null ? "--expected" : Input ?? "--feed";
 

@@ -40,7 +40,7 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
                     && (WasStopped || traffic.Consumes) =>
                     ["the program neither received nor wrote a record; feed it with --input and --results or --output"],
                 _ when Ledger?.Records.Any(IsUnderFault) == false =>
-                    ["the input had no new record until the faults ended; check --feed or --expected, or raise --rate"],
+                    ["the input had no new record during the faults; check --feed or --expected, or raise --rate"],
                 _ => [],
             };
             return new("program-untested", "The program did no work during a fault", reason.Length, reason)
@@ -137,8 +137,12 @@ internal sealed class ProgramChecks(ProgramOptions options, ProgramTraffic traff
         }
     }
 
+    /// <summary>Whether the run provides the input, and so ensures that it continues.</summary>
+    private bool IsFed => options.Pipeline?.Expected is null;
+
     private bool IsUnderFault(FedRecord record) =>
-        record is { IsAcknowledged: true, IsWarmUp: false } && (faults.Count == 0 || record.SentAt < faults[^1].To);
+        record is { IsAcknowledged: true, IsWarmUp: false }
+        && (faults.Count == 0 || (record.SentAt < faults[^1].To && (IsFed || record.SentAt > faults[0].From)));
 
     private int TimesOf(Fault fault) => faults.Count(each => each.Name == fault.Name && !each.Effects.IsEmpty);
 

@@ -44,7 +44,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
 
     /// <summary>Whether the program is likely to use a partition, so that its leader is worth a fault.</summary>
     public bool Uses(TopicPartition partition) => _topics is []
-        ? !partition.Topic.StartsWith('_')
+        ? !partition.Topic.StartsWith('_') && partition.Topic != RecordFeed.BrokerCheckTopic
         : _topics.Contains(partition.Topic);
 
     /// <summary>Sets the cluster up and starts the program. With a pipeline, waits until records come out.</summary>
@@ -63,14 +63,17 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         }
 
         Observe(Feed, monitor);
-        WarmUp warmUp = new(Program, Feed, progress.Say);
+        WarmUp warmUp = new(Program, Feed, () => monitor.Now, progress.Say) { Supervise = Supervise };
         if (options.CrashesAtStart)
             await new CrashBeforeFirstCommit().InjectAtStartAsync(Program, Start, warmUp, Feed, monitor, token);
         else
             Start();
         await warmUp.RunAsync(() => ledger.IsWarm, token);
-        _supervising = SuperviseAsync();
+        Supervise();
+        await WatchQueuesAsync(Feed, stage, token);
         return stage;
+
+        void Supervise() => _supervising = _supervising.IsCompleted ? SuperviseAsync() : _supervising;
 
         void Start()
         {
@@ -89,6 +92,8 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(until);
         Program.Ended = end.Token;
         Program.Waits?.EndFaults = end.Cancel;
+        if (Program.Waits is { StalledAt: not null })
+            await end.CancelAsync();
         Task injecting = inject(end.Token);
         while (!injecting.IsCompleted && (Feed is null ? !HasExited : Failure is null))
             await Task.Delay(PollInterval, CancellationToken.None);
@@ -105,8 +110,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             progress.Say("the program is still running; stopping it, so its exit code is not checked");
         if (Program.Waits is { StalledAt: null } waits)
         {
-            // These records follow any replay, and show whether the program has reached the end of its input.
-            await Feed!.SendToAllAsync(isWarmUp: false, 1, token);
+            await Feed!.SendLastAsync(token);
             await waits.UntilDrainedAsync(limits, token);
             token.ThrowIfCancellationRequested();
         }
@@ -199,6 +203,19 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             name is null || type == DestinationType.Exchange
                 ? null
                 : await destinations.ProvideAsync(name, type, token);
+    }
+
+    /// <summary>After the warm-up, because the program may create its queues and share groups itself.</summary>
+    private async Task WatchQueuesAsync(RecordFeed feed, Stage stage, CancellationToken token)
+    {
+        await using BrokerClient client = BrokerClient.Create(Program.Connection);
+        Destinations destinations = new(client, stage, options);
+        foreach (string queue in await destinations.ListQueuesAsync(token))
+        {
+            _topics = [.. _topics, queue];
+            if (await destinations.DeadLettersOfAsync(queue, token) is { } topic)
+                _reading = Task.WhenAll(_reading, feed.ReadDeadLettersAsync(topic, _end.Token));
+        }
     }
 
     /// <summary>Kafka clients must use the proxy's addresses, but those of a command are not the program's.</summary>

@@ -44,7 +44,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     public bool IsOrdered { get; init; } = true;
 
     /// <summary>The start of the wait in which the program did not resume, if there was one.</summary>
-    public long? StalledAt { get; private set; }
+    public long? StalledAt { get; set; }
 
     /// <summary>What the run left out because the program was too slow, or null.</summary>
     public string? Omitted { get; private set; }

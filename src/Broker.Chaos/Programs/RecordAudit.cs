@@ -50,7 +50,7 @@ internal sealed class RecordAudit
         Check(Duplicated, "An input record came out more than once", _limits.MaxDuplicated),
         Check(Reordered, "A record came out after a later one of its input partition", _limits.MaxReordered) with
         {
-            NoEvidence = IsOrdered ? null : "order is checked only from an input topic to an output topic",
+            NoEvidence = IsOrdered ? null : "order is checked only from an input topic to --output",
         },
         Check(Unprocessed, "The program stopped before the end of its input", 0) with
         {

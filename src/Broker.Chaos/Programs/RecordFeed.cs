@@ -1,8 +1,10 @@
 using Broker.Chaos.Histories;
 using Broker.Chaos.Programs.Inputs;
 using Broker.Chaos.Programs.Outputs;
+using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Workloads;
 using Broker.Client;
+using Broker.Protocol.Records;
 
 namespace Broker.Chaos.Programs;
 
@@ -17,8 +19,11 @@ internal sealed class RecordFeed(
     ProgramOptions options, Destination? input, ProgramEnvironment cluster, string folder, Func<long> clock)
     : IWorkload, IDisposable
 {
-    private const string BrokerCheckTopic = "chaos-broker-check";
+    public const string BrokerCheckTopic = "chaos-broker-check";
 
+    private const int MaxLastAttempts = 5;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BrokerCheckPause = TimeSpan.FromMilliseconds(200);
 
     private readonly Pipeline _pipeline = options.Pipeline!;
@@ -66,8 +71,6 @@ internal sealed class RecordFeed(
                 () => new TopicSender(stage, BrokerCheckTopic, _known)));
         }
 
-        if (input is { IsQueue: true } && await destinations.DeadLettersOfAsync(input, token) is { } deadLetters)
-            _readers.Add(new TopicReader(deadLetters, cluster.Connection, ReceiveDeadLetterAsync));
         if (output is not null)
         {
             _readers.Add(new TopicReader(output, cluster.Connection, ReceiveAsync));
@@ -92,6 +95,24 @@ internal sealed class RecordFeed(
     public Task SendToAllAsync(bool isWarmUp, int each, CancellationToken token) =>
         Source.SendToAllAsync(isWarmUp, each, token);
 
+    /// <summary>These records follow any replay, and show whether the program reaches the end of its input.</summary>
+    public async Task SendLastAsync(CancellationToken token)
+    {
+        int fed = Ledger.Fed;
+        for (int attempt = 0; attempt < MaxLastAttempts && Failure is null; attempt++)
+        {
+            await Task.Delay(attempt * RetryDelay, token);
+            await SendToAllAsync(isWarmUp: false, 1, token);
+            if (Expected is not null || Ledger.LastAcknowledged > fed)
+                return;
+        }
+
+        await ConfirmAsync(fed, token);
+    }
+
+    public Task ReadDeadLettersAsync(Destination topic, CancellationToken until) =>
+        new TopicReader(topic, cluster.Connection, ReceiveDeadLetterAsync).RunAsync(until);
+
     /// <inheritdoc cref="IResultReader.RunAsync"/>
     public async Task ReadResultsAsync(CancellationToken until)
     {
@@ -110,7 +131,7 @@ internal sealed class RecordFeed(
     public async Task ConfirmAsync(int? fed, CancellationToken token)
     {
         await ((Results?.Query ?? Expected?.Query)?.RequireAsync(token) ?? Task.CompletedTask);
-        if (fed is null || Ledger.LastAcknowledged > fed)
+        if (fed is null || Ledger.LastAcknowledged > fed || (Expected is not null && Ledger.Missing > 0))
             return;
         _publishFailure ??= _publishError;
         _inputCommand?.GiveUp(Expected is null
@@ -166,6 +187,7 @@ internal sealed class RecordFeed(
         _commands.Add(new(option, cluster.Expand(script), folder, options.IdleTimeout)
         {
             Variables = cluster.Variables(options, folder),
+            IsBlocked = () => Ledger.IsBlocked,
         });
         return _commands[^1];
     }
@@ -188,7 +210,10 @@ internal sealed class RecordFeed(
 
     private Task ReceiveDeadLetterAsync(ConsumedRecord record, CancellationToken token)
     {
-        Ledger.DeadLetter(_pipeline.Ids.FindInInput(RecordIds.PartsOf(record)));
+        // Faults can exhaust the deliveries of a correct worker, but it has no reason to reject a valid job.
+        DeliveredRecord letter = RecordIds.PartsOf(record);
+        if (letter.Header(QueueHeaders.DeadLetterReason) != "rejected")
+            Ledger.DeadLetter(_pipeline.Ids.FindInInput(letter));
         return Task.CompletedTask;
     }
 }

@@ -50,13 +50,14 @@ internal sealed class RecordLedger(int partitions)
     private readonly List<string> _examples = [];
     private int _warmUpRecords;
     private long? _lastOutputAt;
-    private bool _isBlocked;
 
     /// <summary>The most new records that came out within a second: the program's speed, or its batch size.</summary>
     private int _peak;
 
     /// <summary>Whether a record of each input partition has come out.</summary>
     public bool IsWarm => HasPassed(0);
+
+    public bool IsBlocked { get; private set; }
 
     public int Partitions => partitions;
 
@@ -153,7 +154,7 @@ internal sealed class RecordLedger(int partitions)
         {
             if (_lastSent[partition] is not { } last || _lastOutputAt is not { } output)
                 return false;
-            if (now - output >= MaxSilence && !_isBlocked)
+            if (now - output >= MaxSilence && !IsBlocked)
                 return false;
 
             // The warm-up ended with the program's first batch, which bounds the batch size.
@@ -169,7 +170,7 @@ internal sealed class RecordLedger(int partitions)
     public void SetBlocked(bool isBlocked, long now)
     {
         lock (_gate)
-            (_isBlocked, _lastOutputAt) = (isBlocked, _lastOutputAt is null ? null : now);
+            (IsBlocked, _lastOutputAt) = (isBlocked, _lastOutputAt is null ? null : now);
     }
 
     /// <summary>Returns the next id. Ids start at 1, because many serializers omit a zero.</summary>

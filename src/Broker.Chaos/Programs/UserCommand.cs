@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Reports;
 
@@ -10,18 +11,21 @@ namespace Broker.Chaos.Programs;
 /// </summary>
 /// <param name="folder">Holds the output of the last run.</param>
 /// <param name="timeout">The limit of one run, after its input has ended.</param>
-internal sealed class UserCommand(string option, string script, string folder, TimeSpan timeout)
+internal sealed partial class UserCommand(string option, string script, string folder, TimeSpan timeout)
 {
     private const int MaxOutputBytes = 64 << 20;
     private const int NotExecutable = 126;
     private const int NotFound = 127;
-    private const string Redirect = """exec sh -c "$0" <"$1" >"$2" """;
+    private const string Redirect = """exec sh -ec "$0" <"$1" >"$2" """;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private volatile LaunchedProcess? _process;
 
     public Dictionary<string, string?> Variables { get; init; } = [];
+
+    /// <summary>Suspends the timeout while a fault blocks the program, for which the command may be waiting.</summary>
+    public Func<bool> IsBlocked { get; init; } = () => false;
 
     /// <summary>Why the last run failed; null if it succeeded.</summary>
     public string? LastError { get; private set; }
@@ -34,6 +38,10 @@ internal sealed class UserCommand(string option, string script, string folder, T
     private string OutputFile => Path.Combine(folder, $"{option.TrimStart('-')}.out");
 
     private string ErrorFile => Path.Combine(folder, $"{option.TrimStart('-')}.log");
+
+    /// <summary>Matches <see cref="RecordIds.Placeholder"/>, but not the shell variable of that name.</summary>
+    [GeneratedRegex(@"(?<!\$)\{id\}")]
+    public static partial Regex IdPlaceholder();
 
     /// <summary>Marks the last run as failed.</summary>
     /// <param name="error">Continues the sentence "the command ...".</param>
@@ -52,14 +60,14 @@ internal sealed class UserCommand(string option, string script, string folder, T
             return null;
         File.WriteAllText(ErrorFile, "");
         File.WriteAllText(OutputFile, "");
-        string text = id is null ? script : script.Replace(RecordIds.Placeholder, $"{id}", StringComparison.Ordinal);
+        string text = id is null ? script : IdPlaceholder().Replace(script, $"{id}");
         using LaunchedProcess process =
             _process = new(["sh", "-c", Redirect, text, input?.Path ?? "/dev/null", OutputFile], ErrorFile, Variables);
         for (long started = Stopwatch.GetTimestamp(); process.IsRunning;)
         {
             await Task.WhenAny(process.Exited, Task.Delay(PollInterval, token));
             token.ThrowIfCancellationRequested();
-            if (input is { Written.IsCompleted: false })
+            if (input is { Written.IsCompleted: false } || IsBlocked())
                 started = Stopwatch.GetTimestamp();
             if (new FileInfo(OutputFile).Length + new FileInfo(ErrorFile).Length > MaxOutputBytes)
                 return Fail($"printed more than {MaxOutputBytes >> 20} MiB", isFinal: true);

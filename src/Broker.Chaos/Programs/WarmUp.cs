@@ -5,7 +5,7 @@ using Broker.Chaos.Reports;
 namespace Broker.Chaos.Programs;
 
 /// <summary>Feeds a starting program records that it may skip, and explains why if none comes out.</summary>
-internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string> report)
+internal sealed class WarmUp(UserProgram program, RecordFeed feed, Func<long> clock, Action<string> report)
 {
     private const int MaxUnexpected = 5;
     private const int MaxBatch = 16;
@@ -17,6 +17,17 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
 
     private readonly Pipeline _pipeline = program.Options.Pipeline!;
     private bool _hasReportedError;
+    private long? _killedAt;
+
+    /// <summary>Starts to restart the instances that exit.</summary>
+    public required Action Supervise { get; init; }
+
+    /// <summary>From now on, an exit or a stall is a finding about the program, and no longer a setup error.</summary>
+    public void NoteKill()
+    {
+        _killedAt = clock();
+        Supervise();
+    }
 
     /// <exception cref="ClusterException">The program or a command does not work even without faults.</exception>
     public async Task RunAsync(Func<bool> isDone, CancellationToken token)
@@ -25,6 +36,8 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
         for (long started = Stopwatch.GetTimestamp(); !isDone(); await Task.Delay(Interval, token))
         {
             await CheckAsync(Stopwatch.GetElapsedTime(started), token);
+            if (program.Waits!.StalledAt is not null)
+                return;
 
             // The rate rises while a connected program is silent, because it may be waiting for a full batch.
             bool isSilent = program.Traffic.Active is not null && feed.Ledger.Delivered == delivered;
@@ -37,7 +50,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
 
     private async Task CheckAsync(TimeSpan elapsed, CancellationToken token)
     {
-        if (program.Exits is [var exit, ..])
+        if (_killedAt is null && program.Exits is [var exit, ..])
         {
             string hint = exit.Output.Contains("is not a queue", StringComparison.Ordinal)
                 ? "\nIf its input or output is a queue, pass --input-type queue or --output-type queue."
@@ -56,7 +69,10 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
         bool isOver = elapsed > program.Options.IdleTimeout;
         if (isOver && feed.LastError is null)
             await feed.ConfirmAsync(fed: null, token);
-        if ((feed.Failure ?? (isOver ? feed.LastError ?? ExplainSilence() : null)) is { } failure)
+        bool hasWorked = feed.Ledger.Delivered > 0 || program.Exits.Count > 0;
+        if (isOver && _killedAt is not null && hasWorked && (feed.Failure ?? feed.LastError) is null)
+            program.Waits!.StalledAt = _killedAt;
+        else if ((feed.Failure ?? (isOver ? feed.LastError ?? ExplainSilence() : null)) is { } failure)
             throw new ClusterException(failure);
         if (!_hasReportedError && elapsed > NoticeDelay && feed.LastError is { } error)
         {
@@ -69,6 +85,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
     {
         string remedy = feed.Expected?.Examples ?? _pipeline switch
         {
+            { FeedsEachRecord: true } => "--feed contains {id}, so it must send that record; it gets no standard input",
             { Feed: not null } => "The program must process what --feed sends",
             { InputType: DestinationType.Exchange } =>
                 $"The program must connect to $BROKER_AMQP_URL, and a binding must match '{_pipeline.RoutingKey}'",
@@ -78,6 +95,7 @@ internal sealed class WarmUp(UserProgram program, RecordFeed feed, Action<string
         };
         return $"after {Text.Of(program.Options.IdleTimeout)}, only {feed.Ledger.Delivered} of {feed.Ledger.Fed} "
             + $"records have reached {_pipeline.OutputName}. {remedy}. If it starts slowly, raise --idle-timeout. "
+            + (_killedAt is null ? "" : "It was killed once before its first commit. ")
             + $"Its log: {LaunchedProcess.Tail(program.LogOf(1))}";
     }
 }

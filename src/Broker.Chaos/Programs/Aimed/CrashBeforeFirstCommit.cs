@@ -42,6 +42,9 @@ internal sealed class CrashBeforeFirstCommit : AimedFault
         using Trap? commits = await holding;
         if (commits is null && program.Options.HasDefaultFaults)
             return;
+
+        // A program that fails on its first record has a setup error, which the kill must not hide.
+        await warmUp.RunAsync(() => commits is not { First: null } || feed.Ledger.Delivered > 0, token);
         Record(Functions.Start, "the program");
         if (commits is not null)
         {
@@ -51,6 +54,7 @@ internal sealed class CrashBeforeFirstCommit : AimedFault
             commits.Dispose();
             await feed.SendToAllAsync(isWarmUp: false, 1, token);
             int fed = feed.Ledger.Fed;
+            warmUp.NoteKill();
             Array.ForEach(instances, program.Start);
             await warmUp.RunAsync(() => feed.Ledger.HasPassed(fed), token);
             Record(Functions.Effect, "the program was killed before its first commit");

@@ -71,20 +71,25 @@ internal sealed class LongOutage : AimedFault
     {
         program.Traffic.OnOutput = RejectedWrite.Reject;
         await Deadline.SleepAsync(Lead, until);
-        Task<int?> committing = FindCommitterAsync();
+        Task<int?> committing = FindSenderAsync(Moment.CommitStored);
+        bool onlyWrites = program.Traffic.Work.Received == 0;
+        bool reconnects = onlyWrites || program.Traffic.Sessions.Groups.Length > 0;
         if (await Deadline.SleepAsync(DisconnectAfter - Lead, until))
-            await DisconnectAsync(program, DisconnectFor, until);
+            await DisconnectAsync(program, reconnects ? DisconnectFor : Timeout.InfiniteTimeSpan, until);
+
+        // The commits of a producer are in its database, so it is killed if it is still retrying.
+        int? retrying = onlyWrites ? await FindSenderAsync(Moment.Output) : null;
         await Deadline.SleepAsync(Timeout.InfiniteTimeSpan, until);
 
         // Its output may exist only in memory now. Other instances keep running, because a restart would hide a stall.
-        if (await committing is { } instance && program.Waits is not null)
+        if ((await committing ?? retrying) is { } instance && program.Waits is not null)
             await StopAsync(program, instance, kills: true);
         program.Traffic.OnOutput = null;
 
-        async Task<int?> FindCommitterAsync()
+        async Task<int?> FindSenderAsync(Moment moment)
         {
-            using Trap commit = program.Traffic.Hold(Moment.CommitStored);
-            return (await commit.WaitAsync(Timeout.InfiniteTimeSpan, until))?.Instance;
+            using Trap trap = program.Traffic.Hold(moment);
+            return (await trap.WaitAsync(Timeout.InfiniteTimeSpan, until))?.Instance;
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Broker.Amqp.Rabbit;
 using Broker.Chaos.Clusters;
 using Broker.Client;
 using Broker.Model;
@@ -29,23 +30,6 @@ internal sealed class ExchangeSender(
 
     private Stream? _stream;
     private int _connections;
-
-    /// <summary>The class id is in the high half, and the method id in the low half.</summary>
-    private enum Method
-    {
-        ConnectionStart = (10 << 16) | 10,
-        ConnectionStartOk = (10 << 16) | 11,
-        ConnectionTune = (10 << 16) | 30,
-        ConnectionTuneOk = (10 << 16) | 31,
-        ConnectionOpen = (10 << 16) | 40,
-        ConnectionClose = (10 << 16) | 50,
-        ChannelOpen = (20 << 16) | 10,
-        ChannelClose = (20 << 16) | 40,
-        BasicPublish = (60 << 16) | 40,
-        BasicAck = (60 << 16) | 80,
-        BasicNack = (60 << 16) | 120,
-        ConfirmSelect = (85 << 16) | 10,
-    }
 
     public async Task<bool> SendAsync(int partition, long id, CancellationToken token)
     {

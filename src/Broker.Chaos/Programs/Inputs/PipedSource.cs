@@ -21,7 +21,10 @@ internal sealed class PipedSource(
         while (await Deadline.SleepAsync(command.LastError is null ? TimeSpan.Zero : RetryDelay, until)
             && command.Failure is null)
         {
-            await SendBatchAsync(count: null, isWarmUp: false, until);
+            // The last batch must be acknowledged too, or losses in the last fault would not count.
+            using CancellationTokenSource abandon = new();
+            await using CancellationTokenRegistration last = until.Register(() => abandon.CancelAfter(2 * BatchTime));
+            await SendBatchAsync(count: null, isWarmUp: false, abandon.Token);
         }
     }
 

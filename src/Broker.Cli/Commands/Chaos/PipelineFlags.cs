@@ -144,7 +144,7 @@ internal sealed class PipelineFlags
             Has(_input) && !isExchange && parsed.GetValue(_input) == parsed.GetValue(_output),
             "checking records needs --input and --output, with different names");
         Refuse(
-            Has(_template) && parsed.GetValue(_feed)?.Contains(RecordIds.Placeholder, StringComparison.Ordinal) == true,
+            Has(_template) && UserCommand.IdPlaceholder().IsMatch(parsed.GetValue(_feed) ?? ""),
             "--template has no effect if --feed contains {id}; write the value in the command");
         foreach (Option<string> option in new[] { _input, _routingKey })
         {
