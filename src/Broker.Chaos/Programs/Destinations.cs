@@ -2,6 +2,7 @@ using Broker.Chaos.Clusters;
 using Broker.Chaos.Workloads;
 using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Protocol;
 
 namespace Broker.Chaos.Programs;
