@@ -10,6 +10,9 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     private readonly BudgetAccount _ids = new(budgets.TransactionalIds);
     private readonly BudgetAccount _open = new(budgets.OpenTransactions);
 
+    // Single-use ids whose producer the budget would have refused. A second transaction would make it permanent.
+    private readonly HashSet<string> _overBudget = new(StringComparer.Ordinal);
+
     /// <summary>Includes the timer of an open transaction, so a follower that takes over needs no more.</summary>
     public static long SizeOf(string id) => 384 + (2 * StateBudget.SizeOf(id));
 
@@ -19,6 +22,8 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     {
         if (idBytes == 0 && partitionBytes == 0)
             return;
+        if (idBytes < 0)
+            _overBudget.Remove(id);
         string owner = FairShare.OwnerOf(id);
         _ids.Add(owner, idBytes);
         _open.Add(owner, partitionBytes);
@@ -29,6 +34,9 @@ internal sealed class TransactionBudget(StateBudgets budgets)
         _ids.Close();
         _open.Close();
     }
+
+    /// <summary>Whether the id's owner has space for it. Does not count a refusal.</summary>
+    public bool AllowsId(string id) => _ids.Allows(FairShare.OwnerOf(id), SizeOf(id), isExisting: false);
 
     /// <summary>Starts the write of an id that does not exist yet; null if the budget refuses it.</summary>
     public Task<T>? AddId<T>(string id, BudgetClient client, Func<Task<T>> write)
@@ -42,7 +50,11 @@ internal sealed class TransactionBudget(StateBudgets budgets)
     }
 
     /// <summary>Starts to add partitions to a transaction; null if a budget refuses them.</summary>
-    public Task<T>? AddPartitions<T>(TransactionState? state, IEnumerable<TopicPartition> partitions, Func<Task<T>> add)
+    /// <param name="isSingleUse">
+    /// Partitions evict its producer, so the budget for open transactions limits it until a second transaction.
+    /// </param>
+    public Task<T>? AddPartitions<T>(
+        TransactionState? state, bool isSingleUse, IEnumerable<TopicPartition> partitions, Func<Task<T>> add)
     {
         if (state is null)
             return add();
@@ -51,10 +63,18 @@ internal sealed class TransactionBudget(StateBudgets budgets)
         TopicPartition[] added = [.. partitions.Where(partition => !state.Partitions.Contains(partition))];
         (string owner, long growth) = (FairShare.OwnerOf(state.Id), added.Sum(SizeOf));
         bool isFirst = state.Number < 0;
-        return _open.Admit(owner, growth, !isFirst) is null && (!isFirst || AdmitsProducer(state.Id, added))
+        bool isSecond = state.Status is not (TransactionStatus.Empty or TransactionStatus.Ongoing);
+        if (isFirst && isSingleUse && !Array.TrueForAll(added, HasSpaceForProducer))
+            _overBudget.Add(state.Id);
+        bool addsProducer = isSingleUse ? isSecond && _overBudget.Contains(state.Id) : isFirst;
+        return _open.Admit(owner, growth, !isFirst) is null
+            && (!addsProducer || AdmitsProducer(state.Id, [.. partitions]))
             ? budgets.OpenTransactions.HoldAsync(owner, growth, add())
             : null;
     }
+
+    private bool HasSpaceForProducer(TopicPartition partition) => InternalTopics.IsInternal(partition.Topic)
+        || budgets.Producers.Allows(partition.Topic, NewEntries.ProducerBytes, isExisting: false);
 
     private bool AdmitsProducer(string id, TopicPartition[] partitions)
     {

@@ -43,7 +43,7 @@ internal sealed partial class TransactionCoordinator
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(VerificationReply.Refuse(error));
 
-            return _budget.AddPartitions(_table.Find(id), [partition], AskAsync)
+            return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), [partition], AskAsync)
                 ?? Task.FromResult(VerificationReply.Refuse(ErrorCode.PolicyViolation));
         }
 
@@ -59,7 +59,7 @@ internal sealed partial class TransactionCoordinator
     private void Admit(string id)
     {
         TransactionState? state = Current(id);
-        bool overlaps = _resources.AllowsOverlap();
+        bool overlaps = MayOverlap(id);
         if (_underway.Contains(id) || !TransactionRules.MayAdd(state, overlaps))
             return;
 

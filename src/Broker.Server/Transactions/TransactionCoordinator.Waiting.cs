@@ -61,17 +61,18 @@ internal sealed partial class TransactionCoordinator
         {
             if (Check() is var error && error != ErrorCode.None)
                 return Task.FromResult(error);
-            return _budget.AddPartitions(
-                    _table.Find(id), partitions, () => AddAdmittedAsync(id, producer, epoch, partitions, timeout))
+            return _budget.AddPartitions(_table.Find(id), IsSingleUse(id), partitions, StartAsync)
                 ?? Task.FromResult(ErrorCode.PolicyViolation);
         }
+
+        Task<ErrorCode> StartAsync() => AddAdmittedAsync(id, producer, epoch, partitions, timeout);
     }
 
     private async Task<ErrorCode> AddAdmittedAsync(
         string id, ProducerId producer, short epoch, IReadOnlyCollection<TopicPartition> partitions, TimeSpan? timeout)
     {
         long begun = _resources.Time.GetTimestamp();
-        bool overlaps = _resources.AllowsOverlap();
+        bool overlaps = MayOverlap(id);
         ErrorCode error;
         do
         {
