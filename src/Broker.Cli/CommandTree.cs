@@ -8,6 +8,7 @@ using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Commands.Groups;
 using Broker.Cli.Commands.Logs;
+using Broker.Cli.Commands.Migration;
 using Broker.Cli.Commands.Perf;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
@@ -56,6 +57,7 @@ internal static class CommandTree
         },
         new ExportCommand(),
         new ApplyCommand(),
+        MigrateCommand.Group(),
         new ProduceCommand(),
         new ConsumeCommand(),
         new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")

@@ -40,6 +40,9 @@ internal abstract class ClientCommand : Command
     /// <summary>The options of the client that <see cref="RunAsync"/> got.</summary>
     protected ClientOptions Connection => _connection!;
 
+    /// <summary>The file that <see cref="Connection"/> was read from, if any.</summary>
+    protected ConnectionProfile? Profile => _openProfile;
+
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
@@ -56,15 +59,7 @@ internal abstract class ClientCommand : Command
         string bootstrap = parsed.GetRequiredValue(_bootstrap);
         string? name = parsed.GetValue(_profile) ?? Environment.GetEnvironmentVariable("BROKER_PROFILE");
         if (string.IsNullOrEmpty(name))
-        {
-            ClientOptions options = ClientOptions.For(ServerUrls.Addresses(bootstrap));
-            return ServerUrls.Protocol(bootstrap) switch
-            {
-                null or "PLAINTEXT" => options,
-                "SSL" => options with { Tls = new() },
-                var sasl => throw new UsageException($"{sasl}:// needs credentials: pass --command-config FILE"),
-            };
-        }
+            return ConnectionProfile.ConnectWithout(bootstrap, "--command-config");
 
         ConnectionProfile profile = _openProfile = ConnectionProfile.Open(name);
         bool isExplicit = parsed.GetResult(_bootstrap) is { Implicit: false };

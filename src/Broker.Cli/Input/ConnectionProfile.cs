@@ -22,6 +22,13 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
 
     private readonly HashSet<string> _known = ["ssl.keystore.type", "ssl.truststore.type"];
 
+    public string Location => path;
+
+    public string? CertificateFile => FilePath("ssl.keystore.location", "ssl.certificate.location");
+
+    /// <summary>The environment variable that has the password if the file does not.</summary>
+    public string PasswordVariable { get; set; } = "BROKER_PASSWORD";
+
     public string? BootstrapServers => Get("bootstrap.servers");
 
     public string? RegistryUrls => Get("schema.registry.url");
@@ -34,6 +41,19 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
         bool isName = Path.GetFileNameWithoutExtension(nameOrPath) == nameOrPath;
         return new(isName ? Path.Combine(home, "broker", nameOrPath + ".properties") : nameOrPath);
+    }
+
+    /// <summary>The options for servers without a profile.</summary>
+    /// <param name="option">The option that would name one.</param>
+    public static ClientOptions ConnectWithout(string servers, string option)
+    {
+        ClientOptions options = ClientOptions.For(ServerUrls.Addresses(servers));
+        return ServerUrls.Protocol(servers) switch
+        {
+            null or "PLAINTEXT" => options,
+            "SSL" => options with { Tls = new() },
+            var sasl => throw new UsageException($"{sasl}:// needs credentials: pass {option} FILE"),
+        };
     }
 
     /// <summary>The options for these servers. As in Java, <c>security.protocol</c> overrides their scheme.</summary>
@@ -101,7 +121,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         {
             CaFile = FilePath("ssl.truststore.location", "ssl.ca.location"),
             CaPassword = Get("ssl.truststore.password"),
-            CertificateFile = FilePath("ssl.keystore.location", "ssl.certificate.location"),
+            CertificateFile = CertificateFile,
             KeyFile = FilePath("ssl.keystore.key.location", "ssl.key.location"),
             KeyPassword = Get("ssl.keystore.password", "ssl.key.password"),
             VerifyHostName = _values.GetValueOrDefault(HostNameCheck) is not ("" or "none"),
@@ -184,7 +204,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
             Username = Get("sasl.username", OAuth + "client.id", OAuth + "client.credentials.client.id")
                 ?? Jaas("username") ?? Jaas("clientId"),
             Password = Get("sasl.password", OAuth + "client.secret", OAuth + "client.credentials.client.secret")
-                ?? Jaas("password") ?? Jaas("clientSecret") ?? Environment.GetEnvironmentVariable("BROKER_PASSWORD"),
+                ?? Jaas("password") ?? Jaas("clientSecret") ?? Environment.GetEnvironmentVariable(PasswordVariable),
             Scope = Get(OAuth + "scope") ?? Jaas("scope"),
             Audience = Get(OAuth + "audience") ?? Jaas("audience"),
             TokenEndpoint = endpoint is { IsFile: false } ? endpoint : null,

@@ -13,6 +13,13 @@ internal sealed class RegistryConnection(
 
     private SchemaRegistryClient? _registry;
 
+    /// <summary>True for a command's second cluster, to which the environment variable does not apply.</summary>
+    public bool IgnoresVariable { get; init; }
+
+    private string? NamedUrls =>
+        new[] { urls, IgnoresVariable ? null : Environment.GetEnvironmentVariable(Variable), profile?.RegistryUrls }
+            .FirstOrDefault(each => !string.IsNullOrEmpty(each));
+
     public static Option<string?> Option() => new("--schema-registry", "--schema-registry-url")
     {
         Description = $"The schema registry, URL,… (or set {Variable}); default: the cluster's own",
@@ -24,6 +31,9 @@ internal sealed class RegistryConnection(
 
     public async Task<ISchemaRegistryClient> GetAsync(CancellationToken token) =>
         _registry ??= new SchemaRegistryClient(await FindAsync(token));
+
+    public async Task<bool> ExistsAsync(CancellationToken token) =>
+        NamedUrls is not null || (await client.Admin.FindSchemaRegistriesAsync(token)).Count > 0;
 
     public void Dispose() => _registry?.Dispose();
 
@@ -51,8 +61,7 @@ internal sealed class RegistryConnection(
 
     private async Task<SchemaRegistryOptions> FindAsync(CancellationToken token)
     {
-        string? named = new[] { urls, Environment.GetEnvironmentVariable(Variable), profile?.RegistryUrls }
-            .FirstOrDefault(each => !string.IsNullOrEmpty(each));
+        string? named = NamedUrls;
         SchemaRegistryOptions options = named is null
             ? Secure(await client.Admin.FindSchemaRegistriesAsync(token), profile)
             : OptionsOf(named, profile);

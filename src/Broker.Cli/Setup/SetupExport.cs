@@ -44,10 +44,12 @@ internal sealed class SetupExport
         return export;
     }
 
-    public JsonObject ToDocument()
+    public JsonObject ToDocument() => DocumentOf(_sections);
+
+    public static JsonObject DocumentOf(IEnumerable<(ResourceKind Kind, Resource[] Entries)> sections)
     {
         JsonObject document = new() { ["version"] = SetupFile.Version };
-        foreach ((ResourceKind kind, Resource[] entries) in _sections)
+        foreach ((ResourceKind kind, Resource[] entries) in sections)
         {
             document.Add(
                 kind.Section,
@@ -57,17 +59,21 @@ internal sealed class SetupExport
         return document;
     }
 
+    public static Resource WithoutOperational(Resource resource)
+    {
+        Resource copy = resource.Copy();
+        foreach (string key in resource.Values.Keys.Where(ConfigCatalog.IsOperational))
+            copy[key] = null;
+        return copy;
+    }
+
     private static JsonObject Write(ResourceKind kind, Resource entry)
     {
         JsonObject fields = [], configs = [];
         foreach (Field field in kind.Fields.Where(each => entry[each.Key] is not null))
             fields.Add(field.Name, field.Type.Write(entry[field.Key]!));
         foreach (string key in entry.Values.Keys.Except(kind.Fields.Select(each => each.Key)))
-        {
-            if (!ConfigCatalog.IsOperational(key))
-                configs.Add(key, FieldType.Typed(entry[key]!));
-        }
-
+            configs.Add(key, FieldType.Typed(entry[key]!));
         if (configs.Count > 0)
             fields.Add(EntryReader.Configs, configs);
         return fields;
@@ -82,7 +88,7 @@ internal sealed class SetupExport
             if (resource.Denial is { } denial)
                 Notes.Add($"{kind.Label(resource.Name)} is not exported: {denial}");
             else if (!resource.IsImplicit)
-                exported.Add(resource.Copy());
+                exported.Add(WithoutOperational(resource));
         }
 
         _sections.Add((kind, [.. kind.ToEntries([.. exported])]));

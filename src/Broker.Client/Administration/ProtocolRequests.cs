@@ -1,4 +1,5 @@
 using Broker.Client.Connections;
+using Broker.Client.Groups;
 using Broker.Protocol;
 
 namespace Broker.Client.Administration;
@@ -29,6 +30,27 @@ public static class ProtocolRequests
     {
         BrokerConnection connection = await client.Connections.GetAsync(broker.Address, token).ConfigureAwait(false);
         return await connection.SendAsync(request, client.Options.RequestTimeout, token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Sends a request that is safe to repeat to a group's coordinator, and retries while that moves or loads.
+    /// </summary>
+    /// <exception cref="RequestException">There is no coordinator; the request may have taken effect.</exception>
+    /// <exception cref="UnreachableException">No broker responds.</exception>
+    public static async Task<TResponse> SendToCoordinatorAsync<TResponse>(
+        this BrokerClient client, string group, IRequestFor<TResponse> request, CancellationToken token = default)
+        where TResponse : class, IResponse, new()
+    {
+        var result = await new CoordinatorCalls(client.Options, client.Connections, client.Admin)
+            .AskAsync(group, request, response => CoordinatorErrorOf(response), token).ConfigureAwait(false);
+        return result.OrThrow($"group '{group}': {request.ApiKey} failed");
+    }
+
+    private static ErrorCode CoordinatorErrorOf(IResponse response)
+    {
+        ErrorCode found = ErrorCode.None;
+        response.ForEachError(code => found = CoordinatorCalls.Passes(code) ? code : found);
+        return found;
     }
 
     private static ErrorCode ControllerErrorOf(IResponse response)

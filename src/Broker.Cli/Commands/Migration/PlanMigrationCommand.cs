@@ -1,0 +1,70 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Migration;
+using Broker.Cli.Migration.Planning;
+using Broker.Cli.Output;
+
+namespace Broker.Cli.Commands.Migration;
+
+/// <summary><c>broker migrate plan --from SERVERS</c></summary>
+internal sealed class PlanMigrationCommand : MigrateCommand
+{
+    private readonly Option<string> _output = new("--output", "-o")
+    {
+        Description = "The directory for the files",
+        DefaultValueFactory = _ => "migration",
+    };
+
+    private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Replace an earlier plan's files" };
+
+    public PlanMigrationCommand()
+        : base("plan", "List what will not work in the target, and write its setup files and MirrorMaker's configuration") =>
+        Options.AddAll(_output, _overwrite);
+
+    protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
+    {
+        string folder = parsed.GetRequiredValue(_output);
+        if (folder == "" || File.Exists(folder))
+            throw new UsageException($"--output '{folder}': name a directory");
+        string[] names = [MigrationPlan.MirrorFile, MigrationPlan.MirrorMakerFile, MigrationPlan.FinalFile];
+        string[] paths = [.. names.Select(name => Path.Combine(folder, name))];
+        if (!parsed.GetValue(_overwrite) && Array.Find(paths, File.Exists) is { } existing)
+            throw new UsageException($"{existing} exists; add --overwrite, or choose another --output");
+
+        await clusters.CheckAsync();
+        MigrationPlan plan = new(clusters);
+        await plan.CreateAsync(
+            new(MirrorConfig.Source, SourceConnection, SourceProfile), new(MirrorConfig.Target, Connection, Profile));
+
+        // A standby may need the earlier files at any moment, so each is replaced whole.
+        Directory.CreateDirectory(folder);
+        foreach ((string name, string path) in names.Zip(paths))
+        {
+            await File.WriteAllTextAsync($"{path}.new", plan.Files[name], CancellationToken.None);
+            File.Move($"{path}.new", path, overwrite: true);
+        }
+
+        int topics = (await clusters.TopicsAsync()).Length;
+        ExitCode = plan.Findings.Problems is [] ? 0 : FoundProblems;
+        if (IsJson(parsed))
+        {
+            Json.Print(new JsonObject
+            {
+                ["topics"] = topics,
+                ["files"] = paths.ToJson(),
+                ["problems"] = plan.Findings.Problems.ToJson(),
+                ["notes"] = plan.Findings.Notes.ToJson(),
+            });
+            return;
+        }
+
+        Print("note", plan.Findings.Notes);
+        Print("problem", plan.Findings.Problems);
+        Console.WriteLine($"Planned {topics} topics; problems: {plan.Findings.Problems.Count}. With the same connection options:");
+        Console.WriteLine($"  1. broker apply {paths[0]} --yes");
+        Console.WriteLine($"  2. connect-mirror-maker.sh {paths[1]}");
+        Console.WriteLine("  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.");
+        Console.WriteLine("  4. Stop MirrorMaker, and run `broker migrate offsets`.");
+        Console.WriteLine($"  5. broker apply {paths[2]} --yes");
+    }
+}

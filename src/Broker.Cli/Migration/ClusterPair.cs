@@ -1,0 +1,62 @@
+using Broker.Cli.Input;
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Protocol.Messages;
+
+namespace Broker.Cli.Migration;
+
+/// <summary>The two clusters of a migration. Only requests that read may go to the source.</summary>
+internal sealed record ClusterPair(ClusterState Source, ClusterState Target, TopicSelection Selection)
+{
+    public required RegistryConnection SourceRegistry { get; init; }
+
+    public required RegistryConnection TargetRegistry { get; init; }
+
+    /// <summary>The principal that logs in to the target, if it is known.</summary>
+    public string? Caller { get; init; }
+
+    public Action<string> Progress { get; init; } = _ => { };
+
+    public CancellationToken Token => Source.Token;
+
+    /// <summary>The selected topics of the source, by name.</summary>
+    public async Task<TopicState[]> TopicsAsync() =>
+    [
+        .. (await Source.TopicsAsync()).Values.Where(topic => Selection.Includes(topic.Name))
+            .OrderBy(topic => topic.Name, StringComparer.Ordinal),
+    ];
+
+    /// <summary>Refuses the mistakes with which any comparison would succeed.</summary>
+    public async Task CheckAsync()
+    {
+        // A cluster id alone proves nothing, because it is often copied with the configuration.
+        var (source, target) = (await DescribeAsync(Source, "source"), await DescribeAsync(Target, "target"));
+        if (source.ClusterId == target.ClusterId && PartsOf(source).Intersect(PartsOf(target)).Any())
+        {
+            throw new UsageException($"the source and the target are the same cluster, {source.ClusterId}; "
+                + "name the source with --from, and the target with --bootstrap-server");
+        }
+
+        if (await TopicsAsync() is [])
+        {
+            throw new UsageException(
+                "no topic of the source is selected; check --from, --prefix, --exclude and its user's Describe ACLs");
+        }
+
+        static IEnumerable<string> PartsOf(MetadataResponse cluster) => cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
+            .Concat(cluster.Topics.Where(topic => !topic.TopicId.IsEmpty).Select(topic => $"{topic.TopicId}"));
+    }
+
+    private async Task<MetadataResponse> DescribeAsync(ClusterState cluster, string role)
+    {
+        try
+        {
+            return await cluster.Client.SendToControllerAsync(new MetadataRequest { Topics = null }, Token);
+        }
+        catch (Exception e) when (e is RequestException or IOException)
+        {
+            throw new IOException($"cannot read the {role} cluster: {e.Message}", e);
+        }
+    }
+}

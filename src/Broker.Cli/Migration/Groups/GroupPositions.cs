@@ -1,0 +1,93 @@
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Client.Groups;
+using Broker.Client.Queues;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+
+namespace Broker.Cli.Migration.Groups;
+
+/// <summary>Reads where groups of any type stand, without joining or creating them.</summary>
+internal static class GroupPositions
+{
+    public const string Share = "share";
+
+    /// <summary>Whether Kafka Streams would give this name to an internal topic of the application.</summary>
+    public static bool IsStreamsTopic(string group, string topic) =>
+        topic.StartsWith($"{group}-", StringComparison.Ordinal)
+        && topic.Split('-') is [.., "changelog" or "repartition"] or [.., "subscription", "registration" or "response", "topic"];
+
+    public static bool IsRunning(GroupListing group) => group.State.ToUpperInvariant() is not ("EMPTY" or "DEAD");
+
+    /// <summary>Fails instead of omitting the groups of an unavailable coordinator.</summary>
+    public static async Task<Dictionary<string, GroupListing>> ListAsync(ClusterState cluster, string role)
+    {
+        ApiVersionsResponse apis = await cluster.Client.SendToControllerAsync(
+            new ApiVersionsRequest { ClientSoftwareName = "broker-cli", ClientSoftwareVersion = "1" }, cluster.Token);
+        if (!apis.ApiKeys.Any(api => api is { ApiKey: (short)ApiKey.OffsetFetch, MaxVersion: >= 8 }))
+            throw new IOException($"reading the {role}'s groups needs Kafka 3.0 or later");
+
+        MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
+        request.Topics!.Add().Name = InternalTopics.ConsumerOffsets;
+        var log = (await cluster.Client.SendToControllerAsync(request, cluster.Token)).Topics.Single();
+        GroupSurvey survey = await cluster.Client.Groups.ListAsync(cluster.Token);
+        string? cause = log.Partitions.Any(each => each.LeaderId.Value < 0)
+            ? $"a partition of {log.Name} has no leader"
+            : survey.Silent.Values.FirstOrDefault();
+        return cause is null
+            ? survey.Groups.ToDictionary(group => group.Id)
+            : throw new IOException($"cannot list all groups of the {role}: {cause}; try again when it is healthy");
+    }
+
+    /// <param name="isStable">Whether to fail while a transaction is about to change the offsets.</param>
+    public static async Task<GroupPosition[]> ReadAsync(ClusterState cluster, GroupListing group, bool isStable) =>
+    [
+        .. (await (group.ProtocolType == Share ? ReadShareAsync(cluster, group.Id) : FetchAsync(cluster, group.Id, isStable)))
+            .OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition),
+    ];
+
+    private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
+    {
+        OffsetFetchRequest request = new() { RequireStable = isStable };
+        request.Groups.Add(new() { GroupId = group, Topics = null });
+        OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
+        response.ForEachError(code =>
+        {
+            string? cause = code == ErrorCode.UnstableOffsetCommit ? "a transaction is open; wait until it ends" : null;
+            if (code != ErrorCode.None)
+                throw new RequestException(code, "its offsets cannot be read", cause);
+        });
+        return from topic in response.Groups.Single().Topics
+               from each in topic.Partitions
+               where each.CommittedOffset >= 0
+               select new GroupPosition(new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
+    }
+
+    private static async Task<IEnumerable<GroupPosition>> ReadShareAsync(ClusterState cluster, string group)
+    {
+        BrokerClient client = cluster.Client;
+        IReadOnlyList<QueueProgress> all = await client.Queues.ListOffsetsAsync(group, cluster.Token);
+        if (all.FirstOrDefault(each => each is { StartOffset: null, Error: not null }) is { } failed)
+            throw new IOException($"its offset in {failed.Partition} cannot be read: {failed.Error}");
+        QueueProgress[] known = [.. all.Where(each => each.StartOffset is not null)];
+        var ends = await client.Partitions.ListOffsetsAsync(
+            known.Select(each => each.Partition), StartPosition.Latest, token: cluster.Token);
+        return known.Select(each =>
+            new GroupPosition(each.Partition, each.StartOffset!.Value.Value, "", ProblemOf(each, ends[each.Partition])));
+    }
+
+    // The lag is the distance to the end, less the records after the start offset that are finished.
+    private static string? ProblemOf(QueueProgress progress, Offset end) =>
+        progress.InFlight > 0 ? $"its workers hold {progress.InFlight} records; stop them"
+        : progress.PendingDeadLetters > 0 ? "it has dead letters that are not written yet; see `broker queue describe`"
+        : end - progress.StartOffset!.Value - (progress.Backlog ?? 0) is > 0 and var finished
+            ? $"up to {finished} records after its start offset are finished, and would be delivered again; let it finish the others"
+        : null;
+}
+
+/// <param name="Offset">The committed offset, or a share group's start offset.</param>
+/// <param name="Problem">Why the offset alone does not describe the group's progress.</param>
+internal sealed record GroupPosition(TopicPartition Partition, long Offset, string Metadata, string? Problem = null);

@@ -1,0 +1,144 @@
+using Broker.Cli.Migration.Records;
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Client.Groups;
+using Broker.Model;
+
+namespace Broker.Cli.Migration.Groups;
+
+/// <summary>Sets the source's groups in the target. A group with a problem in any partition is left as it is.</summary>
+internal sealed class OffsetMigration(ClusterPair clusters)
+{
+    /// <summary>Stands for the end of a partition.</summary>
+    private const long End = -1;
+
+    /// <summary>Empty for all groups that have offsets in the selected topics.</summary>
+    public string[] Names { get; init; } = [];
+
+    public bool IsDryRun { get; init; }
+
+    public bool AllowsInexact { get; init; }
+
+    /// <summary>Whether a group that is further ahead in the target is moved back.</summary>
+    public bool Rewinds { get; init; }
+
+    public List<GroupMove> Groups { get; } = [];
+
+    public bool Accepts(GroupMove group) => group.Errors is [] && (AllowsInexact || group.Inexact is []);
+
+    public async Task RunAsync()
+    {
+        Dictionary<string, GroupListing> listed = await GroupPositions.ListAsync(clusters.Source, "source");
+        if (Names.FirstOrDefault(name => !listed.ContainsKey(name)) is { } unknown)
+            throw new UsageException($"--group {unknown}: the source has no such group, or its user may not describe it");
+        foreach (GroupListing listing in listed.Values.Where(each => Names is [] || Names.Contains(each.Id)))
+        {
+            GroupMove group = new(listing);
+            await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
+            if (group is { Positions: [], Errors: [] } && Names is not [])
+                group.Errors.Add("it has no offsets in the selected topics");
+            CheckStopped(group, listed);
+            if (group is not { Positions: [], Errors: [] })
+                Groups.Add(group);
+        }
+
+        await TranslateAsync([.. Groups.Where(Accepts)], listed.Keys);
+        listed = await GroupPositions.ListAsync(clusters.Source, "source");
+        Dictionary<string, GroupListing> inTarget = await GroupPositions.ListAsync(clusters.Target, "target");
+        foreach (GroupMove group in Groups.Where(Accepts))
+        {
+            CheckStopped(group, listed);
+            await TryAsync(group, () => FinishAsync(group, inTarget.GetValueOrDefault(group.Listing.Id)));
+        }
+    }
+
+    private static void CheckStopped(GroupMove group, Dictionary<string, GroupListing> listed)
+    {
+        const string Running = "it has members in the source; stop them, and wait until their sessions have expired";
+        if (listed.TryGetValue(group.Listing.Id, out var now) && GroupPositions.IsRunning(now) && !group.Inexact.Contains(Running))
+            group.Inexact.Add(Running);
+    }
+
+    private static async Task TryAsync(GroupMove group, Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (Exception e) when (e is RequestException or IOException)
+        {
+            group.Errors.Add(e.Message);
+        }
+    }
+
+    private async Task<GroupPosition[]> ReadAsync(GroupListing group, List<string> notes)
+    {
+        Dictionary<string, TopicState> topics = await clusters.Source.TopicsAsync();
+        var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, !GroupPositions.IsRunning(group)))
+            .Where(each => each.Partition.Partition < topics.GetValueOrDefault(each.Partition.Topic)?.Partitions)
+            .ToLookup(each => clusters.Selection.Includes(each.Partition.Topic));
+        notes.AddRange(isSelected[false].Select(each => $"topic '{each.Partition.Topic}' is not selected").Distinct());
+        return [.. isSelected[true]];
+    }
+
+    private async Task TranslateAsync(GroupMove[] groups, IEnumerable<string> allGroups)
+    {
+        // A Streams application's offsets are right only together with all of its state. Of the applications "a" and
+        // "a-b", the topic "a-b-store-changelog" belongs to the second.
+        ILookup<string?, TopicPartition> state = (
+            from topic in (await clusters.Source.TopicsAsync()).Values
+            let owner = allGroups.Where(id => GroupPositions.IsStreamsTopic(id, topic.Name)).MaxBy(id => id.Length)
+            from index in Enumerable.Range(0, topic.Partitions)
+            select (Owner: (string?)owner, Partition: new TopicPartition(topic.Name, index)))
+            .ToLookup(each => each.Owner, each => each.Partition);
+        ILookup<TopicPartition, long> wanted = groups.SelectMany(group => group.Positions)
+            .SelectMany(GroupMove.OffsetsIn, (position, offset) => (position.Partition, Offset: offset))
+            .Concat(groups.SelectMany(group => state[group.Listing.Id]).Select(each => (Partition: each, Offset: End)))
+            .ToLookup(each => each.Partition, each => each.Offset);
+        var results = await PartitionScan.RunAsync<Func<long, Translated>>(
+            clusters, [.. wanted.Select(each => each.Key)], TranslateAllAsync, cause => _ => new(null, cause));
+        foreach (GroupMove group in groups)
+        {
+            foreach (GroupPosition position in group.Positions)
+                group.Translate(position, results[position.Partition]);
+            group.Inexact.AddRange(
+                from partition in state[@group.Listing.Id]
+                let problem = results[partition](End).Problem
+                where problem is not null
+                select $"{partition}, which holds its state: {problem}");
+        }
+
+        async Task<Func<long, Translated>> TranslateAllAsync(TopicPartition partition, LogPair pair)
+        {
+            Dictionary<long, Translated> found = await OffsetTranslation.RunAsync(pair, wanted[partition].Select(Resolve));
+            return offset => found[Resolve(offset)];
+
+            long Resolve(long offset) => offset == End ? pair.Source.HighWatermark : offset;
+        }
+    }
+
+    private async Task FinishAsync(GroupMove group, GroupListing? inTarget)
+    {
+        // A consumer that assigns its own partitions commits without being a member.
+        if (group.Inexact is [] && !(await ReadAsync(group.Listing, [])).SequenceEqual(group.Positions))
+            group.Inexact.Add("its offsets are still changing in the source; stop its consumers");
+        if (inTarget is not null && await ConflictAsync(group, inTarget) is { } conflict)
+            group.Errors.Add(conflict);
+        if (Accepts(group) && !IsDryRun)
+            await group.CommitAsync(clusters.Target.Client, clusters.Token);
+    }
+
+    private async Task<string?> ConflictAsync(GroupMove group, GroupListing inTarget)
+    {
+        if (GroupPositions.IsRunning(inTarget))
+            return "it has members in the target";
+        if (group.IsShare != (inTarget.ProtocolType == GroupPositions.Share))
+            return "the target has a group of another type with this id; delete that one";
+        return (
+            from current in Rewinds ? [] : await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true)
+            join moved in @group.Offsets on current.Partition equals moved.Partition
+            where current.Offset > moved.Target || (current.Offset == moved.Target && current.Problem is not null && !AllowsInexact)
+            select $"{current.Partition}: it has already read past offset {moved.Target} in the target; --rewind moves it back")
+            .FirstOrDefault();
+    }
+}

@@ -1,0 +1,131 @@
+using Broker.Cli.Migration.Groups;
+using Broker.Cli.Setup;
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Client.Groups;
+
+namespace Broker.Cli.Migration.Planning;
+
+/// <summary>The files of a migration, and what will not work in the target. Changes neither cluster.</summary>
+internal sealed class MigrationPlan(ClusterPair clusters)
+{
+    public const string MirrorFile = "mirror.yaml";
+    public const string FinalFile = "final.yaml";
+    public const string MirrorMakerFile = "mm2.properties";
+
+    public Findings Findings { get; } = new();
+
+    /// <summary>The contents, by file name.</summary>
+    public OrderedDictionary<string, string> Files { get; } = [];
+
+    public async Task CreateAsync(params MirrorLogin[] logins)
+    {
+        TargetSetup setup = await TargetSetup.ReadAsync(clusters, ResourceKinds.All);
+        Findings.Problems.AddRange(setup.Findings.Problems);
+        Findings.Notes.AddRange([.. setup.Findings.Notes, .. clusters.Source.Gaps]);
+        Resource[] topics =
+            [.. new[] { ResourceKinds.Topics, ResourceKinds.Queues }.SelectMany(k => setup.Sections.GetValueOrDefault(k, []))];
+        int replicas = Math.Min(TargetSetup.SafeReplicas, (await clusters.Target.BrokersAsync()).Length);
+        if (replicas < TargetSetup.SafeReplicas)
+            Findings.Notes.Add($"only {replicas} of the target's brokers run, so new topics will tolerate no failure");
+
+        Files[MirrorFile] = "# Apply this before MirrorMaker starts.\n" + setup.ToYaml(MirrorPhase.Of);
+        Files[MirrorMakerFile] = MirrorConfig.Of(
+            logins.SelectMany(login => login.ToLines(Findings)),
+            clusters.Selection,
+            await CheckTopicsAsync([.. topics.Select(topic => topic.Name)]),
+            replicas,
+            topics.Append(new("")).Max(MirrorPhase.MessageBytesOf));
+        Files[FinalFile] = "# Apply this after MirrorMaker has stopped.\n" + setup.ToYaml((_, each) => each);
+
+        await CheckBrokersAsync();
+        await CheckGroupsAsync();
+        await SchemaComparison.RunAsync(clusters, Findings, expectsCopy: false);
+        try
+        {
+            foreach (string name in new[] { MirrorFile, FinalFile })
+                await SetupPlan.CreateAsync(clusters.Target.Client, SetupFile.Parse(name, Files[name]), new(), clusters.Token);
+        }
+        catch (UsageException refusal)
+        {
+            Findings.Problems.AddRange(refusal.Lines);
+        }
+    }
+
+    /// <summary>Returns the selected topics that MirrorMaker must skip.</summary>
+    private async Task<List<string>> CheckTopicsAsync(HashSet<string> planned)
+    {
+        List<string> skipped = [];
+        Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
+        foreach (TopicState topic in (await clusters.Source.TopicsAsync()).Values.OrderBy(t => t.Name, StringComparer.Ordinal))
+        {
+            if (!clusters.Selection.Includes(topic.Name))
+            {
+                if (clusters.Selection.HasPrefix(topic.Name))
+                    Findings.Notes.Add($"topic '{topic.Name}' is not copied: it is internal or excluded");
+            }
+            else if (!planned.Contains(topic.Name))
+            {
+                skipped.Add(topic.Name);
+                if (topic.Configs.IsQueue)
+                    Findings.Problems.Add($"queue '{topic.Name}': its jobs are not copied, because a setup file cannot lift its limits; drain it");
+            }
+            else if (topic.Name is ['.', ..])
+            {
+                Findings.Problems.Add($"topic '{topic.Name}': MirrorMaker skips names that start with a dot; copy it yourself");
+            }
+        }
+
+        if (planned.Where(existing.ContainsKey).ToArray() is [var first, ..] present)
+            Findings.Notes.Add($"the target already has {present.Length} of the topics, such as '{first}'; MirrorMaker appends to them");
+        return skipped;
+    }
+
+    private async Task CheckBrokersAsync()
+    {
+        string[] compared = ["auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms"];
+        try
+        {
+            Resource source = (await clusters.Source.ReadAsync(ResourceKinds.Cluster)).Single();
+            Resource target = (await clusters.Target.ReadAsync(ResourceKinds.Cluster)).Single();
+            Findings.Notes.AddRange(
+                from key in compared.Union(source.Values.Keys)
+                where source.Effective(key) is { } value && value != target.Effective(key)
+                select $"broker config {key} is '{source.Effective(key)}' in the source, but '{target.Effective(key)}' "
+                    + "in the target");
+            if (source.Effective("allow.everyone.if.no.acl.found") == "true")
+                Findings.Notes.Add("the source has allow.everyone.if.no.acl.found=true, so its ACLs may not cover all clients");
+
+            // GSSAPI is Kafka's default, also without a SASL listener.
+            if (source.Effective("sasl.kerberos.service.name") is [_, ..])
+                Findings.Problems.Add("the source uses Kerberos; move its clients to SCRAM, OAUTHBEARER or certificates");
+            Findings.Notes.AddRange(
+                from key in new[] { "create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class" }
+                where source.Effective(key) is [_, ..]
+                select $"broker config {key}: Java plugins do not run in the target");
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            Findings.Notes.Add($"broker configs are not compared: {e.Message}");
+        }
+    }
+
+    private async Task CheckGroupsAsync()
+    {
+        TopicState[] topics = await clusters.TopicsAsync();
+        foreach (GroupListing group in (await clusters.Source.Client.Groups.ListAsync(clusters.Token)).Groups)
+        {
+            string? advice = group.ProtocolType switch
+            {
+                "connect" => "stop its Connect workers before `broker migrate verify`; its internal topics must move too",
+                GroupPositions.Share when clusters.Selection.HasPrefix(group.Id) =>
+                    "only its start offsets move, so let it finish the records that it has begun",
+                _ when topics.Any(topic => GroupPositions.IsStreamsTopic(group.Id, topic.Name)) =>
+                    "delete this Streams application's state directories before it starts in the target",
+                _ => null,
+            };
+            if (advice is not null)
+                Findings.Notes.Add($"group '{group.Id}': {advice}");
+        }
+    }
+}

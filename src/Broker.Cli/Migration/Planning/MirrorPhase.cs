@@ -1,0 +1,50 @@
+using Broker.Cli.Setup;
+using Broker.Metadata;
+
+namespace Broker.Cli.Migration.Planning;
+
+/// <summary>
+/// How the target differs while MirrorMaker runs. One refused record ends a MirrorMaker task, so nothing may refuse or
+/// change a record that the source has accepted, and a queue without workers must keep its jobs.
+/// </summary>
+internal static class MirrorPhase
+{
+    /// <summary>MirrorMaker compresses records again, and the source's limit may have been higher before.</summary>
+    private const long MinMessageBytes = 32 << 20;
+
+    /// <summary>The value that switches each config off. All of them are also the defaults.</summary>
+    private static readonly Dictionary<string, string> Suspended = new()
+    {
+        [TopicConfigTable.MessageTimestampType] = "CreateTime",
+        [TopicConfigTable.MessageTimestampAfterMaxMs] = $"{long.MaxValue}",
+        [TopicConfigTable.MessageTimestampBeforeMaxMs] = $"{long.MaxValue}",
+        [TopicConfigTable.MessageTimestampDifferenceMaxMs] = $"{long.MaxValue}",
+        ["broker.key.schema.validation"] = "none",
+        ["broker.value.schema.validation"] = "none",
+        ["confluent.key.schema.validation"] = "false",
+        ["confluent.value.schema.validation"] = "false",
+        [QueueConfigs.MaxBacklogBytes] = "-1",
+        [QueueConfigs.MaxBacklogRecords] = "-1",
+        [QueueConfigs.UnusedExpiryMs] = "-1",
+        [ShareConfigTable.RecordTtlMs] = "0",
+
+        // The source's dead letters are copied, so the target must not write its own.
+        [ShareConfigTable.DeadLetterTopic] = "",
+    };
+
+    /// <summary>Null for a limit that would throttle or refuse MirrorMaker.</summary>
+    public static Resource? Of(ResourceKind kind, Resource final)
+    {
+        if (kind == ResourceKinds.Quotas || kind == ResourceKinds.Teams)
+            return null;
+        Resource mirror = final.Copy();
+        foreach ((string key, string off) in Suspended.Where(each => final[each.Key] is not null))
+            mirror[key] = off;
+        if (kind == ResourceKinds.Topics || kind == ResourceKinds.Queues)
+            mirror[TopicConfigTable.MaxMessageBytes] = $"{MessageBytesOf(final)}";
+        return mirror;
+    }
+
+    public static long MessageBytesOf(Resource topic) =>
+        Math.Clamp(2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), MinMessageBytes, int.MaxValue);
+}

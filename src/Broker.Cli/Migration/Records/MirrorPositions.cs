@@ -1,0 +1,55 @@
+using System.Text.Json;
+using Broker.Cli.Migration.Planning;
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Migration.Records;
+
+/// <summary>The source offsets that MirrorMaker has committed to Connect's offsets topic in the target.</summary>
+internal static class MirrorPositions
+{
+    public const string Topic = $"mm2-offsets.{MirrorConfig.Source}.internal";
+
+    /// <summary>Fixes the topic's end now, so that the positions are no newer than logs that are opened later.</summary>
+    public static async Task<Lazy<Task<Dictionary<TopicPartition, long>>>> OpenAsync(
+        ClusterState target, ClusterLogs logs)
+    {
+        int count = (await target.TopicsAsync()).GetValueOrDefault(Topic)?.Partitions ?? 0;
+        var ends = await target.Client.Partitions.ListOffsetsAsync(
+            Enumerable.Range(0, count).Select(index => new TopicPartition(Topic, index)),
+            StartPosition.Latest,
+            Isolation.ReadCommitted,
+            target.Token);
+        return new(async () =>
+        {
+            Dictionary<TopicPartition, long> positions = [];
+            foreach ((TopicPartition partition, Offset end) in ends.Where(each => each.Value.Value > 0))
+            {
+                long start = await logs.ResolveAsync(partition, StartPosition.Earliest);
+                await foreach (ConsumedRecord record in logs.Read(partition, start, end.Value))
+                    Apply(record, positions);
+            }
+
+            return positions;
+        });
+    }
+
+    private static void Apply(ConsumedRecord record, Dictionary<TopicPartition, long> positions)
+    {
+        try
+        {
+            JsonElement key = JsonElement.Parse(record.Key);
+            if (!key[0].ValueEquals("MirrorSourceConnector"))
+                return;
+            TopicPartition partition = new($"{key[1].GetProperty("topic")}", key[1].GetProperty("partition").GetInt32());
+            positions[partition] =
+                record.Value is null ? -1 : JsonElement.Parse(record.Value).GetProperty("offset").GetInt64();
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException
+            or IndexOutOfRangeException or FormatException)
+        {
+            // MirrorMaker ignores such a record too.
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using Broker.Cli.Migration.Planning;
+using Broker.Cli.Setup;
+using Broker.Cli.Setup.Configs;
+using Broker.Cli.Setup.Files;
+using Broker.Cli.Setup.Kinds;
+using Broker.Client;
+using Broker.Metadata;
+
+namespace Broker.Cli.Migration;
+
+/// <summary>Compares the target's configs and ACLs with those that a plan would give it now.</summary>
+internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
+{
+    private int _mirroring;
+
+    public async Task RunAsync(ResourceKind[] kinds)
+    {
+        TargetSetup setup = await TargetSetup.ReadAsync(clusters, kinds);
+        findings.Problems.AddRange(setup.Findings.Problems);
+        foreach ((ResourceKind kind, List<Resource> wanted) in setup.Sections)
+        {
+            try
+            {
+                if (wanted is not [])
+                    Compare(kind, wanted, (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name));
+            }
+            catch (RequestException e) when (ClusterState.IsUnavailable(e))
+            {
+                findings.Problems.Add($"the target's {kind.Section} are not compared: {e.Message}");
+            }
+        }
+
+        if (_mirroring > 0)
+        {
+            findings.Notes.Add($"{_mirroring} resources are still as {MigrationPlan.MirrorFile} leaves them; "
+                + $"apply {MigrationPlan.FinalFile} after MirrorMaker has stopped, and before the clients start");
+        }
+    }
+
+    private static IEnumerable<string> Differences(ResourceKind kind, Resource wanted, Resource found) =>
+        from key in wanted.Values.Keys.Union(found.Values.Keys)
+        where key is TopicKind.Partitions or OrderedPartitions.Config
+            || (kind.FindField(key)?.Role == FieldRole.Value && !ConfigCatalog.IsOperational(key))
+        let expected = wanted.Effective(key) ?? found.Inherited.GetValueOrDefault(key)
+        where expected != found.Effective(key)
+        select $"{key} is '{found.Effective(key)}' in the target, but should be '{expected}'";
+
+    private void Compare(ResourceKind kind, List<Resource> resources, Dictionary<string, Resource> existing)
+    {
+        foreach (Resource wanted in resources)
+        {
+            existing.Remove(wanted.Name, out Resource? found);
+            string[] differences = found is null ? ["it is missing from the target"]
+                : found.Denial is { } denial ? [$"not compared: {denial}"]
+                : [.. Differences(kind, wanted, found)];
+            if (differences is [])
+                continue;
+
+            // Against the closer of the two files, so that only the real differences are listed.
+            Resource? mirror = MirrorPhase.Of(kind, wanted);
+            if (mirror is null && found is null && _mirroring > 0)
+                differences = [];
+            else if (mirror is not null && found is { Denial: null })
+                differences = new[] { differences, [.. Differences(kind, mirror, found)] }.MinBy(each => each.Length)!;
+            _mirroring += differences is [] ? 1 : 0;
+            findings.Problems.AddRange(differences.Select(each => $"{kind.Label(wanted.Name)}: {each}"));
+        }
+
+        // The target has users of its own, and MirrorMaker needs more permissions there than in the source.
+        HashSet<string?> moved = ["User:*", .. resources.Select(TargetSetup.PrincipalOf)];
+        moved.Remove(clusters.Caller);
+        foreach (Resource extra in existing.Values.Where(_ => kind == ResourceKinds.Acls))
+        {
+            (moved.Contains(TargetSetup.PrincipalOf(extra)) ? findings.Problems : findings.Notes)
+                .Add($"{kind.Label(extra.Name)} is only in the target");
+        }
+    }
+}

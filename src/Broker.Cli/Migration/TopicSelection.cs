@@ -1,0 +1,45 @@
+using System.Text.RegularExpressions;
+
+namespace Broker.Cli.Migration;
+
+/// <summary>The topics that move, as regular expressions that MirrorMaker reads in the same way.</summary>
+internal sealed class TopicSelection
+{
+    /// <summary>The topics of brokers, registries, vendors' tools and MirrorMaker.</summary>
+    private static readonly string[] Internal =
+        ["__*", "_schemas", "_confluent*", "temp-queue.*", "mm2*.internal", "*.checkpoints.internal"];
+
+    private readonly Regex _selected;
+    private readonly Regex _names;
+
+    /// <param name="prefixes">Empty for all topics.</param>
+    /// <param name="excluded">Names in which * matches any text.</param>
+    public TopicSelection(string[] prefixes, string[] excluded)
+    {
+        Check("--prefix", prefixes, "._-", "the start of a topic name, without '*'");
+        Check("--exclude", excluded, "._-*", "one topic name, in which '*' matches any text");
+        Included = [.. prefixes.Distinct().DefaultIfEmpty("").Select(prefix => PatternOf($"{prefix}*"))];
+        Excluded = [.. Internal.Union(excluded).Select(PatternOf)];
+        _names = new($"^({string.Join('|', Included)})");
+        _selected = new($"^(?!({string.Join('|', Excluded)})$){_names}");
+    }
+
+    public string[] Included { get; }
+
+    public string[] Excluded { get; }
+
+    public static string PatternOf(string name) => name.Replace(".", "[.]").Replace("*", ".*");
+
+    public bool Includes(string topic) => _selected.IsMatch(topic);
+
+    public bool HasPrefix(string name) => _names.IsMatch(name);
+
+    private static void Check(string option, string[] values, string symbols, string expected)
+    {
+        foreach (string value in values)
+        {
+            if (value is "" or ['-', '-', ..] || !value.All(c => char.IsAsciiLetterOrDigit(c) || symbols.Contains(c)))
+                throw new UsageException($"{option} '{value}': expected {expected}; repeat the option for several");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using Broker.Cli.Migration.Records;
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Migration;
+
+/// <summary>Decides whether the target has everything that the source has.</summary>
+internal sealed class Verification(ClusterPair clusters)
+{
+    public const string RecordsPart = "records";
+    public static readonly string[] AllParts = [RecordsPart, "configs", "acls", "schemas"];
+
+    public string[] Parts { get; init; } = AllParts;
+
+    /// <summary>If set, the source may be in use, and records up to this age need not have been copied.</summary>
+    public TimeSpan? MaxLag { get; init; }
+
+    /// <summary>If set, earlier records are compared only in compacted topics.</summary>
+    public DateTimeOffset? Since { get; init; }
+
+    public Findings Findings { get; } = new();
+
+    public List<PartitionResult> Partitions { get; } = [];
+
+    public int Differences => Findings.Problems.Count + Partitions.Count(each => each.Result.Mismatch is not null);
+
+    public bool IsComplete => Differences == 0 && MaxLag is null && Since is null && AllParts.All(Parts.Contains);
+
+    public async Task RunAsync()
+    {
+        await new SetupComparison(clusters, Findings).RunAsync([.. TargetSetupKinds()]);
+        if (Parts.Contains("schemas"))
+            await SchemaComparison.RunAsync(clusters, Findings, expectsCopy: true);
+        if (Parts.Contains(RecordsPart))
+            await CompareRecordsAsync();
+    }
+
+    private static async Task<TopicPartition[]> PartitionsAsync(ClusterPair clusters) =>
+    [
+        .. from topic in await clusters.TopicsAsync()
+           from index in Enumerable.Range(0, topic.Partitions)
+           select new TopicPartition(topic.Name, index),
+    ];
+
+    private IEnumerable<ResourceKind> TargetSetupKinds() => ResourceKinds.All
+        .Where(kind => Parts.Contains(kind == ResourceKinds.Acls || kind == ResourceKinds.Users ? "acls" : "configs"));
+
+    private async Task CompareRecordsAsync()
+    {
+        TopicPartition[] partitions = await PartitionsAsync(clusters);
+        var results = await PartitionScan.RunAsync(
+            clusters, partitions, CompareAsync, cause => (new LogResult(0, new(cause)), (LogPair?)null));
+
+        // A partition that matched at the start of a long run may have changed since.
+        foreach (TopicPartition[] batch in partitions.Chunk(ClusterState.BatchSize))
+        {
+            TopicPartition[] equal = [.. batch.Where(each => MaxLag is null && results[each].Item1.Mismatch is null)];
+            var (sourceEnds, targetEnds) = (await EndsAsync(clusters.Source, equal), await EndsAsync(clusters.Target, equal));
+            foreach (TopicPartition partition in batch)
+            {
+                (LogResult result, LogPair? pair) = results[partition];
+                string? change = !sourceEnds.TryGetValue(partition, out Offset end) ? null
+                    : ChangeOf(pair!.Source, end, "source") ?? ChangeOf(pair.Target, targetEnds[partition], "target");
+                Partitions.Add(new(partition, change is null ? result : result with { Mismatch = new(change) { IsLag = true } }));
+            }
+        }
+
+        ClusterPair now = clusters with { Source = new(clusters.Source.Client, null, clusters.Token) };
+        foreach (TopicPartition added in MaxLag is null ? (await PartitionsAsync(now)).Except(partitions) : [])
+            Partitions.Add(new(added, new(0, new("it was created during the comparison") { IsLag = true })));
+
+        static Task<IReadOnlyDictionary<TopicPartition, Offset>> EndsAsync(ClusterState cluster, TopicPartition[] all) =>
+            cluster.Client.Partitions.ListOffsetsAsync(all, StartPosition.Latest, token: cluster.Token);
+
+        static string? ChangeOf(RecordLog log, Offset end, string role) =>
+            end.Value != log.HighWatermark ? $"the {role} is still being written to"
+            : log.HasOpenTransaction ? $"the {role} has an open transaction at offset {log.End}; wait until it ends"
+            : null;
+    }
+
+    private async Task<(LogResult, LogPair?)> CompareAsync(TopicPartition partition, LogPair pair)
+    {
+        DateTimeOffset opened = DateTimeOffset.UtcNow;
+        if (pair.Target.IsTrimmed && (await clusters.Source.TopicsAsync())[partition.Topic].Configs.IsQueue)
+        {
+            var progress = await clusters.Source.Client.Queues.ListOffsetsAsync(partition.Topic, clusters.Token);
+            Offset? start = progress.FirstOrDefault(each => each.Partition == partition)?.StartOffset;
+            pair = pair with { FinishedBefore = start?.Value ?? 0 };
+        }
+
+        // The last record is always compared, so that a copy that stopped before that time does not pass.
+        if (Since is { } since && !pair.IsCompacted && await pair.Source.LastAsync() is { } last)
+        {
+            long time = Math.Min(since.ToUnixTimeMilliseconds(), last.Timestamp);
+            pair = pair with { Source = await pair.Source.SinceAsync(time), Target = await pair.Target.SinceAsync(time) };
+        }
+
+        LogResult result = await new LogComparison(pair).RunAsync();
+        bool isRecent = result.Mismatch is { IsLag: true, Source: { } next }
+            && (opened - DateTimeOffset.FromUnixTimeMilliseconds(next.Timestamp)).Duration() <= MaxLag;
+        return (isRecent ? result with { Mismatch = null } : result, pair);
+    }
+}
+
+internal sealed record PartitionResult(TopicPartition Partition, LogResult Result);
