@@ -44,7 +44,8 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
                 "no topic of the source is selected; check --from, --prefix, --exclude and its user's Describe ACLs");
         }
 
-        static IEnumerable<string> PartsOf(MetadataResponse cluster) => cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
+        static IEnumerable<string> PartsOf(MetadataResponse cluster) =>
+            cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
             .Concat(cluster.Topics.Where(topic => !topic.TopicId.IsEmpty).Select(topic => $"{topic.TopicId}"));
     }
 

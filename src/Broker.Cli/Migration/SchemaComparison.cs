@@ -25,8 +25,8 @@ internal static class SchemaComparison
             return;
         }
 
-        RegistrySnapshot target =
-            await RegistrySnapshot.ReadAsync(await clusters.TargetRegistry.GetAsync(token), source, ImportScope.All, token);
+        RegistrySnapshot target = await RegistrySnapshot.ReadAsync(
+            await clusters.TargetRegistry.GetAsync(token), source, ImportScope.All, token);
         ImportPlan plan = new(source, target);
         findings.Problems.AddRange(plan.Conflicts.Select(each => $"schemas: {each}"));
         findings.Problems.AddRange(source.Versions.Values
@@ -34,8 +34,8 @@ internal static class SchemaComparison
             .Select(each => $"schemas: {each} is deleted in the target"));
         findings.Notes.AddRange(plan.Warnings.Select(each => $"schemas: {each}"));
         if (expectsCopy)
-            findings.Problems.AddRange(plan.Changes.Select(each => $"schemas: `broker schema import` has yet to {each}"));
+            findings.Problems.AddRange(plan.Changes.Select(each => $"schemas: an import has yet to {each}"));
         else if (plan.HasChanges)
-            findings.Notes.Add($"schemas: copy {plan.Additions.Count} versions and the configs with `broker schema import`");
+            findings.Notes.Add($"schemas: copy {plan.Additions.Count} versions with `broker schema import`");
     }
 }

@@ -56,13 +56,15 @@ internal sealed class Verification(ClusterPair clusters)
         foreach (TopicPartition[] batch in partitions.Chunk(ClusterState.BatchSize))
         {
             TopicPartition[] equal = [.. batch.Where(each => MaxLag is null && results[each].Item1.Mismatch is null)];
-            var (sourceEnds, targetEnds) = (await EndsAsync(clusters.Source, equal), await EndsAsync(clusters.Target, equal));
+            var (sourceEnds, targetEnds) =
+                (await EndsAsync(clusters.Source, equal), await EndsAsync(clusters.Target, equal));
             foreach (TopicPartition partition in batch)
             {
                 (LogResult result, LogPair? pair) = results[partition];
                 string? change = !sourceEnds.TryGetValue(partition, out Offset end) ? null
                     : ChangeOf(pair!.Source, end, "source") ?? ChangeOf(pair.Target, targetEnds[partition], "target");
-                Partitions.Add(new(partition, change is null ? result : result with { Mismatch = new(change) { IsLag = true } }));
+                Partitions.Add(
+                    new(partition, change is null ? result : result with { Mismatch = new(change) { IsLag = true } }));
             }
         }
 
@@ -70,7 +72,8 @@ internal sealed class Verification(ClusterPair clusters)
         foreach (TopicPartition added in MaxLag is null ? (await PartitionsAsync(now)).Except(partitions) : [])
             Partitions.Add(new(added, new(0, new("it was created during the comparison") { IsLag = true })));
 
-        static Task<IReadOnlyDictionary<TopicPartition, Offset>> EndsAsync(ClusterState cluster, TopicPartition[] all) =>
+        static Task<IReadOnlyDictionary<TopicPartition, Offset>> EndsAsync(
+            ClusterState cluster, TopicPartition[] all) =>
             cluster.Client.Partitions.ListOffsetsAsync(all, StartPosition.Latest, token: cluster.Token);
 
         static string? ChangeOf(RecordLog log, Offset end, string role) =>
@@ -93,7 +96,8 @@ internal sealed class Verification(ClusterPair clusters)
         if (Since is { } since && !pair.IsCompacted && await pair.Source.LastAsync() is { } last)
         {
             long time = Math.Min(since.ToUnixTimeMilliseconds(), last.Timestamp);
-            pair = pair with { Source = await pair.Source.SinceAsync(time), Target = await pair.Target.SinceAsync(time) };
+            RecordLog source = await pair.Source.SinceAsync(time), target = await pair.Target.SinceAsync(time);
+            pair = pair with { Source = source, Target = target };
         }
 
         LogResult result = await new LogComparison(pair).RunAsync();

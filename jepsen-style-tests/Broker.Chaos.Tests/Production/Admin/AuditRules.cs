@@ -10,7 +10,7 @@ internal static class AuditRules
         // These only read.
         @"(API|operation) (Describe|List|Plan|Check|Peek)\w+", "operation CanStop",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
-        "broker (debug bundle|queue peek|export)",
+        "broker (debug bundle|queue peek|export|migrate plan|migrate verify)",
 
         // These are the traffic of producers and consumers.
         "API ConsumerGroupHeartbeat", @"POST \S+/(records|receive|acknowledge)",
@@ -23,6 +23,7 @@ internal static class AuditRules
     private static readonly Dictionary<string, string> Actions = new()
     {
         ["API Metadata"] = "CreateTopic",
+        ["API StreamsGroupHeartbeat"] = "CreateTopic",
         ["API CreateTopics"] = "CreateTopic",
         ["API DeleteTopics"] = "DeleteTopic",
         ["API OffsetCommit"] = "ResetOffsets",

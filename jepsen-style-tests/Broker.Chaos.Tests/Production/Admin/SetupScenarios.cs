@@ -1,4 +1,8 @@
+using Broker.Chaos.Clusters;
+using Broker.Chaos.Harness;
 using Broker.Chaos.Harness.Production;
+using Broker.Chaos.Network;
+using Broker.Client;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Model.Acls.AclOperation;
@@ -18,5 +22,38 @@ internal static class SetupScenarios
         await (run with { Input = "topics: []" })
             .CliAsync($"apply - --yes --prune --prefix {name}", reads, Topic(name, Delete));
         await run.ExpectTopicAsync(name, null);
+    }
+
+    /// <summary>From a single broker, whose first record is deleted so that the offsets differ.</summary>
+    public static async Task MigrationAsync(AdminScenario run)
+    {
+        (string name, CancellationToken token) = (run.Name, AdminScenario.Token);
+        string folder = Directory.CreateDirectory(Path.Combine(run.Profile.Folder, name)).FullName;
+        await using LoopbackNetwork network = new();
+        await using NodeCluster old = new(folder, 1, network, [Tree.Broker], replicas: 1);
+        await old.BootstrapAsync(token);
+        await using BrokerClient source = BrokerClient.Create(old.Connection);
+        await source.Admin.CreateTopicAsync(name, new() { Partitions = 1 }, token);
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        await WriteAsync(source, 0, 1, 2);
+        await source.Admin.DeleteRecordsAsync(run.First, new(1), token);
+        await source.Groups.ResetAsync(name, [new(run.First, null, new(2))], token);
+
+        Grant[] creates = [Topic(name, Describe, DescribeConfigs, Create)];
+        Grant reads = Topic(name, Read, DescribeConfigs);
+        await run.CliAsync($"migrate plan --from {old.Bootstrap} -o {folder}", creates);
+        await run.CliAsync($"apply {folder}/mirror.yaml --yes", creates);
+        await run.ExpectTopicAsync(name, 1);
+        await WriteAsync(run.Root, 1, 2);
+        Assert.Contains("is complete", await run.CliAsync($"migrate verify --from {old.Bootstrap}", reads));
+        await run.CliAsync($"migrate offsets --from {old.Bootstrap}", reads, Group(name, Read));
+        Assert.Equal(1, (await run.Root.Groups.ListOffsetsAsync(name, token))[run.First].Value);
+
+        async Task WriteAsync(BrokerClient client, params byte[] values)
+        {
+            await using Producer producer = client.CreateProducer();
+            foreach (byte value in values)
+                await producer.SendAsync(new() { Topic = name, Value = new[] { value }, Timestamp = now }, token);
+        }
     }
 }

@@ -11,7 +11,8 @@ internal abstract class MigrateCommand : ClientCommand
 {
     protected const int FoundProblems = 3;
 
-    private readonly Option<string?> _from = new("--from") { Description = "The source's bootstrap servers, host:port,…" };
+    private readonly Option<string?> _from =
+        new("--from") { Description = "The source's bootstrap servers, host:port,…" };
     private readonly Option<string?> _fromProfile = new("--from-profile")
     {
         Description = "Like --profile, for the source; a password can be in BROKER_FROM_PASSWORD",
@@ -71,8 +72,9 @@ internal abstract class MigrateCommand : ClientCommand
         SourceProfile = parsed.GetValue(_fromProfile) is { } name ? ConnectionProfile.Open(name) : null;
         SourceProfile?.PasswordVariable = "BROKER_FROM_PASSWORD";
         string servers = parsed.GetValue(_from) ?? SourceProfile?.BootstrapServers
-            ?? throw new UsageException("name the source with --from host:port, or bootstrap.servers in --from-profile");
-        SourceConnection = SourceProfile?.Connect(servers) ?? ConnectionProfile.ConnectWithout(servers, "--from-profile");
+            ?? throw new UsageException("name the source with --from SERVERS, or bootstrap.servers in --from-profile");
+        SourceConnection =
+            SourceProfile?.Connect(servers) ?? ConnectionProfile.ConnectWithout(servers, "--from-profile");
 
         await using BrokerClient source = BrokerClient.Create(SourceConnection);
         using RegistryConnection targetRegistry = RegistryOf(client, parsed.GetValue(_registry));

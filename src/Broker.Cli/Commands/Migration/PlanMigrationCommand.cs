@@ -18,7 +18,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
     private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Replace an earlier plan's files" };
 
     public PlanMigrationCommand()
-        : base("plan", "List what will not work in the target, and write its setup files and MirrorMaker's configuration") =>
+        : base("plan", "List what will not work, and write the setup files and MirrorMaker's configuration") =>
         Options.AddAll(_output, _overwrite);
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
@@ -60,7 +60,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
 
         Print("note", plan.Findings.Notes);
         Print("problem", plan.Findings.Problems);
-        Console.WriteLine($"Planned {topics} topics; problems: {plan.Findings.Problems.Count}. With the same connection options:");
+        Console.WriteLine($"Planned {topics} topics; problems: {plan.Findings.Problems.Count}. Next:");
         Console.WriteLine($"  1. broker apply {paths[0]} --yes");
         Console.WriteLine($"  2. connect-mirror-maker.sh {paths[1]}");
         Console.WriteLine("  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.");

@@ -10,7 +10,8 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
 {
     private static readonly string Parts = string.Join(", ", Verification.AllParts);
 
-    private readonly Option<string?> _only = new("--only") { Description = $"Only these, separated by commas: {Parts}" };
+    private readonly Option<string?> _only =
+        new("--only") { Description = $"Only these, separated by commas: {Parts}" };
     private readonly Option<string?> _maxLag = new("--max-lag")
     {
         Description = "For a source that is in use: accept uncopied records up to this age, such as 1m",
@@ -55,13 +56,11 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
                 Console.WriteLine($"{(first.IsLag ? "lagging" : "difference")}: {partition}: {first.Message}");
         }
 
-        if (run.Partitions is not [])
-        {
-            Console.WriteLine($"{run.Partitions.Sum(each => each.Result.Matched)} records match in {run.Partitions.Count} "
-                + $"partitions. After retention and compaction, {run.Partitions.Sum(each => each.Result.OnlyInSource)} "
-                + $"are only in the source, and {run.Partitions.Sum(each => each.Result.OnlyInTarget)} only in the target.");
-        }
-
+        var all = run.Partitions.ConvertAll(each => each.Result);
+        (long inSource, long inTarget) = (all.Sum(each => each.OnlyInSource), all.Sum(each => each.OnlyInTarget));
+        Console.WriteLine($"{all.Sum(each => each.Matched)} records match in {all.Count} partitions.");
+        if (inSource + inTarget > 0)
+            Console.WriteLine($"Expired or compacted: {inSource} in the target, and {inTarget} in the source.");
         Console.WriteLine(run.Differences > 0 ? $"The copy is incomplete or differs; differences: {run.Differences}"
             : run.IsComplete ? "The copy is complete."
             : "No difference in the part that was compared.");

@@ -32,7 +32,9 @@ internal sealed class GroupMove(GroupListing listing)
 
     public bool IsExact => Errors is [] && Inexact is [];
 
-    /// <summary>The SDK's metadata lists later records that are already processed, which need translating too.</summary>
+    /// <summary>
+    /// The SDK's metadata lists later records that are already processed, which need translating too.
+    /// </summary>
     public static IEnumerable<long> OffsetsIn(GroupPosition position) =>
         CommitMetadata.Parse(position.Metadata, new(position.Offset)).Completed
             .SelectMany(each => new[] { each, each + 1 }).Append(position.Offset);
@@ -70,11 +72,12 @@ internal sealed class GroupMove(GroupListing listing)
         if (IsShare)
         {
             await target.Queues.ResetAsync(
-                listing.Id, [.. Offsets.Select(each => new OffsetReset(each.Partition, null, new(each.Target)))], token);
+                listing.Id, [.. Offsets.Select(at => new OffsetReset(at.Partition, null, new(at.Target)))], token);
         }
         else
         {
-            (await target.SendToCoordinatorAsync(listing.Id, ToRequest(), token)).ForEachError(code =>
+            IResponse response = await target.SendToCoordinatorAsync(listing.Id, ToRequest(), token);
+            response.ForEachError(code =>
             {
                 if (code != ErrorCode.None)
                     throw new RequestException(code, "the target refused some or all of its offsets");
@@ -101,7 +104,10 @@ internal sealed class GroupMove(GroupListing listing)
             var topic = request.Topics.Add();
             topic.Name = offsets.Key;
             foreach ((TopicPartition at, _, long offset, string text) in offsets)
-                topic.Partitions.Add(new() { PartitionIndex = at.Partition, CommittedOffset = offset, CommittedMetadata = text });
+            {
+                var entry = topic.Partitions.Add();
+                (entry.PartitionIndex, entry.CommittedOffset, entry.CommittedMetadata) = (at.Partition, offset, text);
+            }
         }
 
         return request;

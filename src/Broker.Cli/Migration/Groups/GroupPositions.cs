@@ -18,7 +18,8 @@ internal static class GroupPositions
     /// <summary>Whether Kafka Streams would give this name to an internal topic of the application.</summary>
     public static bool IsStreamsTopic(string group, string topic) =>
         topic.StartsWith($"{group}-", StringComparison.Ordinal)
-        && topic.Split('-') is [.., "changelog" or "repartition"] or [.., "subscription", "registration" or "response", "topic"];
+        && topic.Split('-') is [.., "changelog" or "repartition"]
+            or [.., "subscription", "registration" or "response", "topic"];
 
     public static bool IsRunning(GroupListing group) => group.State.ToUpperInvariant() is not ("EMPTY" or "DEAD");
 
@@ -45,7 +46,9 @@ internal static class GroupPositions
     /// <param name="isStable">Whether to fail while a transaction is about to change the offsets.</param>
     public static async Task<GroupPosition[]> ReadAsync(ClusterState cluster, GroupListing group, bool isStable) =>
     [
-        .. (await (group.ProtocolType == Share ? ReadShareAsync(cluster, group.Id) : FetchAsync(cluster, group.Id, isStable)))
+        .. (await (group.ProtocolType == Share
+            ? ReadShareAsync(cluster, group.Id)
+            : FetchAsync(cluster, group.Id, isStable)))
             .OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition),
     ];
 
@@ -54,7 +57,7 @@ internal static class GroupPositions
         OffsetFetchRequest request = new() { RequireStable = isStable };
         request.Groups.Add(new() { GroupId = group, Topics = null });
         OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
-        response.ForEachError(code =>
+        ((IResponse)response).ForEachError(code =>
         {
             string? cause = code == ErrorCode.UnstableOffsetCommit ? "a transaction is open; wait until it ends" : null;
             if (code != ErrorCode.None)
@@ -63,7 +66,8 @@ internal static class GroupPositions
         return from topic in response.Groups.Single().Topics
                from each in topic.Partitions
                where each.CommittedOffset >= 0
-               select new GroupPosition(new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
+               select new GroupPosition(
+                   new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
     }
 
     private static async Task<IEnumerable<GroupPosition>> ReadShareAsync(ClusterState cluster, string group)
@@ -75,8 +79,8 @@ internal static class GroupPositions
         QueueProgress[] known = [.. all.Where(each => each.StartOffset is not null)];
         var ends = await client.Partitions.ListOffsetsAsync(
             known.Select(each => each.Partition), StartPosition.Latest, token: cluster.Token);
-        return known.Select(each =>
-            new GroupPosition(each.Partition, each.StartOffset!.Value.Value, "", ProblemOf(each, ends[each.Partition])));
+        return known.Select(each => new GroupPosition(
+            each.Partition, each.StartOffset!.Value.Value, "", ProblemOf(each, ends[each.Partition])));
     }
 
     // The lag is the distance to the end, less the records after the start offset that are finished.
@@ -84,7 +88,8 @@ internal static class GroupPositions
         progress.InFlight > 0 ? $"its workers hold {progress.InFlight} records; stop them"
         : progress.PendingDeadLetters > 0 ? "it has dead letters that are not written yet; see `broker queue describe`"
         : end - progress.StartOffset!.Value - (progress.Backlog ?? 0) is > 0 and var finished
-            ? $"up to {finished} records after its start offset are finished, and would be delivered again; let it finish the others"
+            ? $"up to {finished} records after its start offset are finished, and would be delivered again; "
+                + "let it finish the others"
         : null;
 }
 

@@ -30,7 +30,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     {
         Dictionary<string, GroupListing> listed = await GroupPositions.ListAsync(clusters.Source, "source");
         if (Names.FirstOrDefault(name => !listed.ContainsKey(name)) is { } unknown)
-            throw new UsageException($"--group {unknown}: the source has no such group, or its user may not describe it");
+            throw new UsageException($"--group {unknown}: the source has no such group, or its user cannot see it");
         foreach (GroupListing listing in listed.Values.Where(each => Names is [] || Names.Contains(each.Id)))
         {
             GroupMove group = new(listing);
@@ -55,7 +55,8 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     private static void CheckStopped(GroupMove group, Dictionary<string, GroupListing> listed)
     {
         const string Running = "it has members in the source; stop them, and wait until their sessions have expired";
-        if (listed.TryGetValue(group.Listing.Id, out var now) && GroupPositions.IsRunning(now) && !group.Inexact.Contains(Running))
+        bool isRunning = listed.TryGetValue(group.Listing.Id, out var now) && GroupPositions.IsRunning(now);
+        if (isRunning && !group.Inexact.Contains(Running))
             group.Inexact.Add(Running);
     }
 
@@ -85,11 +86,12 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     {
         // A Streams application's offsets are right only together with all of its state. Of the applications "a" and
         // "a-b", the topic "a-b-store-changelog" belongs to the second.
-        ILookup<string?, TopicPartition> state = (
+        ILookup<string, TopicPartition> state = (
             from topic in (await clusters.Source.TopicsAsync()).Values
             let owner = allGroups.Where(id => GroupPositions.IsStreamsTopic(id, topic.Name)).MaxBy(id => id.Length)
+            where owner is not null
             from index in Enumerable.Range(0, topic.Partitions)
-            select (Owner: (string?)owner, Partition: new TopicPartition(topic.Name, index)))
+            select (Owner: owner, Partition: new TopicPartition(topic.Name, index)))
             .ToLookup(each => each.Owner, each => each.Partition);
         ILookup<TopicPartition, long> wanted = groups.SelectMany(group => group.Positions)
             .SelectMany(GroupMove.OffsetsIn, (position, offset) => (position.Partition, Offset: offset))
@@ -110,7 +112,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
 
         async Task<Func<long, Translated>> TranslateAllAsync(TopicPartition partition, LogPair pair)
         {
-            Dictionary<long, Translated> found = await OffsetTranslation.RunAsync(pair, wanted[partition].Select(Resolve));
+            var found = await OffsetTranslation.RunAsync(pair, wanted[partition].Select(Resolve));
             return offset => found[Resolve(offset)];
 
             long Resolve(long offset) => offset == End ? pair.Source.HighWatermark : offset;
@@ -137,8 +139,10 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         return (
             from current in Rewinds ? [] : await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true)
             join moved in @group.Offsets on current.Partition equals moved.Partition
-            where current.Offset > moved.Target || (current.Offset == moved.Target && current.Problem is not null && !AllowsInexact)
-            select $"{current.Partition}: it has already read past offset {moved.Target} in the target; --rewind moves it back")
+            where current.Offset > moved.Target
+                || (current.Offset == moved.Target && current.Problem is not null && !AllowsInexact)
+            select $"{current.Partition}: it has already read past offset {moved.Target} in the target; "
+                + "--rewind moves it back")
             .FirstOrDefault();
     }
 }

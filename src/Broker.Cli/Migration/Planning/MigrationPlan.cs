@@ -13,6 +13,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     public const string FinalFile = "final.yaml";
     public const string MirrorMakerFile = "mm2.properties";
 
+    private static readonly string[] Plugins =
+        ["create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"];
+
     public Findings Findings { get; } = new();
 
     /// <summary>The contents, by file name.</summary>
@@ -24,7 +27,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         Findings.Problems.AddRange(setup.Findings.Problems);
         Findings.Notes.AddRange([.. setup.Findings.Notes, .. clusters.Source.Gaps]);
         Resource[] topics =
-            [.. new[] { ResourceKinds.Topics, ResourceKinds.Queues }.SelectMany(k => setup.Sections.GetValueOrDefault(k, []))];
+            [.. setup.Sections.Where(each => TargetSetup.HasRecords(each.Key)).SelectMany(each => each.Value)];
         int replicas = Math.Min(TargetSetup.SafeReplicas, (await clusters.Target.BrokersAsync()).Length);
         if (replicas < TargetSetup.SafeReplicas)
             Findings.Notes.Add($"only {replicas} of the target's brokers run, so new topics will tolerate no failure");
@@ -44,7 +47,10 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         try
         {
             foreach (string name in new[] { MirrorFile, FinalFile })
-                await SetupPlan.CreateAsync(clusters.Target.Client, SetupFile.Parse(name, Files[name]), new(), clusters.Token);
+            {
+                SetupFile file = SetupFile.Parse(name, Files[name]);
+                await SetupPlan.CreateAsync(clusters.Target.Client, file, new(), clusters.Token);
+            }
         }
         catch (UsageException refusal)
         {
@@ -57,7 +63,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     {
         List<string> skipped = [];
         Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
-        foreach (TopicState topic in (await clusters.Source.TopicsAsync()).Values.OrderBy(t => t.Name, StringComparer.Ordinal))
+        Dictionary<string, TopicState> all = await clusters.Source.TopicsAsync();
+        foreach (TopicState topic in all.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
         {
             if (!clusters.Selection.Includes(topic.Name))
             {
@@ -68,22 +75,24 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             {
                 skipped.Add(topic.Name);
                 if (topic.Configs.IsQueue)
-                    Findings.Problems.Add($"queue '{topic.Name}': its jobs are not copied, because a setup file cannot lift its limits; drain it");
+                    Findings.Problems.Add($"queue '{topic.Name}': a declared queue's jobs are not copied; drain it");
             }
             else if (topic.Name is ['.', ..])
             {
-                Findings.Problems.Add($"topic '{topic.Name}': MirrorMaker skips names that start with a dot; copy it yourself");
+                Findings.Problems.Add(
+                    $"topic '{topic.Name}': MirrorMaker skips names that start with a dot; copy it yourself");
             }
         }
 
         if (planned.Where(existing.ContainsKey).ToArray() is [var first, ..] present)
-            Findings.Notes.Add($"the target already has {present.Length} of the topics, such as '{first}'; MirrorMaker appends to them");
+            Findings.Notes.Add($"MirrorMaker appends to {present.Length} topics that exist, such as '{first}'");
         return skipped;
     }
 
     private async Task CheckBrokersAsync()
     {
-        string[] compared = ["auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms"];
+        string[] compared =
+            ["auto.create.topics.enable", "num.partitions", "offsets.retention.minutes", "transaction.max.timeout.ms"];
         try
         {
             Resource source = (await clusters.Source.ReadAsync(ResourceKinds.Cluster)).Single();
@@ -94,13 +103,13 @@ internal sealed class MigrationPlan(ClusterPair clusters)
                 select $"broker config {key} is '{source.Effective(key)}' in the source, but '{target.Effective(key)}' "
                     + "in the target");
             if (source.Effective("allow.everyone.if.no.acl.found") == "true")
-                Findings.Notes.Add("the source has allow.everyone.if.no.acl.found=true, so its ACLs may not cover all clients");
+                Findings.Notes.Add("the source has allow.everyone.if.no.acl.found=true, so clients may lack ACLs");
 
             // GSSAPI is Kafka's default, also without a SASL listener.
             if (source.Effective("sasl.kerberos.service.name") is [_, ..])
-                Findings.Problems.Add("the source uses Kerberos; move its clients to SCRAM, OAUTHBEARER or certificates");
+                Findings.Problems.Add("the source uses Kerberos; move its clients to SCRAM, OAuth or certificates");
             Findings.Notes.AddRange(
-                from key in new[] { "create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class" }
+                from key in Plugins
                 where source.Effective(key) is [_, ..]
                 select $"broker config {key}: Java plugins do not run in the target");
         }
@@ -117,7 +126,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         {
             string? advice = group.ProtocolType switch
             {
-                "connect" => "stop its Connect workers before `broker migrate verify`; its internal topics must move too",
+                "connect" => "stop its Connect workers with the other clients; its internal topics must move too",
                 GroupPositions.Share when clusters.Selection.HasPrefix(group.Id) =>
                     "only its start offsets move, so let it finish the records that it has begun",
                 _ when topics.Any(topic => GroupPositions.IsStreamsTopic(group.Id, topic.Name)) =>

@@ -4,7 +4,9 @@ using Broker.Client.Security;
 
 namespace Broker.Cli.Migration.Planning;
 
-/// <summary>A connection as settings of Kafka's Java client. A secret appears only as a reference to its source.</summary>
+/// <summary>
+/// A connection as settings of Kafka's Java client. A secret appears only as a reference to its source.
+/// </summary>
 internal sealed class MirrorLogin(string alias, ClientOptions options, ConnectionProfile? profile)
 {
     private const string Jaas = "sasl.jaas.config";
@@ -16,12 +18,13 @@ internal sealed class MirrorLogin(string alias, ClientOptions options, Connectio
     public IEnumerable<string> ToLines(Findings findings)
     {
         _settings["bootstrap.servers"] = string.Join(',', options.BootstrapServers);
-        _settings["security.protocol"] = (options.Sasl is null ? "" : "SASL_") + (options.Tls is null ? "PLAINTEXT" : "SSL");
+        _settings["security.protocol"] =
+            (options.Sasl is null ? "" : "SASL_") + (options.Tls is null ? "PLAINTEXT" : "SSL");
         if (options.Tls is { } tls)
             AddTls(tls);
         if (options.Sasl is { } sasl)
             AddSasl(sasl, findings);
-        return [.. _settings.Where(each => each.Value is not null).Select(e => $"{alias}.{e.Key} = {Escape(e.Value!)}")];
+        return [.. _settings.Where(e => e.Value is not null).Select(e => $"{alias}.{e.Key} = {Escape(e.Value!)}")];
     }
 
     private static string Escape(string value) =>
@@ -65,7 +68,8 @@ internal sealed class MirrorLogin(string alias, ClientOptions options, Connectio
     private void AddStore(string store, string file, string? password)
     {
         _settings[$"{store}.location"] = Path.GetFullPath(file);
-        (_settings[$"{store}.type"], _settings[$"{store}.password"]) = IsPem(file) ? ("PEM", null) : ("PKCS12", password);
+        (_settings[$"{store}.type"], _settings[$"{store}.password"]) =
+            IsPem(file) ? ("PEM", null) : ("PKCS12", password);
     }
 
     private void AddSasl(SaslOptions sasl, Findings findings)

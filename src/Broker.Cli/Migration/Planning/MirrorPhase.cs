@@ -40,7 +40,7 @@ internal static class MirrorPhase
         Resource mirror = final.Copy();
         foreach ((string key, string off) in Suspended.Where(each => final[each.Key] is not null))
             mirror[key] = off;
-        if (kind == ResourceKinds.Topics || kind == ResourceKinds.Queues)
+        if (TargetSetup.HasRecords(kind))
             mirror[TopicConfigTable.MaxMessageBytes] = $"{MessageBytesOf(final)}";
         return mirror;
     }

@@ -17,7 +17,8 @@ internal sealed class TargetSetup
     /// <summary>The configs that decide which records a topic accepts and keeps, with their broker defaults.</summary>
     private static readonly (string Key, string Default)[] Pinned =
     [
-        (CleanupPolicy, "log.cleanup.policy"), (RetentionMs, "log.retention.ms"), (RetentionBytes, "log.retention.bytes"),
+        (CleanupPolicy, "log.cleanup.policy"), (RetentionMs, "log.retention.ms"),
+        (RetentionBytes, "log.retention.bytes"),
         (DeleteRetentionMs, "log.cleaner.delete.retention.ms"), (MaxMessageBytes, "message.max.bytes"),
         (MinCompactionLagMs, "log.cleaner.min.compaction.lag.ms"),
         (MaxCompactionLagMs, "log.cleaner.max.compaction.lag.ms"), (MessageTimestampType, "log.message.timestamp.type"),
@@ -56,7 +57,9 @@ internal sealed class TargetSetup
 
     public static string? PrincipalOf(Resource acl) => acl["principal"];
 
-    /// <summary>Withholds the ACLs that would grant more than in the source without a DENY that cannot be copied.</summary>
+    /// <summary>
+    /// Withholds the ACLs that would grant more than in the source without a DENY that cannot be copied.
+    /// </summary>
     public static IEnumerable<Resource> WithoutOrphanedGrants(Resource[] acls)
     {
         // Anyone may belong to a principal that is not a single user.
@@ -80,11 +83,12 @@ internal sealed class TargetSetup
         where resources.Length > 0
         select (kind, HasRecords(kind) ? resources : kind.ToEntries(resources).ToArray())));
 
-    private static bool HasRecords(ResourceKind kind) => kind == ResourceKinds.Topics || kind == ResourceKinds.Queues;
+    public static bool HasRecords(ResourceKind kind) => kind == ResourceKinds.Topics || kind == ResourceKinds.Queues;
 
     private async Task AddAsync(ResourceKind kind)
     {
-        Resource[] found = [.. (await _clusters.Source.ReadAsync(kind)).OrderBy(each => each.Name, StringComparer.Ordinal)];
+        Resource[] found =
+            [.. (await _clusters.Source.ReadAsync(kind)).OrderBy(each => each.Name, StringComparer.Ordinal)];
         List<Resource> section = [];
         foreach (Resource resource in kind == ResourceKinds.Acls ? WithoutOrphanedGrants(found) : found)
         {
@@ -117,7 +121,8 @@ internal sealed class TargetSetup
             topic[key] = original.Effective(key);
         foreach ((string key, string name) in Pinned)
         {
-            if (original.Effective(key) is { } value && (value != Find(key)!.Default || value != defaults.Effective(name)))
+            string? value = original.Effective(key);
+            if (value is not null && (value != Find(key)!.Default || value != defaults.Effective(name)))
                 topic[key] = ConfigCatalog.Topic.Find(key)!.Type.Parse(value);
         }
 

@@ -10,7 +10,9 @@ using Broker.Protocol;
 
 namespace Broker.Cli.Migration.Records;
 
-/// <summary>Reads one cluster's partitions without a group, and reuses its consumers' connections. Thread-safe.</summary>
+/// <summary>
+/// Reads one cluster's partitions without a group, and reuses its consumers' connections. Thread-safe.
+/// </summary>
 internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
@@ -48,7 +50,8 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
 
         long Before(bool applies, string key) => applies && Number(key) is >= 0 and var age ? now - age : long.MinValue;
 
-        long Number(string key) => long.TryParse(ValueOf(topic, key), CultureInfo.InvariantCulture, out long n) ? n : -1;
+        long Number(string key) =>
+            long.TryParse(ValueOf(topic, key), CultureInfo.InvariantCulture, out long n) ? n : -1;
     }
 
     public async Task<long> ResolveAsync(
@@ -117,7 +120,7 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cluster.Token.IsCancellationRequested)
         {
-            throw new IOException($"no record arrived for {ReadTimeout.TotalSeconds} s; check the health of both clusters");
+            throw new IOException($"no record arrived for {ReadTimeout.TotalSeconds} s; check both clusters");
         }
         finally
         {

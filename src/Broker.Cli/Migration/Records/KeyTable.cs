@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Broker.Cli.Migration.Records;
 
-/// <summary>A hash table of a compacted partition's keys. Beyond its memory limit, it moves to a temporary file.</summary>
+/// <summary>
+/// A hash table of a compacted partition's keys. Beyond its memory limit, it moves to a temporary file.
+/// </summary>
 internal sealed class KeyTable(int maxMemory = 16 << 20) : IDisposable
 {
     private const int FirstSlots = 256;

@@ -1,6 +1,8 @@
 namespace Broker.Cli.Migration.Records;
 
-/// <summary>Finds the first difference between a partition and its copy that retention and compaction do not explain.</summary>
+/// <summary>
+/// Finds the first difference between a partition and its copy that retention and compaction do not explain.
+/// </summary>
 internal sealed class LogComparison(LogPair pair)
 {
     private RecordLog Source => pair.Source;
@@ -28,7 +30,9 @@ internal sealed class LogComparison(LogPair pair)
         };
     }
 
-    /// <summary>The records from this one on that have its timestamp, and how many of them are identical to it.</summary>
+    /// <summary>
+    /// The records from this one on that have its timestamp, and how many of them are identical to it.
+    /// </summary>
     private static ValueTask<(long Length, long Copies)> MeasureRunAsync(RecordLog log, Fingerprint first) =>
         log.Read(first.Offset).TakeWhile(each => each.Timestamp == first.Timestamp).AggregateAsync(
             (Length: 0L, Copies: 0L), (sum, each) => (sum.Length + 1, sum.Copies + (first.Matches(each) ? 1 : 0)));
@@ -97,7 +101,7 @@ internal sealed class LogComparison(LogPair pair)
 
     private async Task<Mismatch> ExplainAsync(Mismatch found, CommonRecord? last)
     {
-        if (found is { IsLag: true, Source: { } next } && last is { IsCertain: true } && last.Source.Offset > next.Offset)
+        if (found is { IsLag: true, Source: { } next } && last?.Source.Offset > next.Offset && last!.IsCertain)
             return Mismatch.Missing(next);
         if (found.Target is not { } target || await Source.Find(target).LastOrDefaultAsync() is not { } original)
             return found;

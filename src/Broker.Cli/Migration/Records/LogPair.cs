@@ -21,14 +21,18 @@ internal sealed record LogPair(RecordLog Source, RecordLog Target)
     public async Task<CommonRecord?> FindLastCommonAsync() =>
         await LocateAsync(await Source.LastAsync()) ?? await LocateAsync(await Target.LastAsync());
 
-    /// <summary>Whether something other than its content shows that a record was copied to before this offset.</summary>
+    /// <summary>
+    /// Whether something other than its content shows that a record was copied to before this offset.
+    /// </summary>
     /// <param name="isLikely">Decides if MirrorMaker has recorded nothing.</param>
     public async Task<bool> WasCopiedAsync(Fingerprint record, long targetEnd, bool isLikely = false) =>
         await MirroredOffset() is { } mirrored
             ? mirrored >= record.Offset && !Target.HasOpenTransaction
             : isLikely || Target.Start + await Target.Read(0, targetEnd).LongCountAsync() == record.Offset + 1;
 
-    /// <summary>Tests whether the target's retention explains the absence of one of the source's oldest records.</summary>
+    /// <summary>
+    /// Tests whether the target's retention explains the absence of one of the source's oldest records.
+    /// </summary>
     public async Task<Predicate<Fingerprint>> ReadExpiryAsync()
     {
         // Retention by size leaves about its limit, so a much smaller log was cut by something else.

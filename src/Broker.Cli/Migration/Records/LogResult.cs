@@ -18,7 +18,8 @@ internal sealed record Mismatch(string Message, Fingerprint? Source = null, Fing
     /// <summary>For the next records of both logs, where null is the end of a log.</summary>
     public static Mismatch? Between(Fingerprint? source, Fingerprint? target) =>
         source is null ? (target is null ? null : Extra(target))
-        : target is null ? new($"the records from source offset {source.Offset} on are not copied", source) { IsLag = true }
+        : target is null
+            ? new($"the records from source offset {source.Offset} on are not copied", source) { IsLag = true }
         : source.Matches(target) ? null
         : new(
             $"source offset {source.Offset} and target offset {target.Offset} differ in "

@@ -11,7 +11,9 @@ internal static class MirrorPositions
 {
     public const string Topic = $"mm2-offsets.{MirrorConfig.Source}.internal";
 
-    /// <summary>Fixes the topic's end now, so that the positions are no newer than logs that are opened later.</summary>
+    /// <summary>
+    /// Fixes the topic's end now, so that the positions are no newer than logs that are opened later.
+    /// </summary>
     public static async Task<Lazy<Task<Dictionary<TopicPartition, long>>>> OpenAsync(
         ClusterState target, ClusterLogs logs)
     {
@@ -42,7 +44,8 @@ internal static class MirrorPositions
             JsonElement key = JsonElement.Parse(record.Key);
             if (!key[0].ValueEquals("MirrorSourceConnector"))
                 return;
-            TopicPartition partition = new($"{key[1].GetProperty("topic")}", key[1].GetProperty("partition").GetInt32());
+            TopicPartition partition =
+                new($"{key[1].GetProperty("topic")}", key[1].GetProperty("partition").GetInt32());
             positions[partition] =
                 record.Value is null ? -1 : JsonElement.Parse(record.Value).GetProperty("offset").GetInt64();
         }

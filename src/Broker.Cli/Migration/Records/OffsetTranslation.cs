@@ -134,7 +134,9 @@ internal sealed class OffsetTranslation
         {
             _results[position] = new(
                 newer?.Offset ?? Target.End,
-                position > uncopied?.Offset ? $"{Mismatch.Between(uncopied, null)!.Message}; wait for MirrorMaker" : null);
+                position > uncopied?.Offset
+                    ? $"source offset {uncopied!.Offset} is not copied; wait for MirrorMaker"
+                    : null);
         }
 
         if (newer is null)
@@ -144,12 +146,14 @@ internal sealed class OffsetTranslation
         {
             _results[position] = isDuplicate
                 ? _results[position] with { Problem = $"the target has duplicates from offset {newer.Offset} on" }
-                : _results[position] with { Note = $"only the target has the records from its offset {newer.Offset} on" };
+                : _results[position] with { Note = $"only the target has the records from offset {newer.Offset} on" };
         }
     }
 }
 
-/// <param name="Offset">With a problem, an offset that skips nothing that the source would deliver, if there is one.</param>
+/// <param name="Offset">
+/// With a problem, an offset that skips nothing that the source would deliver, if there is one.
+/// </param>
 /// <param name="Problem">Why there is no exact offset.</param>
 internal sealed record Translated(long? Offset, string? Problem = null)
 {

@@ -55,10 +55,12 @@ internal static class PartitionScan
                     RecordLog source = await sources.OpenAsync(partition, original.Configs, hashesKeys);
                     return await compare(partition, new(source, target)
                     {
-                        MirroredOffset = async () => (await mirrored.Value).TryGetValue(partition, out long at) ? at : null,
+                        MirroredOffset = async () =>
+                            (await mirrored.Value).TryGetValue(partition, out long at) ? at : null,
                     });
                 }
-                catch (Exception e) when (e is RequestException or ProtocolException or IOException and not UnreachableException)
+                catch (Exception e)
+                    when (e is RequestException or ProtocolException or IOException and not UnreachableException)
                 {
                     if (e is not LogChangedException || attempt == Attempts)
                         return failed($"not compared: {e.Message}");

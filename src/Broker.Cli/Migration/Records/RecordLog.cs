@@ -28,7 +28,9 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
     public async Task<long> SeekAsync(long timestamp) =>
         timestamp <= 0 ? Start : Math.Clamp(await LookUpAsync(timestamp), Start, End);
 
-    /// <summary>The log from the last record before this time on, which shows that none of that time was cut off.</summary>
+    /// <summary>
+    /// The log from the last record before this time on, which shows that none of that time was cut off.
+    /// </summary>
     public async Task<RecordLog> SinceAsync(long timestamp) =>
         this with { Start = (await RewindAsync(await SeekAsync(timestamp), 1)).Offset };
 
@@ -43,7 +45,9 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
             yield return each;
     }
 
-    /// <summary>Where the last <paramref name="count"/> records before an offset start, and how many it lacks.</summary>
+    /// <summary>
+    /// Where the last <paramref name="count"/> records before an offset start, and how many it lacks.
+    /// </summary>
     public async Task<(long Offset, long Lacking)> RewindAsync(long end, long count)
     {
         // Markers, aborted records and compaction leave gaps, so it counts backwards in growing windows.

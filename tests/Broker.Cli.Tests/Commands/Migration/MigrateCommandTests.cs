@@ -1,0 +1,229 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Broker.Cli.Input;
+using Broker.Cli.Migration;
+using Broker.Cli.Migration.Groups;
+using Broker.Cli.Migration.Records;
+using Broker.Cli.Tests.Setup;
+using Broker.Client;
+using Broker.Client.Groups;
+using Broker.Client.SchemaRegistry;
+using Broker.Testing;
+using Xunit;
+using static Broker.Cli.Tests.Setup.SetupRuns;
+
+namespace Broker.Cli.Tests.Commands.Migration;
+
+/// <summary>Between two clusters, with a copier that behaves like MirrorMaker.</summary>
+[Trait("Tier", "Default")]
+public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("migrate-").FullName;
+    private TestCluster[] _clusters = [];
+    private RegistryConnection[] _registries = [];
+    private BrokerClient _source = null!;
+    private BrokerClient _target = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        TestClusterOptions source = new() { Brokers = 1, Settings = { ["log.retention.ms"] = "-1" } };
+        _clusters = await Task.WhenAll(
+            TestCluster.StartSecureAsync(source, Token), TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token));
+        (_source, _target) = (await _clusters[0].ConnectAsync(Token), await _clusters[1].ConnectAsync(Token));
+        _registries = [.. _clusters.Zip(
+            [_source, _target], (each, client) => new RegistryConnection(null, null, each.ClientOptions, client))];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Array.ForEach(_registries, registry => registry.Dispose());
+        await _source.DisposeAsync();
+        await _target.DisposeAsync();
+        foreach (TestCluster cluster in _clusters)
+            await cluster.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_cluster_moves_with_its_queues_configs_ACLs_and_groups()
+    {
+        const string Declared = """
+            topics: [{name: t, partitions: 1, configs: {message.timestamp.type: LogAppendTime}}]
+            queues: [{name: jobs, partitions: 1, ttl: 1d}]
+            quotas: [{user: app, producer_byte_rate: 1}]
+            acls:
+              - {principal: "User:app", topic: t, operations: [Read]}
+              - {principal: "User:app", topic: "*", operations: [Write], deny: true}
+            """;
+        await _source.ApplyAsync(Declared);
+        await WriteAsync(_source, "t", "a b", commits: true);
+        await WriteAsync(_source, "t", "aborted", commits: false);
+        await WriteAsync(_source, "t", "c d", commits: true);
+        await WriteAsync(_source, "jobs", "j k l");
+        await _source.ApplyAsync(Declared.Replace("ttl:", "maxLength: 1, ttl:")
+            .Replace("Time}", "Time, broker.value.schema.validation: id}"));
+        await CommitAsync(_source, "connect-sink", "t", 6);
+        await _source.Queues.ResetAsync("share", [new(new("t", 0), null, new(3))], Token);
+        string before = await _source.ExportAsync();
+
+        (await RunAsync("plan", "-o", _folder)).Success();
+        Assert.DoesNotContain(_clusters[0].Security!.Admin.Password!, Read("mm2.properties"));
+        await _target.ApplyAsync(Read("mirror.yaml"));
+        await CopyAsync("jobs");
+        CliResult early = await RunAsync("verify");
+        Assert.Contains("lagging: t", early.Output);
+        Assert.Equal(3, early.Code);
+        await CopyAsync("t");
+        Assert.True((bool)JsonNode.Parse((await RunAsync("verify", "--format", "json")).Success())!["complete"]!);
+        (await RunAsync("offsets")).Success();
+        Assert.Contains("schema.validation", await _target.ApplyAsync(Read("final.yaml")));
+
+        Assert.Equal(3, (await PositionAsync("connect-sink")).Offset);
+        Assert.Equal(2, (await _target.Queues.ListOffsetsAsync("share", Token)).Single().StartOffset?.Value);
+        Assert.Empty(await DifferencesAsync());
+        Assert.Equal(before, await _source.ExportAsync());
+
+        await _target.ApplyAsync(
+            """{topics: [{name: t}], acls: [{principal: "User:app", topic: t, operations: [All]}]}""", Pruning);
+        ISchemaRegistryClient registry = await _registries[0].GetAsync(Token);
+        await registry.RegisterAsync("s", new(SchemaType.Avro, "\"string\""), token: Token);
+        string differences = await DifferencesAsync();
+        Assert.Contains("retention.ms is '604800000' in the target, but should be '-1'", differences);
+        Assert.Matches("(?i)deny.*missing from the target", differences);
+        Assert.Contains("only in the target", differences);
+        Assert.Contains("import s version 1", differences);
+    }
+
+    [Fact]
+    public async Task A_group_is_set_only_when_that_is_exact()
+    {
+        const string Declared = """
+            topics:
+              - {name: t, partitions: 1, configs: {retention.ms: -1}}
+              - {name: app-s-changelog, partitions: 1, configs: {retention.ms: -1, cleanup.policy: compact}}
+            """;
+        await _source.ApplyAsync(Declared);
+        await _target.ApplyAsync(Declared);
+        await WriteAsync(_source, "t", "a b", commits: true);
+        await WriteAsync(_source, "t", "c d", commits: true);
+        await WriteAsync(_source, "app-s-changelog", "k");
+        await CopyAsync("t");
+        await CommitAsync(_source, "app", "t", 4, "stream time");
+        await CommitAsync(_source, "sdk", "t", 1, "broker-sdk/1:1:1:CA==");
+
+        Assert.Contains("holds its state", await MoveAsync("app"));
+        await CopyAsync("app-s-changelog");
+        await new OffsetMigration(Pair()) { IsDryRun = true }.RunAsync();
+        Assert.Empty(await _target.Groups.ListOffsetsAsync("app", Token));
+        Assert.Empty(await MoveAsync("app") + await MoveAsync("sdk") + await MoveAsync("app"));
+        Assert.Equal(new(new("t", 0), 3, "stream time"), await PositionAsync("app"));
+        Assert.Equal(new(new("t", 0), 1, "broker-sdk/1:1:1:BA=="), await PositionAsync("sdk"));
+
+        await CommitAsync(_target, "app", "t", 4);
+        Assert.Contains("--rewind", await MoveAsync("app"));
+        await using (var member = _source.CreateConsumer<byte[], byte[]>(new() { GroupId = "sdk" }))
+        {
+            member.Subscribe("t");
+            await member.ReadAsync(Token).FirstAsync(Token);
+            Assert.Contains("members in the source", await MoveAsync("sdk"));
+        }
+
+        Assert.Empty(await DifferencesAsync());
+        await using Producer open = _source.CreateProducer(
+            new() { TransactionalId = "open", TransactionTimeout = TimeSpan.FromMinutes(10) });
+        await using var transaction = await open.BeginTransactionAsync(Token);
+        await open.SendAsync(new() { Topic = "t", Value = ProducerRecord.Empty }, Token);
+        Assert.Contains("open transaction", await DifferencesAsync());
+        await Assert.ThrowsAsync<UsageException>((Pair() with { Target = new(_source, null, Token) }).CheckAsync);
+        await Assert.ThrowsAsync<UsageException>((Pair() with { Selection = new(["typo"], []) }).CheckAsync);
+
+        await _target.ApplyAsync($"topics: [{{name: {MirrorPositions.Topic}, partitions: 1}}]");
+        await using var mirror = _target.CreateProducer<string, string>();
+        const string Key = """["MirrorSourceConnector",{"cluster":"old","partition":0,"topic":"t"}]""";
+        await mirror.SendAsync(MirrorPositions.Topic, Key, """{"offset":4}""", Token);
+        await mirror.SendAsync(MirrorPositions.Topic, "[]", "other", Token);
+        var positions = await PartitionScan.RunAsync(Pair(), [new("t", 0)], (_, at) => at.MirroredOffset(), _ => null);
+        Assert.Equal(4, positions.Values.Single());
+    }
+
+    private static async Task WriteAsync(BrokerClient client, string topic, string values, bool? commits = null)
+    {
+        await using Producer producer = client.CreateProducer(new() { TransactionalId = commits is null ? null : "w" });
+        await using var transaction = commits is null ? null : await producer.BeginTransactionAsync(Token);
+        ProducerRecord record = new() { Topic = topic, Headers = [new("h", null)] };
+        foreach (byte[] value in values.Split(' ').Select(text => Encoding.UTF8.GetBytes(text)))
+            await producer.SendAsync(record with { Key = value, Value = value }, Token);
+        if (transaction is null)
+            return;
+
+        // The marker is written after the response.
+        long end = await EndAsync(client, topic, Isolation.ReadUncommitted);
+        await (commits is true ? transaction.CommitAsync(Token) : transaction.AbortAsync());
+        while (await EndAsync(client, topic, Isolation.ReadCommitted) <= end)
+            await Task.Delay(10, Token);
+    }
+
+    private static async Task<long> EndAsync(BrokerClient client, string topic, Isolation isolation) =>
+        (await client.Partitions.ListOffsetsAsync([new(topic, 0)], StartPosition.Latest, isolation, Token))
+            .Values.Single().Value;
+
+    private static GroupListing Listing(string group) => new(group, "Empty", "", "", default);
+
+    private static Task CommitAsync(BrokerClient client, string group, string topic, long offset, string text = "") =>
+        new GroupMove(Listing(group)) { Offsets = { new(new(topic, 0), 0, offset, text) } }.CommitAsync(client, Token);
+
+    private async Task<GroupPosition> PositionAsync(string group) =>
+        (await GroupPositions.ReadAsync(Pair().Target, Listing(group), isStable: true)).Single();
+
+    private async Task CopyAsync(string topic)
+    {
+        await using ClusterLogs logs = new(Pair().Source);
+        await using Producer producer = _target.CreateProducer();
+        await foreach (var each in logs.Read(new(topic, 0), 0, await EndAsync(_source, topic, Isolation.ReadCommitted)))
+        {
+            ProducerRecord copy = new() { Topic = topic, Key = each.Key, Value = each.Value, Headers = each.Headers };
+            await producer.SendAsync(copy with { Timestamp = each.Timestamp }, Token);
+        }
+    }
+
+    private ClusterPair Pair() => new(new(_source, null, Token), new(_target, null, Token), new([], []))
+    {
+        SourceRegistry = _registries[0],
+        TargetRegistry = _registries[1],
+    };
+
+    private async Task<string> MoveAsync(string group)
+    {
+        OffsetMigration run = new(Pair()) { Names = [group] };
+        await run.RunAsync();
+        GroupMove move = run.Groups.Single();
+        Assert.Equal(move.IsExact, move.IsSet);
+        return string.Join('\n', move.Errors.Concat(move.Inexact));
+    }
+
+    private async Task<string> DifferencesAsync()
+    {
+        Verification run = new(Pair());
+        await run.RunAsync();
+        var records = run.Partitions.Select(each => each.Result.Mismatch?.Message).OfType<string>();
+        return string.Join('\n', run.Findings.Problems.Concat(records));
+    }
+
+    private string Read(string name) => File.ReadAllText(Path.Combine(_folder, name));
+
+    private Task<CliResult> RunAsync(params string[] arguments) =>
+        cli.RunAsync(["migrate", .. arguments, "--from-profile", ProfileOf(0), "--profile", ProfileOf(1)]);
+
+    private string ProfileOf(int index)
+    {
+        var (path, security) = (Path.Combine(_folder, $"{index}.properties"), _clusters[index].Security!);
+        File.WriteAllText(path, $"""
+            bootstrap.servers={_clusters[index].BootstrapServers}
+            security.protocol=SASL_SSL
+            sasl.username={security.Admin.Username}
+            sasl.password={security.Admin.Password}
+            ssl.ca.location={security.Authority.CertificateFile.Replace('\\', '/')}
+            """);
+        return path;
+    }
+}
