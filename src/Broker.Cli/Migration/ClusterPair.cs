@@ -27,6 +27,11 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
             .OrderBy(topic => topic.Name, StringComparer.Ordinal),
     ];
 
+    public async Task<IEnumerable<string>> DescribeExcludedAsync() =>
+        from name in (await Source.TopicsAsync()).Keys.Order(StringComparer.Ordinal)
+        where Selection.HasPrefix(name) && !Selection.Includes(name)
+        select $"topic '{name}' is left out: it is internal or excluded";
+
     /// <summary>Refuses the mistakes with which any comparison would succeed.</summary>
     public async Task CheckAsync()
     {

@@ -17,16 +17,22 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, kinds);
         findings.Problems.AddRange(setup.Findings.Problems);
+        findings.Notes.AddRange(setup.OmittedGrants);
         foreach ((ResourceKind kind, List<Resource> wanted) in setup.Sections)
         {
             try
             {
-                if (wanted is not [])
-                    Compare(kind, wanted, (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name));
+                if (wanted is [] && kind != ResourceKinds.Acls)
+                    continue;
+                var existing = (await clusters.Target.ReadAsync(kind)).ToDictionary(each => each.Name);
+                Compare(kind, wanted, existing);
+                if (kind == ResourceKinds.Acls)
+                    CheckExtraAcls(setup, existing.Values, await clusters.TopicsAsync());
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e))
             {
-                findings.Problems.Add($"the target's {kind.Section} are not compared: {e.Message}");
+                if (wanted is not [])
+                    findings.Problems.Add($"the target's {kind.Section} are not compared: {e.Message}");
             }
         }
 
@@ -45,6 +51,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
         where expected != found.Effective(key)
         select $"{key} is '{found.Effective(key)}' in the target, but should be '{expected}'";
 
+    /// <summary>Leaves in <paramref name="existing"/> what only the target has.</summary>
     private void Compare(ResourceKind kind, List<Resource> resources, Dictionary<string, Resource> existing)
     {
         foreach (Resource wanted in resources)
@@ -65,14 +72,23 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
             _mirroring += differences is [] ? 1 : 0;
             findings.Problems.AddRange(differences.Select(each => $"{kind.Label(wanted.Name)}: {each}"));
         }
+    }
 
-        // The target has users of its own, and MirrorMaker needs more permissions there than in the source.
-        HashSet<string?> moved = ["User:*", .. resources.Select(TargetSetup.PrincipalOf)];
-        moved.Remove(clusters.Caller);
-        foreach (Resource extra in existing.Values.Where(_ => kind == ResourceKinds.Acls))
+    // The target has users and topics of its own, and MirrorMaker needs more permissions there than in the source.
+    private void CheckExtraAcls(TargetSetup setup, IEnumerable<Resource> acls, TopicState[] topics)
+    {
+        HashSet<string?> moved =
+        [
+            "User:*", .. setup.Sections[ResourceKinds.Acls].Select(TargetSetup.PrincipalOf),
+            .. setup.Sections.GetValueOrDefault(ResourceKinds.Users, []).Select(user => $"User:{user.Name}"),
+        ];
+        foreach (Resource acl in acls)
         {
-            (moved.Contains(TargetSetup.PrincipalOf(extra)) ? findings.Problems : findings.Notes)
-                .Add($"{kind.Label(extra.Name)} is only in the target");
+            string? principal = TargetSetup.PrincipalOf(acl);
+            bool namesTopic = acl["topic"] is { } name && topics.Any(topic =>
+                acl["prefixed"] is null ? topic.Name == name : topic.Name.StartsWith(name, StringComparison.Ordinal));
+            bool matters = principal != clusters.Caller && (namesTopic || moved.Contains(principal));
+            (matters ? findings.Problems : findings.Notes).Add($"ACL '{acl.Name}' is only in the target");
         }
     }
 }

@@ -1,6 +1,8 @@
+using Broker.Cli.Migration.Groups;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Setup;
 using Broker.Client;
+using Broker.Client.Groups;
 using Broker.Model;
 
 namespace Broker.Cli.Migration;
@@ -10,6 +12,9 @@ internal sealed class Verification(ClusterPair clusters)
 {
     public const string RecordsPart = "records";
     public static readonly string[] AllParts = [RecordsPart, "configs", "acls", "schemas"];
+
+    private readonly Lazy<Task<ILookup<TopicPartition, (GroupListing Group, long Offset)>>> _readers =
+        new(() => GroupPositions.ReadersAsync(clusters.Source));
 
     public string[] Parts { get; init; } = AllParts;
 
@@ -29,6 +34,7 @@ internal sealed class Verification(ClusterPair clusters)
 
     public async Task RunAsync()
     {
+        Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
         await new SetupComparison(clusters, Findings).RunAsync([.. TargetSetupKinds()]);
         if (Parts.Contains("schemas"))
             await SchemaComparison.RunAsync(clusters, Findings, expectsCopy: true);
@@ -87,20 +93,15 @@ internal sealed class Verification(ClusterPair clusters)
         DateTimeOffset opened = DateTimeOffset.UtcNow;
         if (pair.Target.IsTrimmed && (await clusters.Source.TopicsAsync())[partition.Topic].Configs.IsQueue)
         {
-            var progress = await clusters.Source.Client.Queues.ListOffsetsAsync(partition.Topic, clusters.Token);
-            Offset? start = progress.FirstOrDefault(each => each.Partition == partition)?.StartOffset;
-            pair = pair with { FinishedBefore = start?.Value ?? 0 };
+            var offsets = (await _readers.Value)[partition].Select(reader => reader.Offset);
+            pair = pair with { FinishedBefore = offsets.DefaultIfEmpty().Min() };
         }
 
-        // The last record is always compared, so that a copy that stopped before that time does not pass.
-        if (Since is { } since && !pair.IsCompacted && await pair.Source.LastAsync() is { } last)
-        {
-            long time = Math.Min(since.ToUnixTimeMilliseconds(), last.Timestamp);
-            RecordLog source = await pair.Source.SinceAsync(time), target = await pair.Target.SinceAsync(time);
-            pair = pair with { Source = source, Target = target };
-        }
-
-        LogResult result = await new LogComparison(pair).RunAsync();
+        LogPair part =
+            Since is { } time && !pair.IsCompacted ? await pair.SinceAsync(time.ToUnixTimeMilliseconds()) : pair;
+        LogResult result = await new LogComparison(part).RunAsync();
+        if (part.Source.Start > pair.Source.Start)
+            result = result with { OnlyInTarget = 0 };
         bool isRecent = result.Mismatch is { IsLag: true, Source: { } next }
             && (opened - DateTimeOffset.FromUnixTimeMilliseconds(next.Timestamp)).Duration() <= MaxLag;
         return (isRecent ? result with { Mismatch = null } : result, pair);

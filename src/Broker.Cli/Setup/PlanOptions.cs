@@ -7,6 +7,9 @@ internal sealed record PlanOptions
     /// <summary>Whether to delete the resources that the file's sections do not list.</summary>
     public bool Prune { get; init; }
 
+    /// <summary>Whether a topic that the file declares as a queue becomes one.</summary>
+    public bool ConvertsTopics { get; init; }
+
     /// <summary>The existing users whose passwords to set, or *.</summary>
     public string[] Rotate { get; init; } = [];
 

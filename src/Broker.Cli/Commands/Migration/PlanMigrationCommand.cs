@@ -36,6 +36,9 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         await plan.CreateAsync(
             new(MirrorConfig.Source, SourceConnection, SourceProfile), new(MirrorConfig.Target, Connection, Profile));
 
+        if (File.Exists(paths[1]) && await File.ReadAllTextAsync(paths[1], clusters.Token) != plan.Files[names[1]])
+            plan.Findings.Notes.Add($"{paths[1]} has changed; restart MirrorMaker");
+
         // A standby may need the earlier files at any moment, so each is replaced whole.
         Directory.CreateDirectory(folder);
         foreach ((string name, string path) in names.Zip(paths))

@@ -33,11 +33,16 @@ internal sealed class ApplyCommand : ClientCommand
         HelpName = "user",
     };
 
+    private readonly Option<bool> _convert = new("--convert-topics")
+    {
+        Description = "Convert topics that the file declares as queues; their records become jobs",
+    };
+
     public ApplyCommand()
         : base("apply", "Make the cluster match a setup file, such as one from `broker export`; safe to repeat")
     {
         Arguments.Add(_file);
-        Options.AddAll([_yes, _check, _prune, .. _scope.All, _rotate, _format]);
+        Options.AddAll([_yes, _check, _prune, .. _scope.All, _rotate, _convert, _format]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -49,6 +54,7 @@ internal sealed class ApplyCommand : ClientCommand
         {
             Scope = _scope.Read(parsed),
             Prune = parsed.GetValue(_prune),
+            ConvertsTopics = parsed.GetValue(_convert),
             Rotate = parsed.GetValue(_rotate) ?? [],
             Caller = Connection switch
             {

@@ -3,6 +3,7 @@ using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Groups;
 using Broker.Client.Membership;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
@@ -48,7 +49,15 @@ internal sealed class GroupMove(GroupListing listing)
         if (found.Offset is not { } offset)
             return;
 
-        string metadata = position.Metadata;
+        if (IsShare && listing.Id == position.Partition.Topic && DeadLetterTopics.IsDefaultName(listing.Id)
+            && offset > 0)
+        {
+            Inexact.Add($"{position.Partition}: a redrive would repeat the dead letters that it has handled; "
+                + $"delete those in the target with `broker topic delete-records --before {offset}`");
+        }
+
+        // A redrive's metadata has offsets of the source. Without it, the group counts as reset.
+        string metadata = listing.Id.EndsWith(".redrive", StringComparison.Ordinal) ? "" : position.Metadata;
         if (CommitMetadata.Parse(metadata, new(position.Offset)) is not (null, []) and var sdk)
         {
             long[] completed =
@@ -64,7 +73,8 @@ internal sealed class GroupMove(GroupListing listing)
             }
         }
 
-        Offsets.Add(new(position.Partition, position.Offset, offset, metadata));
+        Offsets.Add(
+            new(position.Partition, position.Offset, offset, metadata) { SkipsUnmatched = found.SkipsUnmatched });
     }
 
     public async Task CommitAsync(BrokerClient target, CancellationToken token)
@@ -114,4 +124,8 @@ internal sealed class GroupMove(GroupListing listing)
     }
 }
 
-internal sealed record MovedOffset(TopicPartition Partition, long Source, long Target, string Metadata);
+internal sealed record MovedOffset(TopicPartition Partition, long Source, long Target, string Metadata)
+{
+    /// <inheritdoc cref="Translated.SkipsUnmatched"/>
+    public bool SkipsUnmatched { get; init; }
+}

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
@@ -14,6 +15,9 @@ namespace Broker.Cli.Migration.Groups;
 internal static class GroupPositions
 {
     public const string Share = "share";
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether Kafka Streams would give this name to an internal topic of the application.</summary>
     public static bool IsStreamsTopic(string group, string topic) =>
@@ -33,14 +37,19 @@ internal static class GroupPositions
 
         MetadataRequest request = new() { AllowAutoTopicCreation = false, ElectedLeadersOnly = true };
         request.Topics!.Add().Name = InternalTopics.ConsumerOffsets;
-        var log = (await cluster.Client.SendToControllerAsync(request, cluster.Token)).Topics.Single();
-        GroupSurvey survey = await cluster.Client.Groups.ListAsync(cluster.Token);
-        string? cause = log.Partitions.Any(each => each.LeaderId.Value < 0)
-            ? $"a partition of {log.Name} has no leader"
-            : survey.Silent.Values.FirstOrDefault();
-        return cause is null
-            ? survey.Groups.ToDictionary(group => group.Id)
-            : throw new IOException($"cannot list all groups of the {role}: {cause}; try again when it is healthy");
+        for (long started = Stopwatch.GetTimestamp(); ; await Task.Delay(RetryDelay, cluster.Token))
+        {
+            bool isLast = Stopwatch.GetElapsedTime(started) > ListTimeout;
+            var log = (await cluster.Client.SendToControllerAsync(request, cluster.Token)).Topics.Single();
+            GroupSurvey survey = await cluster.Client.Groups.ListAsync(cluster.Token);
+            string? cause = log.Partitions.Any(each => each.LeaderId.Value < 0)
+                ? $"a partition of {log.Name} has no leader"
+                : survey.Silent.Values.FirstOrDefault();
+            if (cause is null)
+                return survey.Groups.ToDictionary(group => group.Id);
+            if (isLast)
+                throw new IOException($"cannot list all groups of the {role}: {cause}; try again when it is healthy");
+        }
     }
 
     /// <param name="isStable">Whether to fail while a transaction is about to change the offsets.</param>
@@ -51,6 +60,16 @@ internal static class GroupPositions
             : FetchAsync(cluster, group.Id, isStable)))
             .OrderBy(each => each.Partition.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition.Partition),
     ];
+
+    /// <summary>The groups that have an offset in each partition of the source.</summary>
+    public static async Task<ILookup<TopicPartition, (GroupListing Group, long Offset)>> ReadersAsync(
+        ClusterState source)
+    {
+        List<(GroupListing Group, GroupPosition At)> all = [];
+        foreach (GroupListing group in (await ListAsync(source, "source")).Values)
+            all.AddRange((await ReadAsync(source, group, isStable: false)).Select(each => (group, each)));
+        return all.ToLookup(each => each.At.Partition, each => (each.Group, each.At.Offset));
+    }
 
     private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
     {

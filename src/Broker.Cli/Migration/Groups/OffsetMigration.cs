@@ -1,3 +1,4 @@
+using Broker.Cli.Migration.Planning;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Setup;
 using Broker.Client;
@@ -9,8 +10,10 @@ namespace Broker.Cli.Migration.Groups;
 /// <summary>Sets the source's groups in the target. A group with a problem in any partition is left as it is.</summary>
 internal sealed class OffsetMigration(ClusterPair clusters)
 {
-    /// <summary>Stands for the end of a partition.</summary>
-    private const long End = -1;
+    /// <summary>The time that MirrorMaker gets to copy the state of a running Streams application.</summary>
+    private static readonly TimeSpan CopyDelay = TimeSpan.FromSeconds(5);
+
+    private ILookup<TopicPartition, (GroupListing Group, long Offset)>? _readers;
 
     /// <summary>Empty for all groups that have offsets in the selected topics.</summary>
     public string[] Names { get; init; } = [];
@@ -45,9 +48,13 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         await TranslateAsync([.. Groups.Where(Accepts)], listed.Keys);
         listed = await GroupPositions.ListAsync(clusters.Source, "source");
         Dictionary<string, GroupListing> inTarget = await GroupPositions.ListAsync(clusters.Target, "target");
-        foreach (GroupMove group in Groups.Where(Accepts))
+        Dictionary<string, TopicState> topics = await clusters.Target.TopicsAsync();
+        bool IsQueue(GroupMove group) => topics.GetValueOrDefault(group.Listing.Id) is { Configs.IsQueue: true };
+        foreach (GroupMove group in Groups.Where(Accepts).OrderBy(IsQueue))
         {
             CheckStopped(group, listed);
+            if (IsQueue(group))
+                await TryAsync(group, () => CheckReadersAsync(group, inTarget));
             await TryAsync(group, () => FinishAsync(group, inTarget.GetValueOrDefault(group.Listing.Id)));
         }
     }
@@ -93,9 +100,13 @@ internal sealed class OffsetMigration(ClusterPair clusters)
             from index in Enumerable.Range(0, topic.Partitions)
             select (Owner: owner, Partition: new TopicPartition(topic.Name, index)))
             .ToLookup(each => each.Owner, each => each.Partition);
+        var ends = await clusters.Source.Client.Partitions.ListOffsetsAsync(
+            groups.SelectMany(group => state[group.Listing.Id]), StartPosition.Latest, token: clusters.Token);
+        if (groups.Any(group => GroupPositions.IsRunning(group.Listing) && state.Contains(group.Listing.Id)))
+            await Task.Delay(CopyDelay, clusters.Token);
         ILookup<TopicPartition, long> wanted = groups.SelectMany(group => group.Positions)
             .SelectMany(GroupMove.OffsetsIn, (position, offset) => (position.Partition, Offset: offset))
-            .Concat(groups.SelectMany(group => state[group.Listing.Id]).Select(each => (Partition: each, Offset: End)))
+            .Concat(ends.Select(each => (Partition: each.Key, Offset: each.Value.Value)))
             .ToLookup(each => each.Partition, each => each.Offset);
         var results = await PartitionScan.RunAsync<Func<long, Translated>>(
             clusters, [.. wanted.Select(each => each.Key)], TranslateAllAsync, cause => _ => new(null, cause));
@@ -103,19 +114,35 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         {
             foreach (GroupPosition position in group.Positions)
                 group.Translate(position, results[position.Partition]);
-            group.Inexact.AddRange(
+
+            // Offsets that are ahead of the state would lose updates, so no option allows them.
+            bool isRunning = GroupPositions.IsRunning(group.Listing);
+            group.Errors.AddRange(
                 from partition in state[@group.Listing.Id]
-                let problem = results[partition](End).Problem
-                where problem is not null
-                select $"{partition}, which holds its state: {problem}");
+                let end = results[partition](ends[partition].Value)
+                where end.Problem is not null && (!isRunning || end.Offset is null || end.IsUncopied)
+                select $"{partition}, which holds its state: {end.Problem}");
         }
 
         async Task<Func<long, Translated>> TranslateAllAsync(TopicPartition partition, LogPair pair)
         {
-            var found = await OffsetTranslation.RunAsync(pair, wanted[partition].Select(Resolve));
-            return offset => found[Resolve(offset)];
+            Dictionary<long, Translated> found = await OffsetTranslation.RunAsync(pair, wanted[partition]);
+            return offset => found[offset];
+        }
+    }
 
-            long Resolve(long offset) => offset == End ? pair.Source.HighWatermark : offset;
+    /// <summary>A queue deletes its finished jobs, unless a group that has yet to read them has an offset.</summary>
+    private async Task CheckReadersAsync(GroupMove queue, Dictionary<string, GroupListing> inTarget)
+    {
+        _readers ??= await GroupPositions.ReadersAsync(clusters.Source);
+        foreach (string id in queue.Positions.SelectMany(at => _readers[at.Partition].Where(r => r.Offset < at.Offset))
+            .Select(reader => reader.Group.Id).Except(Groups.Where(Accepts).Select(each => each.Listing.Id)).ToArray())
+        {
+            GroupPosition[] known = inTarget.TryGetValue(id, out GroupListing? listing)
+                ? await GroupPositions.ReadAsync(clusters.Target, listing, isStable: false)
+                : [];
+            if (!known.Any(each => each.Partition.Topic == queue.Listing.Id))
+                queue.Errors.Add($"the target would delete jobs that group '{id}' has not read; set that group first");
         }
     }
 
@@ -136,13 +163,18 @@ internal sealed class OffsetMigration(ClusterPair clusters)
             return "it has members in the target";
         if (group.IsShare != (inTarget.ProtocolType == GroupPositions.Share))
             return "the target has a group of another type with this id; delete that one";
-        return (
-            from current in Rewinds ? [] : await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true)
-            join moved in @group.Offsets on current.Partition equals moved.Partition
-            where current.Offset > moved.Target
-                || (current.Offset == moved.Target && current.Problem is not null && !AllowsInexact)
-            select $"{current.Partition}: it has already read past offset {moved.Target} in the target; "
-                + "--rewind moves it back")
-            .FirstOrDefault();
+        Dictionary<string, TopicState> topics = await clusters.Target.TopicsAsync();
+        GroupPosition[] positions = await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true);
+        foreach (var (now, moved) in
+            positions.Join(group.Offsets, a => a.Partition, b => b.Partition, (a, b) => (a, b)))
+        {
+            bool hasBegun = now.Offset == moved.Target && now.Problem is not null && !AllowsInexact;
+            if (!Rewinds && (now.Offset > moved.Target || hasBegun))
+                return $"{now.Partition}: it has read past offset {moved.Target} in the target; --rewind moves it back";
+            if (now.Offset < moved.Target && moved.SkipsUnmatched && !MirrorPhase.Includes(topics[now.Partition.Topic]))
+                return $"{now.Partition}: it would skip records that may be new; choose with `broker group reset`";
+        }
+
+        return null;
     }
 }

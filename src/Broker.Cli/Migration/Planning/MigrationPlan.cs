@@ -24,7 +24,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     public async Task CreateAsync(params MirrorLogin[] logins)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, ResourceKinds.All);
-        Findings.Problems.AddRange(setup.Findings.Problems);
+        Findings.Problems.AddRange([.. setup.Findings.Problems, .. setup.OmittedGrants]);
         Findings.Notes.AddRange([.. setup.Findings.Notes, .. clusters.Source.Gaps]);
         Resource[] topics =
             [.. setup.Sections.Where(each => TargetSetup.HasRecords(each.Key)).SelectMany(each => each.Value)];
@@ -49,7 +49,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             foreach (string name in new[] { MirrorFile, FinalFile })
             {
                 SetupFile file = SetupFile.Parse(name, Files[name]);
-                await SetupPlan.CreateAsync(clusters.Target.Client, file, new(), clusters.Token);
+                PlanOptions options = new() { ConvertsTopics = true, Caller = clusters.Caller?["User:".Length..] };
+                SetupPlan plan = await SetupPlan.CreateAsync(clusters.Target.Client, file, options, clusters.Token);
+                Array.ForEach(name == MirrorFile ? plan.Changes : [], Review);
             }
         }
         catch (UsageException refusal)
@@ -58,24 +60,33 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
     }
 
+    private void Review(Change change)
+    {
+        Findings.Notes.AddRange(change.Warnings.Select(warning => $"{change}: {warning}"));
+        Findings.Problems.AddRange(change.Losses.Where(_ => TargetSetup.HasRecords(change.Kind))
+            .Select(loss => $"{change} exists in the target, and with {MirrorFile}, {loss}"));
+        if (change.Blocker is { } blocker && change.Kind != ResourceKinds.Users)
+            Findings.Problems.Add($"{change}: {blocker}");
+        if (change.Subject["deny"] == "true" && change.Subject["operations"] is "Write" or "All"
+            && TargetSetup.PrincipalOf(change.Subject) is var denied
+            && (denied == "User:*" || denied == clusters.Caller))
+        {
+            Findings.Problems.Add($"{change} also applies to MirrorMaker; make its user a super user of the target");
+        }
+    }
+
     /// <summary>Returns the selected topics that MirrorMaker must skip.</summary>
     private async Task<List<string>> CheckTopicsAsync(HashSet<string> planned)
     {
         List<string> skipped = [];
         Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
-        Dictionary<string, TopicState> all = await clusters.Source.TopicsAsync();
-        foreach (TopicState topic in all.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
+        Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
+        foreach (TopicState topic in await clusters.TopicsAsync())
         {
-            if (!clusters.Selection.Includes(topic.Name))
-            {
-                if (clusters.Selection.HasPrefix(topic.Name))
-                    Findings.Notes.Add($"topic '{topic.Name}' is not copied: it is internal or excluded");
-            }
-            else if (!planned.Contains(topic.Name))
+            if (!planned.Contains(topic.Name))
             {
                 skipped.Add(topic.Name);
-                if (topic.Configs.IsQueue)
-                    Findings.Problems.Add($"queue '{topic.Name}': a declared queue's jobs are not copied; drain it");
+                Findings.Notes.Add($"the records of '{topic.Name}' are not copied; drain it, or --exclude it");
             }
             else if (topic.Name is ['.', ..])
             {
@@ -98,10 +109,12 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             Resource source = (await clusters.Source.ReadAsync(ResourceKinds.Cluster)).Single();
             Resource target = (await clusters.Target.ReadAsync(ResourceKinds.Cluster)).Single();
             Findings.Notes.AddRange(
-                from key in compared.Union(source.Values.Keys)
+                from key in compared.Union(TargetSetup.Pinned.Select(each => each.Default)).Union(source.Values.Keys)
                 where source.Effective(key) is { } value && value != target.Effective(key)
                 select $"broker config {key} is '{source.Effective(key)}' in the source, but '{target.Effective(key)}' "
-                    + "in the target");
+                    + "in the target" + (TargetSetup.Pinned.Any(each => each.Default == key)
+                        ? "; topics that MirrorMaker creates later get the latter"
+                        : ""));
             if (source.Effective("allow.everyone.if.no.acl.found") == "true")
                 Findings.Notes.Add("the source has allow.everyone.if.no.acl.found=true, so clients may lack ACLs");
 

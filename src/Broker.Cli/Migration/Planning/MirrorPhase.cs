@@ -12,6 +12,9 @@ internal static class MirrorPhase
     /// <summary>MirrorMaker compresses records again, and the source's limit may have been higher before.</summary>
     private const long MinMessageBytes = 32 << 20;
 
+    /// <summary>The last digits of the raised limit, which show that a topic is still in this phase.</summary>
+    private const long Mark = 77_777;
+
     /// <summary>The value that switches each config off. All of them are also the defaults.</summary>
     private static readonly Dictionary<string, string> Suspended = new()
     {
@@ -45,6 +48,11 @@ internal static class MirrorPhase
         return mirror;
     }
 
+    public static bool Includes(TopicState topic) =>
+        topic.Configs.Own.GetValueOrDefault(TopicConfigTable.MaxMessageBytes) is { Length: > 7 } limit
+        && limit.EndsWith($"{Mark}", StringComparison.Ordinal);
+
     public static long MessageBytesOf(Resource topic) =>
-        Math.Clamp(2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), MinMessageBytes, int.MaxValue);
+        Math.Clamp(2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), MinMessageBytes, 2_147_400_000)
+            / 100_000 * 100_000 + Mark;
 }

@@ -15,7 +15,7 @@ internal sealed class TargetSetup
     public const int SafeReplicas = 3;
 
     /// <summary>The configs that decide which records a topic accepts and keeps, with their broker defaults.</summary>
-    private static readonly (string Key, string Default)[] Pinned =
+    public static readonly (string Key, string Default)[] Pinned =
     [
         (CleanupPolicy, "log.cleanup.policy"), (RetentionMs, "log.retention.ms"),
         (RetentionBytes, "log.retention.bytes"),
@@ -34,6 +34,9 @@ internal sealed class TargetSetup
     public OrderedDictionary<ResourceKind, List<Resource>> Sections { get; } = [];
 
     public Findings Findings { get; } = new();
+
+    /// <summary>The ALLOWs that the target cannot have.</summary>
+    public List<string> OmittedGrants { get; } = [];
 
     /// <summary>Broker configs are left out, because they would replace the target's own.</summary>
     public static async Task<TargetSetup> ReadAsync(ClusterPair clusters, IEnumerable<ResourceKind> kinds)
@@ -68,8 +71,12 @@ internal sealed class TargetSetup
             ? acl with { Denial = $"it may be limited by '{deny.Name}', which cannot be copied" }
             : acl);
 
-        static Predicate<Resource> Limits(Resource acl) =>
-            deny => PrincipalOf(deny) == PrincipalOf(acl) || !IsOfOneUser(deny) || !IsOfOneUser(acl);
+        static Predicate<Resource> Limits(Resource acl) => deny => TypeOf(deny) == TypeOf(acl)
+            && (PrincipalOf(deny) == PrincipalOf(acl) || !IsOfOneUser(deny) || !IsOfOneUser(acl));
+
+        static string? TypeOf(Resource acl) => acl.Values.Keys
+            .FirstOrDefault(at => at is "topic"
+                or "group" or "transactionalId" or "cluster" or "subject" or "exchange");
 
         static bool IsDeny(Resource acl) => acl["deny"] == "true";
 
@@ -98,8 +105,9 @@ internal sealed class TargetSetup
             Findings.Notes.AddRange(resource.Remarks.Select(remark => $"{label}: {remark}"));
 
             // A dead-letter topic is implicit, but needs an entry for its size limit to be lifted.
+            bool isGrant = kind == ResourceKinds.Acls && resource["deny"] is null;
             if (resource.Denial is { } denial)
-                Findings.Problems.Add($"{label} is not copied: {denial}");
+                (isGrant ? OmittedGrants : Findings.Problems).Add($"{label} is not copied: {denial}");
             else if (!resource.IsImplicit || kind == ResourceKinds.Topics)
                 section.Add(HasRecords(kind) ? await AdaptAsync(resource, label) : resource);
         }

@@ -18,14 +18,14 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
     private static readonly ConsumerOptions Options = new()
     {
-        Isolation = Isolation.ReadCommitted,
         OffsetReset = OffsetResetPolicy.Error,
         MaxWait = TimeSpan.FromMilliseconds(10),
         MaxPartitionBytes = 1 << 20,
         ReadAhead = 2,
     };
 
-    private readonly ConcurrentQueue<Consumer> _idle = [];
+    /// <summary>By isolation level.</summary>
+    private readonly ConcurrentQueue<Consumer>[] _idle = [[], []];
     private long _recordsRead;
 
     public long RecordsRead => Interlocked.Read(ref _recordsRead);
@@ -59,9 +59,12 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
         (await cluster.Client.Partitions.ListOffsetsAsync([partition], position, isolation, cluster.Token))[partition]
             .Value;
 
-    public async IAsyncEnumerable<ConsumedRecord> Read(TopicPartition partition, long from, long to)
+    public async IAsyncEnumerable<ConsumedRecord> Read(
+        TopicPartition partition, long from, long to, Isolation isolation = Isolation.ReadCommitted)
     {
-        Consumer consumer = _idle.TryDequeue(out Consumer? idle) ? idle : cluster.Client.CreateConsumer(Options);
+        Consumer consumer = _idle[(int)isolation].TryDequeue(out Consumer? idle)
+            ? idle
+            : cluster.Client.CreateConsumer(Options with { Isolation = isolation });
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cluster.Token);
         bool isUsable = false;
         try
@@ -84,7 +87,7 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
             if (isUsable)
             {
                 await consumer.AssignAsync(new Dictionary<TopicPartition, StartPosition>(), CancellationToken.None);
-                _idle.Enqueue(consumer);
+                _idle[(int)isolation].Enqueue(consumer);
             }
             else
             {
@@ -97,7 +100,7 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        while (_idle.TryDequeue(out Consumer? consumer))
+        foreach (Consumer consumer in _idle.SelectMany(each => each))
             await consumer.DisposeAsync();
     }
 
@@ -132,6 +135,22 @@ internal sealed class ClusterLogs(ClusterState cluster) : IAsyncDisposable
         ClusterLogs Logs, TopicPartition Partition, bool HashesKeys, long Start, long End, long HighWatermark)
         : RecordLog(Start, End, HighWatermark)
     {
+        public override async Task<long?> LastAbortedAsync(long from)
+        {
+            if (from >= End)
+                return null;
+            await using var committed = Logs.Read(Partition, from, End).GetAsyncEnumerator();
+            (long next, long? aborted) = (-1, null);
+            await foreach (ConsumedRecord record in Logs.Read(Partition, from, End, Isolation.ReadUncommitted))
+            {
+                while (next < record.Offset.Value)
+                    next = await committed.MoveNextAsync() ? committed.Current.Offset.Value : End;
+                aborted = next > record.Offset.Value ? record.Offset.Value : aborted;
+            }
+
+            return aborted;
+        }
+
         protected override IAsyncEnumerable<Fingerprint> Fetch(long from, long to)
         {
             ArrayBufferWriter<byte> buffer = new();

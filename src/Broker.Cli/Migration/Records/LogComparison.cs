@@ -15,6 +15,14 @@ internal sealed class LogComparison(LogPair pair)
         CommonRecord? last = Source.IsTrimmed || Target.IsTrimmed || pair.IsCompacted
             ? await pair.FindLastCommonAsync()
             : null;
+
+        // The source may have compacted away the last record that was copied.
+        if (result.Mismatch is not null && last is null && Source.IsCompacted && await pair.Mirrored() is { } mirrored
+            && await Source.FirstAsync(mirrored.Offset + 1) is { } uncopied)
+        {
+            return result with { Mismatch = Mismatch.Between(uncopied, null) };
+        }
+
         if (result.Mismatch is not null && pair.IsCompacted)
         {
             // If neither log has been compacted yet, the first comparison gets further, and is more precise.

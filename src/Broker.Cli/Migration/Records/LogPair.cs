@@ -9,10 +9,10 @@ internal sealed record LogPair(RecordLog Source, RecordLog Target)
     /// <summary>More than a record's share of its batch header and transaction marker, in bytes.</summary>
     private const int RecordOverhead = 160;
 
-    /// <summary>Reads the last source offset that MirrorMaker has recorded as copied; null if there is none.</summary>
-    public Func<Task<long?>> MirroredOffset { get; init; } = () => Task.FromResult<long?>(null);
+    /// <summary>Reads how far MirrorMaker has copied; null if it has recorded nothing.</summary>
+    public Func<Task<MirrorPosition?>> Mirrored { get; init; } = () => Task.FromResult<MirrorPosition?>(null);
 
-    /// <summary>The source offset before which the jobs of a queue are finished.</summary>
+    /// <summary>The source offset before which all groups have read a queue.</summary>
     public long FinishedBefore { get; init; }
 
     public bool IsCompacted => Source.IsCompacted || Target.IsCompacted;
@@ -26,8 +26,8 @@ internal sealed record LogPair(RecordLog Source, RecordLog Target)
     /// </summary>
     /// <param name="isLikely">Decides if MirrorMaker has recorded nothing.</param>
     public async Task<bool> WasCopiedAsync(Fingerprint record, long targetEnd, bool isLikely = false) =>
-        await MirroredOffset() is { } mirrored
-            ? mirrored >= record.Offset && !Target.HasOpenTransaction
+        await Mirrored() is { } mirrored
+            ? mirrored.Offset >= record.Offset && !Target.HasOpenTransaction
             : isLikely || Target.Start + await Target.Read(0, targetEnd).LongCountAsync() == record.Offset + 1;
 
     /// <summary>
@@ -43,19 +43,38 @@ internal sealed record LogPair(RecordLog Source, RecordLog Target)
             Target.IsTrimmed && (isFull || record.Timestamp < Target.ExpiredBefore || record.Offset < FinishedBefore);
     }
 
+    /// <summary>Leaves out earlier records, but never the last one, which shows how far the copy has got.</summary>
+    public async Task<LogPair> SinceAsync(long timestamp)
+    {
+        if (await FindLastCommonAsync() is not { } last)
+            return this;
+
+        // One earlier record shows that no identical ones were cut off. The target gets a margin for duplicates.
+        long first = await Source.SeekAsync(Math.Min(timestamp, last.Source.Timestamp));
+        long start = (await Source.RewindAsync(first, 1)).Offset;
+        long count = await Source.Read(start, last.Source.Offset + 1).LongCountAsync();
+        long from = (await Target.RewindAsync(last.Target.Offset + 1, 2 * count)).Offset;
+        return this with { Source = Source with { Start = start }, Target = Target with { Start = from } };
+    }
+
     private static ValueTask<(long Count, Fingerprint? Last)> CountAsync(IAsyncEnumerable<Fingerprint> records) =>
         records.AggregateAsync((Count: 0L, Last: (Fingerprint?)null), (sum, each) => (sum.Count + 1, each));
 
     private async Task<CommonRecord?> LocateAsync(Fingerprint? record)
     {
-        if (record is null || await CountAsync(Target.Find(record)) is not (var copies, { } copy)
-            || await CountAsync(Source.Find(record)) is not (var originals, { } original))
-        {
+        if (record is null || await CountAsync(Source.Find(record)) is not (var originals, { } original))
             return null;
-        }
+
+        // A search by time can read all of the target, whose markers have the time of the copy.
+        (long copies, Fingerprint? copy) = originals == 1 && await Target.LastAsync() is { } end && record.Matches(end)
+            ? (1L, end)
+            : await CountAsync(Target.Find(record));
+        if (copy is null)
+            return null;
 
         // Counting identical records proves nothing if the source may have deleted some of them.
-        bool hasAll = !Source.IsTrimmed || (await Source.FirstAsync())?.Timestamp < record.Timestamp;
+        bool hasAll = !Source.IsCompacted
+            && (!Source.IsTrimmed || (await Source.FirstAsync())?.Timestamp < record.Timestamp);
         bool isCertain = (hasAll && (originals == copies || originals == 1))
             || await WasCopiedAsync(original, copy.Offset + 1, isLikely: originals == 1 && copies == 1);
         return new(original, copy, isCertain);

@@ -14,7 +14,7 @@ internal static class MirrorPositions
     /// <summary>
     /// Fixes the topic's end now, so that the positions are no newer than logs that are opened later.
     /// </summary>
-    public static async Task<Lazy<Task<Dictionary<TopicPartition, long>>>> OpenAsync(
+    public static async Task<Lazy<Task<Dictionary<TopicPartition, MirrorPosition>>>> OpenAsync(
         ClusterState target, ClusterLogs logs)
     {
         int count = (await target.TopicsAsync()).GetValueOrDefault(Topic)?.Partitions ?? 0;
@@ -25,7 +25,7 @@ internal static class MirrorPositions
             target.Token);
         return new(async () =>
         {
-            Dictionary<TopicPartition, long> positions = [];
+            Dictionary<TopicPartition, MirrorPosition> positions = [];
             foreach ((TopicPartition partition, Offset end) in ends.Where(each => each.Value.Value > 0))
             {
                 long start = await logs.ResolveAsync(partition, StartPosition.Earliest);
@@ -37,7 +37,7 @@ internal static class MirrorPositions
         });
     }
 
-    private static void Apply(ConsumedRecord record, Dictionary<TopicPartition, long> positions)
+    private static void Apply(ConsumedRecord record, Dictionary<TopicPartition, MirrorPosition> positions)
     {
         try
         {
@@ -46,8 +46,8 @@ internal static class MirrorPositions
                 return;
             TopicPartition partition =
                 new($"{key[1].GetProperty("topic")}", key[1].GetProperty("partition").GetInt32());
-            positions[partition] =
-                record.Value is null ? -1 : JsonElement.Parse(record.Value).GetProperty("offset").GetInt64();
+            long offset = record.Value is null ? -1 : JsonElement.Parse(record.Value).GetProperty("offset").GetInt64();
+            positions[partition] = new(offset, record.Timestamp.ToUnixTimeMilliseconds());
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException
             or IndexOutOfRangeException or FormatException)
@@ -56,3 +56,7 @@ internal static class MirrorPositions
         }
     }
 }
+
+/// <param name="Offset">The last source offset that was copied.</param>
+/// <param name="Time">When it was copied, in Unix milliseconds.</param>
+internal sealed record MirrorPosition(long Offset, long Time);

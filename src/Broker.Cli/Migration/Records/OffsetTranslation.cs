@@ -6,6 +6,9 @@ namespace Broker.Cli.Migration.Records;
 /// </summary>
 internal sealed class OffsetTranslation
 {
+    /// <summary>How far a producer's clock may be ahead of MirrorMaker's.</summary>
+    private const int ClockSkewMs = 5000;
+
     private readonly LogPair _pair;
     private readonly Dictionary<long, Translated> _results = [];
 
@@ -30,6 +33,7 @@ internal sealed class OffsetTranslation
             await run.TranslateAfterAsync(sorted, last);
         }
 
+        await run.NoteAbortedAsync(sorted);
         return sorted.ToDictionary(each => each, each => run.Qualify(each, run._results[each], last));
     }
 
@@ -43,20 +47,37 @@ internal sealed class OffsetTranslation
             ? found with { Problem = $"it stopped at offset {position}, but the source now starts at {Source.Start}" }
         : found;
 
+    private async Task NoteAbortedAsync(long[] positions)
+    {
+        long? aborted = await Target.LastAbortedAsync(_results.Values.Min(each => each.Offset) ?? Target.End);
+        AddNote(
+            positions.Where(each => _results[each].Offset <= aborted),
+            $"the target has aborted copies up to offset {aborted}; only a read_committed consumer skips them");
+    }
+
+    private void AddNote(IEnumerable<long> positions, string note)
+    {
+        foreach (long at in positions)
+            _results[at] = _results[at] with { Note = _results[at].Note is { } first ? $"{first}; {note}" : note };
+    }
+
     private async Task TranslateDisjointAsync(long[] positions)
     {
         Fingerprint? last = await Source.LastAsync();
         long count = await Target.Read().LongCountAsync();
+        bool mayBeNew = last is null && count > 0 && Target.Start + count != Source.End;
+        bool isNew = mayBeNew && (await Target.LastAsync())?.Timestamp > (await _pair.Mirrored())?.Time + ClockSkewMs;
         Translated absent = new(null, "the target lacks the source's last records; see `broker migrate verify`");
         Translated atEnd = last switch
         {
             not null => count == 0 && await _pair.WasCopiedAsync(last, Target.End) ? new(Target.End) : absent,
             _ when Source.End == 0 => new((await Target.FirstAsync())?.Offset ?? Target.End),
-            _ when count > (Source.IsCompacted ? Source.End : Source.Start) =>
-                new(null, "the source is empty, and the target has records that are not copies"),
+            _ when isNew || count > (Source.IsCompacted ? Source.End : Source.Start) =>
+                new(null, "the source is empty, and the target has newer records; choose with `broker group reset`"),
             _ when Target.HasOpenTransaction => new(Target.End, "the target has an open transaction; wait for its end"),
             _ => new(Target.End)
             {
+                SkipsUnmatched = mayBeNew,
                 Note = count == 0 ? null : $"the source is empty, so the target's {count} records count as read",
             },
         };
@@ -92,11 +113,14 @@ internal sealed class OffsetTranslation
         {
             (pending, reached) = (new(failed), -1);
             long first = long.MaxValue;
-            await CompactedComparison.RunAsync(_pair, last, (record, copy) =>
+            LogResult byKey = await CompactedComparison.RunAsync(_pair, last, (record, copy) =>
             {
                 first = Math.Min(first, record.Offset);
                 Assign(record, copy);
             });
+
+            if (byKey.OnlyInSource + byKey.OnlyInTarget > 0)
+                AddNote(failed, "compaction has left different superseded records in the two clusters");
 
             // Unlike compaction, retention may have taken a key's only record.
             bool hasExpired = Target.IsTrimmed && (await Source.FirstAsync())?.Offset < first;
@@ -132,21 +156,19 @@ internal sealed class OffsetTranslation
 
         foreach (long position in positions.Where(each => each > last.Source.Offset))
         {
-            _results[position] = new(
-                newer?.Offset ?? Target.End,
-                position > uncopied?.Offset
-                    ? $"source offset {uncopied!.Offset} is not copied; wait for MirrorMaker"
-                    : null);
+            _results[position] = new(newer?.Offset ?? Target.End) { IsUncopied = position > uncopied?.Offset };
         }
 
-        if (newer is null)
-            return;
-        bool isDuplicate = await Source.Find(newer).AnyAsync();
-        foreach (long position in positions.Where(each => _results[each].Problem is null))
+        string lag = $"the records from source offset {uncopied?.Offset} on are not copied; keep MirrorMaker running";
+        bool isDuplicate = newer is not null && await Source.Find(newer).AnyAsync();
+        foreach (long at in positions.Where(each => _results[each].Problem is null))
         {
-            _results[position] = isDuplicate
-                ? _results[position] with { Problem = $"the target has duplicates from offset {newer.Offset} on" }
-                : _results[position] with { Note = $"only the target has the records from offset {newer.Offset} on" };
+            if (_results[at].IsUncopied)
+                _results[at] = _results[at] with { Problem = lag };
+            else if (isDuplicate)
+                _results[at] = _results[at] with { Problem = $"the target has duplicates from offset {newer!.Offset}" };
+            else if ((uncopied ?? newer) is not null)
+                AddNote([at], uncopied is null ? $"only the target has the records from offset {newer!.Offset}" : lag);
         }
     }
 }
@@ -158,6 +180,12 @@ internal sealed class OffsetTranslation
 internal sealed record Translated(long? Offset, string? Problem = null)
 {
     public string? Note { get; init; }
+
+    /// <summary>Whether records before the position have yet to be copied.</summary>
+    public bool IsUncopied { get; init; }
+
+    /// <summary>Whether the records before the offset are only assumed to be copies.</summary>
+    public bool SkipsUnmatched { get; init; }
 
     /// <summary>Whether the source has a record at the very position, and the offset is that of its copy.</summary>
     public bool IsSameRecord { get; init; }

@@ -55,8 +55,7 @@ internal static class PartitionScan
                     RecordLog source = await sources.OpenAsync(partition, original.Configs, hashesKeys);
                     return await compare(partition, new(source, target)
                     {
-                        MirroredOffset = async () =>
-                            (await mirrored.Value).TryGetValue(partition, out long at) ? at : null,
+                        Mirrored = async () => (await mirrored.Value).GetValueOrDefault(partition),
                     });
                 }
                 catch (Exception e)

@@ -28,12 +28,6 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
     public async Task<long> SeekAsync(long timestamp) =>
         timestamp <= 0 ? Start : Math.Clamp(await LookUpAsync(timestamp), Start, End);
 
-    /// <summary>
-    /// The log from the last record before this time on, which shows that none of that time was cut off.
-    /// </summary>
-    public async Task<RecordLog> SinceAsync(long timestamp) =>
-        this with { Start = (await RewindAsync(await SeekAsync(timestamp), 1)).Offset };
-
     public ValueTask<Fingerprint?> FirstAsync(long from = 0) => Read(from).FirstOrDefaultAsync();
 
     public async Task<Fingerprint?> LastAsync() => await FirstAsync((await RewindAsync(End, 1)).Offset);
@@ -66,6 +60,9 @@ internal abstract record RecordLog(long Start, long End, long HighWatermark)
     /// <summary>The offset of the record that follows <paramref name="count"/> others.</summary>
     public async Task<long> SkipAsync(long from, long count) =>
         (await Read(from).FirstOrDefaultAsync(_ => count-- == 0))?.Offset ?? throw new LogChangedException();
+
+    /// <summary>The offset of the last record of an aborted transaction, from this offset on.</summary>
+    public virtual Task<long?> LastAbortedAsync(long from) => Task.FromResult<long?>(null);
 
     protected abstract IAsyncEnumerable<Fingerprint> Fetch(long from, long to);
 

@@ -83,7 +83,10 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         HashSet<string> kept = [.. provided, .. changes.Select(each => each.Name)];
         foreach (Change change in changes.Where(each => each.Current is null))
         {
-            if (topics.ContainsKey(change.Name))
+            bool isTopic = topics.ContainsKey(change.Name);
+            if (isTopic && plan.Options.ConvertsTopics)
+                change.Warnings.Add("the topic of this name is converted, and its records become jobs");
+            else if (isTopic)
                 change.Error = $"it is a topic; convert it with `broker queue create {change.Name} --convert-topic`";
 
             // The group may have configs from before the queue, which creating it would keep.
@@ -95,7 +98,8 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             Resource topic = change.Subject.Copy();
             topic[QueueConfigs.IsQueue] = "true";
             topic[TopicKind.Partitions] ??= topic.Number(QueueConfigs.MaxBacklogRecords) >= 0 ? "1" : null;
-            created.Add((change, topic));
+            if (!isTopic)
+                created.Add((change, topic));
             if (FirstDeadLetterTopic(change, provided) is var letters && !kept.Contains(letters))
                 created.Add((change, DeadLetters.NewTopic(letters, topic[TopicKind.ReplicationFactor])));
         }
@@ -121,7 +125,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             .OrderByDescending(each => each.Key))
         {
             await cluster.ForEachAsync(
-                step, change => CreateAsync(cluster, change, FirstDeadLetterTopic(change, provided)));
+                step, change => CreateAsync(plan, change, FirstDeadLetterTopic(change, provided)));
             if (step.Key > 0 && step.FirstOrDefault(each => each.Error is not null) is { } failed)
             {
                 Array.ForEach(changes, change => change.Error ??= $"it was not completed, because {failed} failed");
@@ -166,7 +170,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             ? named
             : QueueConfigs.DeadLetterTopicOf(change.Name);
 
-    private static Task<bool> CreateAsync(ClusterState cluster, Change change, string deadLetters)
+    private static Task<bool> CreateAsync(SetupPlan plan, Change change, string deadLetters)
     {
         Resource queue = change.Subject;
         Dictionary<string, string?> configs = queue.Values.Keys.Except(TopicKind.Layout.Select(field => field.Key))
@@ -177,8 +181,9 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             Partitions = (int?)queue.Number(TopicKind.Partitions),
             ReplicationFactor = (short?)queue.Number(TopicKind.ReplicationFactor),
             Configs = configs,
+            ConvertTopic = plan.Options.ConvertsTopics,
         };
-        return cluster.Client.Queues.CreateAsync(queue.Name, settings, cluster.Token);
+        return plan.Cluster.Client.Queues.CreateAsync(queue.Name, settings, plan.Cluster.Token);
     }
 
     private static async Task ReviewDeletionAsync(SetupPlan plan, Change change)

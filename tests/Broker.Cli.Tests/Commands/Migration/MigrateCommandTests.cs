@@ -64,22 +64,27 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
             .Replace("Time}", "Time, broker.value.schema.validation: id}"));
         await CommitAsync(_source, "connect-sink", "t", 6);
         await _source.Queues.ResetAsync("share", [new(new("t", 0), null, new(3))], Token);
+        await CommitAsync(_source, "audit", "jobs", 0);
+        await _source.Queues.ResetAsync("jobs", [new(new("jobs", 0), null, new(2))], Token);
         string before = await _source.ExportAsync();
 
         (await RunAsync("plan", "-o", _folder)).Success();
         Assert.DoesNotContain(_clusters[0].Security!.Admin.Password!, Read("mm2.properties"));
-        await _target.ApplyAsync(Read("mirror.yaml"));
+        await _target.ApplyAsync("topics: [{name: jobs, partitions: 1}]");
+        await _target.ApplyAsync(Read("mirror.yaml"), Defaults with { ConvertsTopics = true });
         await CopyAsync("jobs");
         CliResult early = await RunAsync("verify");
         Assert.Contains("lagging: t", early.Output);
         Assert.Equal(3, early.Code);
         await CopyAsync("t");
         Assert.True((bool)JsonNode.Parse((await RunAsync("verify", "--format", "json")).Success())!["complete"]!);
+        Assert.Contains("group 'audit' has not read", await MoveAsync("jobs"));
         (await RunAsync("offsets")).Success();
         Assert.Contains("schema.validation", await _target.ApplyAsync(Read("final.yaml")));
 
         Assert.Equal(3, (await PositionAsync("connect-sink")).Offset);
         Assert.Equal(2, (await _target.Queues.ListOffsetsAsync("share", Token)).Single().StartOffset?.Value);
+        Assert.Equal(2, (await _target.Queues.ListOffsetsAsync("jobs", Token)).Single().StartOffset?.Value);
         Assert.Empty(await DifferencesAsync());
         Assert.Equal(before, await _source.ExportAsync());
 
@@ -119,6 +124,8 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal(new(new("t", 0), 3, "stream time"), await PositionAsync("app"));
         Assert.Equal(new(new("t", 0), 1, "broker-sdk/1:1:1:BA=="), await PositionAsync("sdk"));
 
+        await WriteAsync(_target, "t", "d", commits: false);
+        Assert.Contains("aborted copies up to offset 4", await MoveAsync("app"));
         await CommitAsync(_target, "app", "t", 4);
         Assert.Contains("--rewind", await MoveAsync("app"));
         await using (var member = _source.CreateConsumer<byte[], byte[]>(new() { GroupId = "sdk" }))
@@ -137,13 +144,22 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await Assert.ThrowsAsync<UsageException>((Pair() with { Target = new(_source, null, Token) }).CheckAsync);
         await Assert.ThrowsAsync<UsageException>((Pair() with { Selection = new(["typo"], []) }).CheckAsync);
 
+        await _source.ApplyAsync("topics: [{name: drained, partitions: 1}]");
+        await _target.ApplyAsync("topics: [{name: drained, partitions: 1}]");
+        await WriteAsync(_source, "drained", "a b");
+        await _source.Admin.DeleteRecordsAsync(new("drained", 0), null, Token);
+        await CommitAsync(_source, "done", "drained", 2);
+        Assert.Empty(await MoveAsync("done"));
+        await WriteAsync(_target, "drained", "new");
+        Assert.Contains("may be new", await MoveAsync("done"));
+
         await _target.ApplyAsync($"topics: [{{name: {MirrorPositions.Topic}, partitions: 1}}]");
         await using var mirror = _target.CreateProducer<string, string>();
         const string Key = """["MirrorSourceConnector",{"cluster":"old","partition":0,"topic":"t"}]""";
         await mirror.SendAsync(MirrorPositions.Topic, Key, """{"offset":4}""", Token);
         await mirror.SendAsync(MirrorPositions.Topic, "[]", "other", Token);
-        var positions = await PartitionScan.RunAsync(Pair(), [new("t", 0)], (_, at) => at.MirroredOffset(), _ => null);
-        Assert.Equal(4, positions.Values.Single());
+        var positions = await PartitionScan.RunAsync(Pair(), [new("t", 0)], (_, at) => at.Mirrored(), _ => null);
+        Assert.Equal(4, positions.Values.Single()?.Offset);
     }
 
     private static async Task WriteAsync(BrokerClient client, string topic, string values, bool? commits = null)
@@ -198,7 +214,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await run.RunAsync();
         GroupMove move = run.Groups.Single();
         Assert.Equal(move.IsExact, move.IsSet);
-        return string.Join('\n', move.Errors.Concat(move.Inexact));
+        return string.Join('\n', move.Errors.Concat(move.Inexact).Concat(move.Notes));
     }
 
     private async Task<string> DifferencesAsync()
@@ -219,6 +235,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         var (path, security) = (Path.Combine(_folder, $"{index}.properties"), _clusters[index].Security!);
         File.WriteAllText(path, $"""
             bootstrap.servers={_clusters[index].BootstrapServers}
+            socket.connection.setup.timeout.ms=50000
             security.protocol=SASL_SSL
             sasl.username={security.Admin.Username}
             sasl.password={security.Admin.Password}

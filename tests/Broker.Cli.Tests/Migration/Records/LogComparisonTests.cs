@@ -55,7 +55,7 @@ public sealed class LogComparisonTests
     [InlineData(8, "identical records")]
     [InlineData(9, null)]
     public Task MirrorMaker_s_position_decides_between_identical_records(long position, string? expected) => CheckAsync(
-        MemoryLog.Pair("_ _ _ _ _ _ _ _ _ x3", "x3") with { MirroredOffset = () => Task.FromResult<long?>(position) },
+        MemoryLog.Pair("_ _ _ _ _ _ _ _ _ x3", "x3") with { Mirrored = MemoryLog.At(position) },
         expected);
 
     [Theory]
@@ -63,6 +63,14 @@ public sealed class LogComparisonTests
     [InlineData(30_000, "missing")]
     public Task Retention_by_size_excuses_only_a_full_log(long limit, string? expected) => CheckAsync(
         new(MemoryLog.Parse("a3 b4"), MemoryLog.Parse("_ b4") with { RetentionBytes = limit }), expected);
+
+    [Theory]
+    [InlineData("z3 b4 c5 d6 e7", null)]
+    [InlineData("a3 b4 c5 e7", "source offset 3 is missing")]
+    [InlineData("a3 b4 c5 d6 d6 e7", "duplicate")]
+    [InlineData("a3", "source offset 1 on are not copied")]
+    public async Task A_start_time_skips_only_earlier_records_that_were_copied(string target, string? expected) =>
+        await CheckAsync(await MemoryLog.Pair("a3 b4 c5 d6 e7", target).SinceAsync(6), expected);
 
     [Fact]
     public void Keys_survive_the_move_to_a_file()

@@ -27,6 +27,9 @@ internal sealed record MemoryLog(Fingerprint[] Records, long Start, long End) : 
     public static LogPair Pair(string source, string target, bool isCompacted = false) =>
         new(Parse(source, isCompacted), Parse(target, isCompacted));
 
+    public static Func<Task<MirrorPosition?>> At(long offset, long time = 0) =>
+        () => Task.FromResult<MirrorPosition?>(new(offset, time));
+
     protected override IAsyncEnumerable<Fingerprint> Fetch(long from, long to) =>
         Records.Where(each => each.Offset >= from && each.Offset < to).ToAsyncEnumerable();
 

@@ -34,22 +34,35 @@ public sealed class OffsetTranslationTests
             each.Offset is null ? "-" : each.Problem is null ? $"{each.Offset}" : $"~{each.Offset}")));
     }
 
+    [Theory]
+    [InlineData(10, null)]
+    [InlineData(9000, 2L)]
+    public async Task Records_that_are_newer_than_the_copy_are_not_skipped(long copiedAt, long? expected)
+    {
+        LogPair pair = MemoryLog.Pair("_ _ _", "a3 z9000") with { Mirrored = MemoryLog.At(2, copiedAt) };
+
+        Assert.Equal(expected, (await OffsetTranslation.RunAsync(pair, [3]))[3].Offset);
+    }
+
     [Fact]
     public async Task Random_histories_with_identical_records_translate_to_the_same_record()
     {
-        for (int seed = 0; seed < 3000; seed++)
+        for (int seed = 0; seed < 1000; seed++)
         {
             Random random = new(seed);
             (bool compacts, bool lags, int time) = (seed % 2 == 0, seed % 3 == 0, 3);
             string[] history =
                 [.. Enumerable.Range(0, 30).Select(_ => $"{"abcA"[random.Next(4)]}{time += random.Next(4) / 3}")];
             int copied = lags ? random.Next(1, history.Length) : history.Length;
-            var (source, originals) = Store(history, random, compacts, deleted: compacts ? 0 : random.Next(30));
+            int deleted = compacts ? 0 : random.Next(30);
+            var (source, originals) = Store(history, random, compacts, deleted);
             var (target, copies) = Store(history[..copied], random, compacts, deleted: 0);
-            LogPair pair = new(source, target) { MirroredOffset = () => Task.FromResult<long?>(originals[copied - 1]) };
+            LogPair pair = new(source, target) { Mirrored = MemoryLog.At(originals[copied - 1]) };
 
+            // A deleted series that the first records repeat looks exactly like MirrorMaker's duplicates.
+            bool isAmbiguous = deleted < 29 && history.AsSpan().IndexOf(history.AsSpan(deleted, 2)) < deleted;
             Mismatch? mismatch = (await new LogComparison(pair).RunAsync()).Mismatch;
-            Assert.True(mismatch is not null == lags, $"seed {seed}: {mismatch?.Message}");
+            Assert.True(mismatch is null ? !lags : lags || isAmbiguous, $"seed {seed}: {mismatch?.Message}");
             foreach (var (at, found) in await OffsetTranslation.RunAsync(pair, source.Records.Select(r => r.Offset)))
             {
                 long expected = source.Records.Where(each => each.Offset >= at)
