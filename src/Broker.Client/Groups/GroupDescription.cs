@@ -8,7 +8,7 @@ namespace Broker.Client.Groups;
 /// </summary>
 /// <param name="State">
 /// <c>Stable</c>, <c>PreparingRebalance</c>, <c>CompletingRebalance</c> or <c>Empty</c>; in the consumer protocol
-/// (KIP-848) also <c>Assigning</c> or <c>Reconciling</c>.
+/// (KIP-848) also <c>Assigning</c> or <c>Reconciling</c>, and in a streams group <c>NotReady</c>.
 /// </param>
 /// <param name="ProtocolType"><c>consumer</c> for a consumer group; empty for a group that only stores offsets.</param>
 /// <param name="Protocol">The partition assignor while the group is stable; otherwise empty.</param>
@@ -24,4 +24,8 @@ public sealed record GroupDescription(
     string Protocol,
     BrokerId Coordinator,
     IReadOnlyList<MemberDescription> Members,
-    IReadOnlyList<GroupProgress> Progress);
+    IReadOnlyList<GroupProgress> Progress)
+{
+    /// <summary>The topology and tasks of a group whose protocol type is <c>streams</c>; otherwise null.</summary>
+    public StreamsGroupDescription? Streams { get; init; }
+}

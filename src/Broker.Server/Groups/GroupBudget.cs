@@ -5,6 +5,7 @@ using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Log;
 using Broker.Server.Groups.Share;
 using Broker.Server.Groups.State;
+using Broker.Server.Groups.Streams;
 
 namespace Broker.Server.Groups;
 
@@ -90,7 +91,7 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         isExisting: true) is null;
 
     /// <summary>Null if the heartbeat is admitted, and otherwise the reason.</summary>
-    public string? Admit(string group, BudgetClient client, HeartbeatArgs request, out long growth)
+    public string? Admit(string group, BudgetClient client, HeartbeatArgs request, int standbys, out long growth)
     {
         growth = 0;
         ConsumerGroup? stored = table.ConsumerOf(group);
@@ -108,7 +109,17 @@ internal sealed class GroupBudget(GroupTable table, StateBudgets budgets, TopicW
         growth = GroupSizes.Consumer(group, member with { Id = request.MemberId, Subscription = subscription })
             - GroupSizes.Consumer(group, known)
             + AssignmentOf(subscription.Topics.Union(matched).Except(stored?.Topics.Keys ?? []));
-        return Admit(group, client, NewGroup(group), growth, known is not null);
+        long lasting = 0;
+        if (request.Streams?.Topology is { } topology && stored is not { Members.IsEmpty: false })
+        {
+            long tasks = TopologyLayout.EstimateTasks(topology, topics.Current.Shapes, standbys);
+            lasting = Math.Max(0, GroupSizes.Topology(topology) - GroupSizes.Topology(stored?.Topology));
+            growth += GroupSizes.Names(topology.TopicNames) + (tasks * GroupSizes.AssignedPartition);
+        }
+
+        string? refusal = Admit(group, client, NewGroup(group) + lasting, growth, known is not null);
+        growth += lasting;
+        return refusal;
     }
 
     /// <summary>Returns the result of a share group operation, or a refusal if it exceeds a budget.</summary>
