@@ -1,5 +1,6 @@
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness;
+using Broker.Chaos.Harness.Drills;
 using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Network;
 using Broker.Client;
