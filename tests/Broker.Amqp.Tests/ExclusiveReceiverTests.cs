@@ -23,7 +23,11 @@ public sealed class ExclusiveReceiverTests(AmqpCluster cluster) : IClassFixture<
         Assert.Equal(AmqpFault.ResourceLocked, refused.Error.Condition);
         Assert.Contains("exclusive consumer", refused.Error.Description, StringComparison.Ordinal);
 
+        // The release reaches the leaders after the detach.
         await exclusive.CloseAsync();
+        await UntilAsync(async () =>
+            await cluster.Client.Queues.DescribeUsageAsync("sole", token) is { ActiveConsumer: null }
+            && (await cluster.Client.Queues.ListOffsetsAsync("sole", token)).Sum(each => each.InFlight) == 0);
         Assert.Equal("a", (await new ReceiverLink(sessions[1], "3", "sole").ReceiveAsync(Limit)).Body);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Broker.Client.Queues;
 using Broker.Protocol.Admin;
+using Broker.Testing;
 
 namespace Broker.HttpApi.Tests;
 
@@ -93,6 +94,11 @@ public sealed class QueueOperationTests(ApiCluster cluster)
         (await Api.SendAsync("PATCH queues/ruled.dlq", "{'maxLength':-1}")).Problem(400, "not a queue");
     }
 
-    private async Task<QueuePolicies?> PoliciesAsync(string name) =>
-        (await cluster.Sdk.Queues.DescribeUsageAsync(name, Token))!.Policies;
+    private async Task<QueuePolicies?> PoliciesAsync(string name)
+    {
+        // Each broker describes the policies from its own metadata.
+        foreach (TestBroker broker in cluster.Cluster.Brokers)
+            Assert.True(await broker.Node.Cluster!.BarrierAsync(TimeSpan.FromMinutes(1), Token));
+        return (await cluster.Sdk.Queues.DescribeUsageAsync(name, Token))!.Policies;
+    }
 }

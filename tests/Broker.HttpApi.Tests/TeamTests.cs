@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Testing;
 
 namespace Broker.HttpApi.Tests;
 
@@ -15,6 +16,7 @@ public sealed class TeamTests(ApiCluster cluster)
         (await Api.SendAsync("PUT teams/capped.", "{'maxBytes':-1}")).Problem(400, "negative");
         (await Api.SendAsync("PUT teams/capped.", "{'maxbyte':1}")).Problem(400);
         await Api.OkAsync("PUT teams/capped.", "{'maxPartitions':1,'maxBytes':0}");
+        await CatchUpAsync();
 
         JsonNode team = Assert.Single((await Api.OkAsync("GET teams?search=capped"))["items"]!.AsArray())!;
         Assert.Equal((1, 1), ((int)team["partitions"]!, (int)team["maxPartitions"]!));
@@ -23,6 +25,14 @@ public sealed class TeamTests(ApiCluster cluster)
 
         await Api.OkAsync("DELETE teams/capped.");
         (await Api.SendAsync("DELETE teams/capped.")).Problem(404);
+        await CatchUpAsync();
         await Api.OkAsync(Produce, Records);
+    }
+
+    // A change of limits waits only briefly for a slow broker.
+    private async Task CatchUpAsync()
+    {
+        foreach (TestBroker broker in cluster.Cluster.Brokers)
+            Assert.True(await broker.Node.Cluster!.BarrierAsync(TimeSpan.FromMinutes(1), Token));
     }
 }

@@ -177,7 +177,11 @@ public sealed class RabbitConnectionTests(AmqpCluster cluster) : IClassFixture<A
                 ApplicationProperties = message.ApplicationProperties,
             },
             AmqpCluster.Limit);
-        Reply back = await client.GetAsync("mixed");
+
+        // The cancelled poll of the closed receiver may hold the message briefly.
+        Reply back = null!;
+        await AmqpCluster.UntilAsync(
+            async () => (back = await client.GetAsync("mixed")).Method != Method.BasicGetEmpty);
 
         // The user-id of an AMQP 1.0 sender is not validated, so it must not appear as if it were.
         Assert.Equal([0xfe, 0xc0, .. properties[2..^6]], back.Properties);

@@ -32,7 +32,7 @@ public sealed class SoleConsumerTests(SharedCluster shared) : QueueTest(shared)
     [Fact]
     public async Task The_assignment_follows_the_config()
     {
-        await PrepareAsync(2, 0);
+        await PrepareAsync(2, 0, "share.heartbeat.interval.ms=500");
         await using var first = Join();
         await using var second = Join();
         await UntilAssignedAsync(1, first, second);

@@ -22,7 +22,13 @@ public sealed class MovedLockTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync(3, Token);
+        // An unplanned election on a busy machine would end the locks.
+        TestClusterOptions options = new()
+        {
+            Brokers = 3,
+            Settings = { ["raft.election.min.ms"] = "2000", ["raft.election.max.ms"] = "4000" },
+        };
+        _cluster = await TestCluster.StartAsync(options, Token);
         _client = await _cluster.ConnectAsync(Token);
     }
 
