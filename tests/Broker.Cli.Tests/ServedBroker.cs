@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
-using Broker.Cli.Tests.Commands.Serving;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests;
@@ -10,8 +10,12 @@ namespace Broker.Cli.Tests;
 /// <summary>A <c>broker serve</c> process with backups, the HTTP API and the registry, in a zone west of UTC.</summary>
 internal sealed class ServedBroker(CliFixture cli) : IAsyncDisposable
 {
+    // Held until the process exits, so that no other test takes a port while a broker starts or is down.
+    private static readonly PortReservation Reservation = new();
+    private static readonly Lock Gate = new();
+
     private readonly string _folder = Directory.CreateTempSubdirectory("served-").FullName;
-    private readonly int[] _ports = KafkaUserTests.FreePorts(4);
+    private readonly int[] _ports = ReservePorts(4);
     private readonly ConcurrentQueue<string> _log = [];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private Process? _process;
@@ -98,6 +102,12 @@ internal sealed class ServedBroker(CliFixture cli) : IAsyncDisposable
         await KillAsync();
         _http.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private static int[] ReservePorts(int count)
+    {
+        lock (Gate)
+            return [.. Enumerable.Range(0, count).Select(_ => Reservation.Next())];
     }
 
     private async Task UntilAsync(string what, Func<Task<bool>> holds)

@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Serving;
@@ -21,7 +20,8 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
     public async Task Clients_with_inline_pem_reach_a_broker_that_Kafka_variables_configure()
     {
         (await cli.RunAsync("tls", "create", _folder, "--broker", "localhost", "--client", "app")).Success();
-        int[] ports = FreePorts(3);
+        using PortReservation reservation = new();
+        int[] ports = [reservation.Next(), reservation.Next(), reservation.Next()];
         using Process broker = Serve(ports);
         Task<string[]> printed =
             Task.WhenAll(broker.StandardOutput.ReadToEndAsync(Token), broker.StandardError.ReadToEndAsync(Token));
@@ -61,15 +61,6 @@ public sealed class KafkaUserTests(CliFixture cli) : IDisposable
 
         Assert.Contains(remedy, result.Error);
         Assert.Equal(2, result.Code);
-    }
-
-    internal static int[] FreePorts(int count)
-    {
-        TcpListener[] listeners = [.. Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0))];
-        Array.ForEach(listeners, listener => listener.Start());
-        int[] ports = [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
-        Array.ForEach(listeners, listener => listener.Dispose());
-        return ports;
     }
 
     private Process Serve(int[] ports)
