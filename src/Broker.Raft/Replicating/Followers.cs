@@ -20,6 +20,8 @@ internal sealed class Followers
 
     public ReadOnlySpan<FollowerProgress> All => _all;
 
+    public bool AreAllReplicating => Array.TrueForAll(_all, static each => each.State == ProgressState.Replicate);
+
     /// <summary>The followers that are not in the current configuration. Usually empty.</summary>
     public FollowerProgress[] Leaving { get; private set; } = [];
 

@@ -376,8 +376,13 @@ internal sealed partial class Leader : RoleState
         if (!IsReady || _reads.InProgress || !_reads.HasWaiting)
             return;
 
+        int ticks = _heartbeatTicks;
         _reads.Begin();
         SendHeartbeats();
+
+        // Only the timer repeats a lost probe or snapshot notice, so frequent reads must not keep postponing it.
+        if (ticks > 0 && !_followers.AreAllReplicating)
+            _heartbeatTicks = ticks;
         ConfirmReads();
     }
 
