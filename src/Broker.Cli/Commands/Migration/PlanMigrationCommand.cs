@@ -43,8 +43,17 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         Directory.CreateDirectory(folder);
         foreach ((string name, string path) in names.Zip(paths))
         {
-            await File.WriteAllTextAsync($"{path}.new", plan.Files[name], CancellationToken.None);
-            File.Move($"{path}.new", path, overwrite: true);
+            // Scheduled runs can overlap.
+            string temporary = $"{path}.{Path.GetRandomFileName()}";
+            try
+            {
+                await File.WriteAllTextAsync(temporary, plan.Files[name], CancellationToken.None);
+                File.Move(temporary, path, overwrite: true);
+            }
+            finally
+            {
+                File.Delete(temporary);
+            }
         }
 
         int topics = (await clusters.TopicsAsync()).Length;
