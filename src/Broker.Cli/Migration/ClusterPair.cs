@@ -49,6 +49,16 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
                 "no topic of the source is selected; check --from, --prefix, --exclude and its user's Describe ACLs");
         }
 
+        Dictionary<string, TopicState> topics = await Source.TopicsAsync();
+        foreach (string prefix in Selection.Prefixes)
+        {
+            if (!topics.Keys.Any(name => name.StartsWith(prefix, StringComparison.Ordinal)))
+            {
+                throw new UsageException(
+                    $"--prefix {prefix} matches no topic of the source; check its spelling and the Describe ACLs");
+            }
+        }
+
         static IEnumerable<string> PartsOf(MetadataResponse cluster) =>
             cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
             .Concat(cluster.Topics.Where(topic => !topic.TopicId.IsEmpty).Select(topic => $"{topic.TopicId}"));

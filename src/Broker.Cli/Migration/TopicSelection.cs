@@ -18,11 +18,14 @@ internal sealed class TopicSelection
     {
         Check("--prefix", prefixes, "._-", "the start of a topic name, without '*'");
         Check("--exclude", excluded, "._-*", "one topic name, in which '*' matches any text");
+        Prefixes = prefixes;
         Included = [.. prefixes.Distinct().DefaultIfEmpty("").Select(prefix => PatternOf($"{prefix}*"))];
         Excluded = [.. Internal.Union(excluded).Select(PatternOf)];
         _names = new($"^({string.Join('|', Included)})");
         _selected = new($"^(?!({string.Join('|', Excluded)})$){_names}");
     }
+
+    public string[] Prefixes { get; }
 
     public string[] Included { get; }
 

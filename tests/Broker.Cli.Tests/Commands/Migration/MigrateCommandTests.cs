@@ -143,6 +143,8 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Contains("open transaction", await DifferencesAsync());
         await Assert.ThrowsAsync<UsageException>((Pair() with { Target = new(_source, null, Token) }).CheckAsync);
         await Assert.ThrowsAsync<UsageException>((Pair() with { Selection = new(["typo"], []) }).CheckAsync);
+        await Assert.ThrowsAsync<UsageException>((Pair() with { Selection = new(["app", "typo"], []) }).CheckAsync);
+        await (Pair() with { Selection = new(["app", "t"], []) }).CheckAsync();
 
         await _source.ApplyAsync("topics: [{name: drained, partitions: 1}]");
         await _target.ApplyAsync("topics: [{name: drained, partitions: 1}]");
