@@ -43,7 +43,7 @@ internal static class PartitionScan
         {
             TopicState original = originals[partition.Topic];
             if (!copies.TryGetValue(partition.Topic, out TopicState? copy) || partition.Partition >= copy.Partitions)
-                return failed("the target has no such partition");
+                return failed("the target has no such partition; apply mirror.yaml, or check the Describe ACLs");
             if ((original.Configs.Denial ?? copy.Configs.Denial) is { } denial)
                 return failed($"not compared: {denial}");
             bool hashesKeys = ClusterLogs.IsCompacted(original.Configs) || ClusterLogs.IsCompacted(copy.Configs);
