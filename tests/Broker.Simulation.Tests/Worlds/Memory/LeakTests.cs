@@ -1,4 +1,7 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin;
 using Broker.Server.Configuration;
@@ -93,11 +96,12 @@ public sealed class LeakTests : IDisposable
     private static Task<FetchResult> ReceiveAsync(ICallerSession session, Destination queue) =>
         session.ReceiveAsync(queue, queue.Name, Briefly, CancellationToken.None);
 
+    // JSON metadata is static, and grows whenever another test of the process first serializes a type.
     internal static HeapCensus CensusOf(BrokerSeat seat) => new(
         [seat.Node!, .. seat.Life.Timers],
         found => found is World or Machine or EventQueue or Life or Meter or Thread or SimulatedBucket or MemoryBucket
             or MetadataGroup or SimulatedFileSystem or Inode or SimulatedNetwork or ClientNetwork or Direction
-            or ClientEnd or ExecutionContext);
+            or ClientEnd or ExecutionContext or JsonTypeInfo or JsonSerializerOptions or JsonSerializerContext);
 
     private void RunJob(BrokerId broker, Destination queue) => Assert.Null(Assert.Single(_world.Run(broker, async () =>
     {
