@@ -26,7 +26,7 @@ BUILDS = {"current": programs.current, "baseline": programs.baseline}
 SYSTEMS = [*BUILDS, "rabbitmq", "kafka"]
 NEED_DRIVER = {"commits", "amqp", "failover"}
 # The largest cluster, with its three replicas. Each cluster is deleted before the next one starts.
-GIGABYTES_AT_FULL_SCALE = 25
+GIGABYTES_AT_FULL_SCALE = 29
 
 
 def selection(known: list[str]) -> Callable[[str], list[str]]:
@@ -82,7 +82,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> list[argparse.Action]:
         add("--time-limit", type=positive(float), default=math.inf, metavar="SECONDS",
             help="start no further round that would end later"),
         add("--current", type=executable, metavar="FILE", help="default: $BROKER_EXECUTABLE, or a new native build"),
-        add("--baseline", type=executable, metavar="FILE", help="default: a native build of release 1.0.0"),
+        add("--baseline", type=executable, metavar="FILE", help="default: a native build of release 1.1.0"),
         add("--driver", type=executable, metavar="FILE", help="a prebuilt tests/Broker.Benchmarks"),
         add("--rabbitmq", type=Path, metavar="DIR",
             help=f"a conda environment with {programs.RABBITMQ}; default: installed with micromamba"),

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 UNITS = {
     "mb_s": "MB/s", "msgs_s": "records/s", "commits_s": "commits/s", "other_mb_s": "MB/s beside it", "cpu_us": "µs CPU",
-    "thread_percent": "% on one thread", "p50_ms": "ms p50", "p99_ms": "ms p99", "mib": "MiB", "seconds": "s",
+    "p50_ms": "ms p50", "p99_ms": "ms p99", "mib": "MiB", "seconds": "s",
     "file_mb": "MB executable", "growth": "× CPU", "kills": "killed", "gap_ms": "ms median",
     "worst_gap_ms": "ms worst", "sdk_gap_ms": "ms median (SDK)", "sdk_worst_gap_ms": "ms worst (SDK)",
     "sdk_spread": "× worst to median (SDK)", "replicas": "replicas", "idle_percent": "% CPU idle",
@@ -19,7 +19,7 @@ class Row:
     workload: str
     metric: str
     target: float | None = None
-    # What the figure is compared with: a system, another workload of the current build, or nothing.
+    # What the figure is compared with: a system, another workload of the current build, "SYSTEM WORKLOAD", or nothing.
     reference: str | None = "baseline"
 
     @property
@@ -42,22 +42,25 @@ def rows(workload: str, reference: str | None = "baseline", **targets: float | N
 # A cost counts as flat within the variation between rounds.
 FLAT = 1.2
 ROWS = [
-    *rows("bulk-1", mb_s=1, cpu_us=0.7),
-    *rows("bulk-12", mb_s=1.3, cpu_us=0.6, thread_percent=None, steal_percent=None),
+    *rows("bulk-1", mb_s=1, cpu_us=1),
+    *rows("bulk-12", mb_s=1, cpu_us=1, steal_percent=None),
+    *rows("bulk-12-live", mb_s=1),
+    *rows("bulk-12-live", "baseline bulk-12", cpu_us=1.3),
     *rows("cold", mb_s=None),
     *rows("small-12", msgs_s=None, cpu_us=None),
     *rows("batch-16k", mb_s=1),
-    *rows("unbatched", msgs_s=1, cpu_us=None, thread_percent=None),
-    *rows("java-like", msgs_s=1, cpu_us=0.6),
+    *rows("unbatched", msgs_s=1, cpu_us=None),
+    *rows("java-like", msgs_s=1, cpu_us=0.8),
     *rows("lz4", mb_s=None),
     *rows("zstd", mb_s=None),
-    *rows("paced-1", p50_ms=1, p99_ms=0.5, cpu_us=0.6, steal_percent=None),
-    *rows("paced-100", p50_ms=None, p99_ms=0.3, cpu_us=0.5, steal_percent=None),
+    *rows("paced-1", p50_ms=1, p99_ms=1, cpu_us=1, steal_percent=None),
+    *rows("paced-100", p50_ms=None, p99_ms=1, cpu_us=1, steal_percent=None),
     *rows("paced-1000", p50_ms=None, p99_ms=None, cpu_us=None),
-    *rows("mixed", p50_ms=None, p99_ms=0.4, other_mb_s=None),
+    *rows("mixed", p50_ms=None, p99_ms=1, other_mb_s=None),
     *rows("end-to-end", p50_ms=None, p99_ms=None),
-    *rows("read-1", msgs_s=None, cpu_us=0.6),
-    *rows("read-12", msgs_s=None, cpu_us=0.6, thread_percent=None),
+    *rows("read-1", msgs_s=None, cpu_us=1),
+    *rows("read-12", msgs_s=None, cpu_us=1),
+    *rows("read-recent-12", msgs_s=None, cpu_us=0.7),
     *rows("small-read-12", msgs_s=None, cpu_us=None),
     *rows("groups-10", msgs_s=None, cpu_us=None),
     *rows("groups-10-live", cpu_us=None),
@@ -66,7 +69,7 @@ ROWS = [
     *rows("queue", msgs_s=None),
     *rows("amqp", "quorum", msgs_s=3),
     *rows("http", mb_s=None),
-    *rows("tls-bulk-12", mb_s=None, cpu_us=0.75),
+    *rows("tls-bulk-12", mb_s=None, cpu_us=1),
     *rows("tls-paced-1", "paced-1", p50_ms=None, p99_ms=None, cpu_us=1.2),
     *rows("tls-paced-100", p50_ms=None, p99_ms=None),
     *rows("tls-paced-1000", p50_ms=None, p99_ms=None),
@@ -88,7 +91,7 @@ ROWS = [
     *rows("start", seconds=None, mib=None, file_mb=None),
     *rows("failover", kills=None, gap_ms=None, worst_gap_ms=None, sdk_gap_ms=None, sdk_worst_gap_ms=None),
     *rows("failover", None, sdk_spread=3),
-    *rows("restart", seconds=0.3, replicas=None, mib=None, idle_percent=None, degraded_percent=None),
+    *rows("restart", seconds=1, replicas=None, mib=None, idle_percent=None, degraded_percent=None),
 ]
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from brokers import ROOT, ClusterError
 
-BASELINE = "fbe9be32"  # Release 1.0.0.
+BASELINE = "f27e0f59"  # Release 1.1.0.
 RABBITMQ = "rabbitmq-server=4.2.5"
 
 

@@ -91,7 +91,10 @@ class Results:
         value, reference = self.median(row), row.reference
         if value is None or reference is None:
             return value
-        other = self.median(row, reference) if reference in SYSTEMS else self.median(Row(reference, row.metric))
+        system, _, workload = reference.partition(" ")
+        if system not in SYSTEMS:
+            system, workload = "current", reference
+        other = self.median(Row(workload or row.workload, row.metric), system)
         return value / other if other else None
 
     def is_met(self, row: Row) -> bool | None:

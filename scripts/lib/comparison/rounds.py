@@ -14,7 +14,7 @@ from .figures import UNITS, rows_of
 from .report import number
 from .results import Results
 from .rig import Figures, Rig
-from .workloads import CLUSTERS, FIRST_ROUND_ONLY, NEED_PIDS, NOT_IN_BASELINE, PORTABLE, WITHOUT_WARM_UP
+from .workloads import CLUSTERS, FIRST_ROUND_ONLY, NEED_PIDS, PORTABLE, WITHOUT_WARM_UP
 
 
 @dataclass
@@ -46,8 +46,7 @@ class Rounds:
     def _run_builds(self, workloads: list[str], reverse: bool) -> None:
         for kind, offered in CLUSTERS.items():
             for system in reversed(self.executables) if reverse else self.executables:
-                pending = [(name, system) for name in offered
-                           if name in workloads and (system == "current" or name not in NOT_IN_BASELINE)]
+                pending = [(name, system) for name in offered if name in workloads]
                 while pending:
                     self._run_cluster(kind, self.executables[system], pending)
 

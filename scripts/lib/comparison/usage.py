@@ -1,6 +1,5 @@
 """The CPU time and memory of server processes."""
 
-import contextlib
 import time
 from pathlib import Path
 
@@ -10,15 +9,6 @@ from .rig import Figures
 def cpu_seconds(pids: list[int]) -> float:
     # The id that clock_getcpuclockid(3) returns. /proc counts only hundredths of a second.
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
-
-
-def thread_ticks(pid: int) -> dict[str, int]:
-    ticks = {}
-    for thread in Path(f"/proc/{pid}/task").iterdir():
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
-            fields = (thread / "stat").read_text().rsplit(")", 1)[1].split()
-            ticks[thread.name] = int(fields[11]) + int(fields[12])
-    return ticks
 
 
 def machine_ticks() -> tuple[int, int]:
@@ -41,7 +31,6 @@ class CpuMeter:
 
     def __init__(self, pids: list[int]) -> None:
         self._pids = pids
-        self._threads = {pid: thread_ticks(pid) for pid in pids}
         self._ticks = machine_ticks()
         self._seconds = cpu_seconds(pids)
 
@@ -53,7 +42,4 @@ class CpuMeter:
         if not self._pids:
             return {}
         total, stolen = (now - before for now, before in zip(machine_ticks(), self._ticks, strict=True))
-        figures = {"cpu_us": 1e6 * self.seconds / records, "steal_percent": 100 * stolen / max(1, total)}
-        busiest = max(([ticks - before.get(thread, 0) for thread, ticks in thread_ticks(pid).items()]
-                       for pid, before in self._threads.items()), key=sum)
-        return figures | ({"thread_percent": 100 * max(busiest) / sum(busiest)} if sum(busiest) else {})
+        return {"cpu_us": 1e6 * self.seconds / records, "steal_percent": 100 * stolen / max(1, total)}

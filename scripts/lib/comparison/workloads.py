@@ -41,6 +41,14 @@ def read(brokers: Clients, partitions: int) -> Figures:
     return result | {"msgs_s": result["msgs_s_after_first"]}
 
 
+def read_recent(brokers: Clients) -> Figures:
+    """A new topic's first consumer, which starts when the producer has finished."""
+    topic, records = brokers.topic(12, "recent"), brokers.rig.records(400_000)
+    brokers.fill(topic, records)
+    result = brokers.load("consume", topic, f"-n {records}")
+    return result | {"msgs_s": result["msgs_s_after_first"]}
+
+
 def read_small(brokers: Clients) -> Figures:
     topic = brokers.topic(12, "small")
     if not brokers.written[topic]:
@@ -70,6 +78,17 @@ def join_groups(stack: contextlib.ExitStack, commands: list[list[str]]) -> list[
 def group_members(brokers: Clients, topic: str, groups: int, records: int) -> list[list[str]]:
     options = f"--subscribe -n {records} --deadline {brokers.rig.timeout} -X enable.auto.commit=true"
     return [brokers.client("consume", topic, f"{options} -X group.id={topic}-{group}") for group in range(groups)]
+
+
+def bulk_live(brokers: Clients) -> Figures:
+    """The CPU time covers writing and reading each record. The rate ends when the consumer has the last one."""
+    rig, topic, records = brokers.rig, brokers.topic(12, "tailed"), brokers.rig.records(800_000)
+    with contextlib.ExitStack() as stack:
+        (consumer,) = join_groups(stack, group_members(brokers, topic, 1, records))
+        meter = CpuMeter(brokers.pids)
+        produced = brokers.load("produce", topic, f"-n {records}")["mb_s"]
+        consumed = json.loads(rig.output(consumer))["msgs_s_after_first"] * RECORD_BYTES / 1e6
+        return {"mb_s": min(produced, consumed)} | meter.figures(records)
 
 
 def ten_groups_live(brokers: Clients) -> Figures:
@@ -248,6 +267,8 @@ PORTABLE: dict[str, Callable[[Clients], Figures]] = {
     "read-1": lambda brokers: read(brokers, 1),
     "read-12": lambda brokers: read(brokers, 12),
     "memory": lambda brokers: {"mib": largest_resident_mib(brokers.pids)},
+    "bulk-12-live": bulk_live,
+    "read-recent-12": read_recent,
     "small-12": lambda brokers: brokers.produce(brokers.topic(12, "small"), 2_000_000, "-s 100"),
     "small-read-12": read_small,
     "mixed": mixed,
@@ -290,4 +311,3 @@ CLUSTERS: dict[str, dict[str, Workload]] = {
 WORKLOADS = [name for workloads in CLUSTERS.values() for name in workloads]
 WITHOUT_WARM_UP = {"start", "cold", "amqp", "failover", "restart"}
 FIRST_ROUND_ONLY = {"failover", "restart"}
-NOT_IN_BASELINE = {"amqp"}
