@@ -26,7 +26,7 @@ BUILDS = {"current": programs.current, "baseline": programs.baseline}
 SYSTEMS = [*BUILDS, "rabbitmq", "kafka"]
 NEED_DRIVER = {"commits", "amqp", "failover"}
 # The largest cluster, with its three replicas. Each cluster is deleted before the next one starts.
-GIGABYTES_AT_FULL_SCALE = 29
+GIGABYTES_AT_FULL_SCALE = 31
 
 
 def selection(known: list[str]) -> Callable[[str], list[str]]:

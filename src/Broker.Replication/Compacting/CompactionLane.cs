@@ -5,9 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Replication;
 
 /// <summary>
-/// Compacts this broker's logs, independently of the other replicas: one throttled pass at a time, the dirtiest log
-/// first. All groups share one loop and one timer. States: idle → fetching a clean point → compacting a log → fetching
-/// the next log's clean point, or idle if no log is due.
+/// A compaction thread, which runs one throttled pass at a time. States: idle → fetching a clean point → compacting a
+/// log → idle.
 /// </summary>
 internal sealed class CompactionLane : IDisposable
 {
@@ -21,42 +20,40 @@ internal sealed class CompactionLane : IDisposable
     private readonly LaneServices _services;
     private readonly ILogger _log;
     private readonly TimeSpan _interval;
-    private readonly TimeSpan _shortInterval;
-    private readonly ByteThrottle _pace;
+    private readonly CompactionSchedule _schedule;
+    private readonly CompactionBacklog _backlog;
+    private readonly bool _measuresBacklog;
     private readonly SteppedLoop _loop;
     private readonly CancellationTokenSource _ended = new();
 
-    /// <summary>The logs that were compacted or skipped since the lane was last idle.</summary>
-    private readonly SortedSet<PartitionId> _done = [];
-
-    private long _restedAt;
-    private bool _rests = true;
-    private bool _trimsSoon;
-    private bool _hasFailed;
+    private long _measuredAt;
     private volatile Task<LogIndex>? _asked;
     private Replica? _chosen;
     private CompactionPass? _pass;
     private long _begun;
 
     public CompactionLane(
-        CompactionTargets targets, ReplicaHostOptions options, IScheduler scheduler, LaneServices services, ILogger log)
+        int number,
+        CompactionTargets targets,
+        CompactionSchedule schedule,
+        CompactionBacklog backlog,
+        TimeSpan interval,
+        IScheduler scheduler,
+        LaneServices services,
+        ILogger log)
     {
-        _targets = targets;
+        (_targets, _schedule, _backlog, _interval) = (targets, schedule, backlog, interval);
         _record = services.Metrics.Compaction;
         _services = services;
         _log = log;
-        _interval = options.CompactionInterval;
-        _shortInterval = _interval < options.FullDiskRetry ? _interval : options.FullDiskRetry;
-        _pace = new ByteThrottle(options.CompactionBytesPerSecond, services.Time);
-        _restedAt = services.Time.GetTimestamp();
-        _loop = new SteppedLoop("compaction", scheduler, services.Time, StepIfDue, services.Fatal);
-        _loop.SignalAfter(_interval);
+        _measuresBacklog = number == 0;
+        _measuredAt = services.Time.GetTimestamp();
+        _loop = new SteppedLoop($"compaction-{number}", scheduler, services.Time, Step, services.Fatal);
     }
 
-    /// <summary>Sets the throttle. Any thread.</summary>
-    public void Pace(long bytesPerSecond) => _pace.BytesPerSecond = bytesPerSecond;
+    public void Start() => _loop.SignalAfter(_interval);
 
-    /// <summary>Any thread. The disk has filled up, which shortens the current idle interval.</summary>
+    /// <summary>Any thread.</summary>
     public void Wake() => _loop.Signal();
 
     public void Dispose()
@@ -65,54 +62,43 @@ internal sealed class CompactionLane : IDisposable
         _loop.Dispose();
     }
 
-    private TimeSpan StepIfDue()
+    /// <summary>Returns the delay until the next step; infinite while the loop waits for a signal.</summary>
+    private TimeSpan Step()
     {
-        TimeSpan wait = Due();
-        if (wait == TimeSpan.Zero)
-            Step();
-        return wait;
-    }
-
-    /// <summary>The delay until the next step; infinite while the loop waits for a signal.</summary>
-    private TimeSpan Due()
-    {
-        if (_pass is { } pass)
-            return pass.IsWaiting ? Timeout.InfiniteTimeSpan : _pace.Wait;
-        if (_asked is { } asked)
-            return asked.IsCompleted ? TimeSpan.Zero : Timeout.InfiniteTimeSpan;
-        if (!_rests)
-            return TimeSpan.Zero;
-        bool isUrgent = (_trimsSoon || _services.Reserve.IsShort) && !_hasFailed;
-        TimeSpan left = (isUrgent ? _shortInterval : _interval) - _services.Time.GetElapsedTime(_restedAt);
-        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
-    }
-
-    private void Step()
-    {
-        if (_pass is { } pass)
-            Advance(pass);
-        else if (_asked is { } asked)
-            Begin(asked);
-        else
-            Choose();
-    }
-
-    private void Choose()
-    {
-        if (_rests)
-            (_trimsSoon, _hasFailed) = (_targets.PrepareIdleLogs(), false);
-        _rests = false;
-        _chosen = _targets.Dirtiest(_done);
-        if (_chosen is { } chosen)
+        if (_measuresBacklog && _services.Time.GetElapsedTime(_measuredAt) >= _interval)
         {
-            _done.Add(chosen.Id);
-            _ = AskAsync(chosen);
-            return;
+            _measuredAt = _services.Time.GetTimestamp();
+            _backlog.Update(_targets.AllDue());
         }
 
-        _done.Clear();
-        _rests = true;
-        _restedAt = _services.Time.GetTimestamp();
+        if (_pass is { } pass)
+        {
+            TimeSpan delay = pass.IsWaiting ? Timeout.InfiniteTimeSpan : _schedule.ThrottleDelay;
+            if (delay == TimeSpan.Zero)
+                Advance(pass);
+            return delay;
+        }
+
+        if (_asked is not { } asked)
+            return Choose();
+        if (!asked.IsCompleted)
+            return Timeout.InfiniteTimeSpan;
+        Begin(asked);
+        if (_pass is null)
+            Release(hasFailed: false);
+        return TimeSpan.Zero;
+    }
+
+    private TimeSpan Choose()
+    {
+        PartitionId? assigned = _schedule.TryAssign(
+            _targets.MaxPasses, _services.Reserve.IsShort, _targets.PrepareIdleLogs,
+            skipped => (_chosen = _targets.Dirtiest(skipped))?.Id, out TimeSpan delay);
+        if (assigned is not null)
+            _ = AskAsync(_chosen!);
+
+        // Nothing reports that disk space was freed.
+        return delay == Timeout.InfiniteTimeSpan ? _interval : delay;
     }
 
     private async Task AskAsync(Replica replica)
@@ -153,7 +139,7 @@ internal sealed class CompactionLane : IDisposable
             }
 
             _record.Count(step);
-            _pace.Spent(Math.Max(step.BytesRead + step.BytesWritten, LeastCost));
+            _schedule.Spent(Math.Max(step.BytesRead + step.BytesWritten, LeastCost));
             if (step.BytesWritten > 0 && !TryTakeSpace(pass, step.BytesWritten))
                 throw new StorageFullException("not enough disk space for the compacted segment");
         }
@@ -161,8 +147,7 @@ internal sealed class CompactionLane : IDisposable
         {
             _log.CompactionFailed(pass.Replica.Id, failure.Message);
             _record.Ended(failed: true);
-            _hasFailed = true;
-            Leave(pass);
+            Leave(pass, hasFailed: true);
         }
         catch (Exception failure) when (pass.Replica.CanIsolate(failure))
         {
@@ -184,12 +169,27 @@ internal sealed class CompactionLane : IDisposable
         TimeSpan took = _services.Time.GetElapsedTime(_begun);
         _log.Compacted(pass.Replica.Id, pass.Work.MappedTo, pass.BytesRead, pass.BytesWritten, took);
         _record.Ended(failed: pass.Work.IsStuck);
+        if (!pass.IsTrim)
+            _backlog.Compacted(pass.Replica.Id, pass.Work.MappedTo);
         Leave(pass);
     }
 
-    private void Leave(CompactionPass pass)
+    private void Leave(CompactionPass pass, bool hasFailed = false)
     {
         _pass = null;
-        pass.Dispose();
+        try
+        {
+            pass.Dispose();
+        }
+        finally
+        {
+            Release(hasFailed);
+        }
+    }
+
+    private void Release(bool hasFailed)
+    {
+        _schedule.Release(_chosen!.Id, hasFailed);
+        _chosen = null;
     }
 }

@@ -2,9 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Replication;
 
-/// <summary>
-/// Compaction counters since the process started. Written by the compaction loop, read by any thread.
-/// </summary>
+/// <summary>Compaction counters since the process started. Thread-safe.</summary>
 internal sealed class CompactionRecord
 {
     private long _read;
@@ -21,17 +19,20 @@ internal sealed class CompactionRecord
 
     public long Failed => Volatile.Read(ref _failed);
 
+    /// <summary>Null while compaction is disabled.</summary>
+    public CompactionBacklog? Backlog { get; set; }
+
     public void Count(in CompactionStep step)
     {
-        Volatile.Write(ref _read, _read + step.BytesRead);
-        Volatile.Write(ref _written, _written + step.BytesWritten);
+        Interlocked.Add(ref _read, step.BytesRead);
+        Interlocked.Add(ref _written, step.BytesWritten);
     }
 
     public void Ended(bool failed)
     {
         if (failed)
-            Volatile.Write(ref _failed, _failed + 1);
+            Interlocked.Increment(ref _failed);
         else
-            Volatile.Write(ref _passes, _passes + 1);
+            Interlocked.Increment(ref _passes);
     }
 }

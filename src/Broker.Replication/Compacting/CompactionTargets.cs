@@ -5,8 +5,27 @@ namespace Broker.Replication;
 
 /// <summary>Selects the log that gains most from compaction, and starts a pass over it.</summary>
 internal sealed class CompactionTargets(
-    Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points, DiskReserve reserve)
+    Func<IReadOnlyList<Replica>> replicas, ICompactedLogs logs, CleanPoints points, LogResources storage)
 {
+    /// <summary>
+    /// How many passes may run at once. Each needs space for a segment, and together they must not fill the disk.
+    /// </summary>
+    public long MaxPasses
+    {
+        get
+        {
+            try
+            {
+                return storage.Reserve.RoomForRecords / Math.Min(storage.MaxSegmentBytes, int.MaxValue);
+            }
+            catch (Exception failure) when (failure is StorageException or IOException or UnauthorizedAccessException)
+            {
+                // The free space is unknown.
+                return 1;
+            }
+        }
+    }
+
     /// <summary>
     /// Compaction needs a closed segment that a checkpoint covers. Writes normally trigger both the roll and the
     /// checkpoint; this method triggers them for idle logs.
@@ -72,6 +91,29 @@ internal sealed class CompactionTargets(
         return dirtiest;
     }
 
+    /// <summary>The logs that are due for compaction, whether or not a pass can start. Memory only.</summary>
+    public List<(PartitionId Id, CompactionNeed Need)> AllDue()
+    {
+        List<(PartitionId, CompactionNeed)> due = [];
+        foreach (Replica replica in replicas())
+        {
+            try
+            {
+                if (logs.TermsOf(replica.Id) is not { } terms)
+                    continue;
+                CompactionNeed need = replica.Log.NeedOfCompaction(replica.CommitIndex, terms.OlderThan, terms.Before);
+                if (need.DirtyBytes > 0 && IsDue(replica, terms, need.Ratio))
+                    due.Add((replica.Id, need));
+            }
+            catch (Exception failure) when (replica.CanIsolate(failure))
+            {
+                replica.Fail(failure);
+            }
+        }
+
+        return due;
+    }
+
     public Task<LogIndex> CleanPointOfAsync(Replica replica, CancellationToken token) =>
         points.FindAsync(replica, token);
 
@@ -98,7 +140,7 @@ internal sealed class CompactionTargets(
 
     // On a full disk, the reserve is only for the passes that are certain to return it.
     private CompactionTerms? TermsOf(Replica replica) =>
-        reserve.IsShort && !replica.Log.IsCoordinator ? null : logs.TermsOf(replica.Id);
+        storage.Reserve.IsShort && !replica.Log.IsCoordinator ? null : logs.TermsOf(replica.Id);
 
     private bool NeedsTrim(Replica replica)
     {

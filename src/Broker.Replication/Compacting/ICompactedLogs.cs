@@ -2,7 +2,7 @@ using Broker.Model;
 
 namespace Broker.Replication;
 
-/// <summary>Decides which local logs are compacted, and how. Called from the compaction loop.</summary>
+/// <summary>Decides which local logs are compacted, and how. Must be thread-safe.</summary>
 public interface ICompactedLogs
 {
     /// <summary>Returns null if the log must not be compacted, at least for now.</summary>

@@ -9,15 +9,16 @@ namespace Broker.Replication;
 /// </summary>
 /// <remarks>
 /// Small appends must not wait for slow work, so the loop lends logs with large appends, large flushes or segments to
-/// delete to its bulk thread, for one round. Only the loop uses the journal. A lent log is touched by nothing else:
-/// the loop skips it, and runs no job until the bulk thread is idle.
+/// delete to its bulk threads, for one round. Only the loop uses the journal. A lent log is touched by nothing else:
+/// the loop skips it, and runs no job until the bulk threads are idle.
 /// </remarks>
 internal sealed class WriteLane : IDisposable
 {
     private readonly ILoop _loop;
-    private readonly ILoop _bulkLoop;
+    private readonly ILoop[] _bulkLoops;
+    private readonly BulkWriters _bulkWriters;
     private readonly WriteRound _round;
-    private readonly WriteRound _bulkRound;
+    private readonly WriteRound[] _bulkRounds;
     private readonly LaneJobs _jobs;
     private readonly LaneServices _services;
     private readonly long _bulkBytes;
@@ -33,23 +34,28 @@ internal sealed class WriteLane : IDisposable
     private volatile bool _mustLook;
     private volatile bool _mustFlushAll;
 
-    /// <summary>While set, the bulk thread owns <see cref="_bulk"/> and <see cref="_bulkTime"/>.</summary>
+    /// <summary>While set, the bulk threads own <see cref="_bulk"/> and <see cref="_bulkTime"/>.</summary>
     private volatile bool _isBulkBusy;
     private TimeSpan _bulkTime;
+    private long _bulkBegun;
     private bool _isJobsTurn;
 
-    /// <param name="bulkBytes">A log with more bytes waiting than this is written by the bulk thread.</param>
     public WriteLane(
-        int number, IScheduler scheduler, Func<FlushPlanner> newPlanner, LaneServices services, long bulkBytes)
+        int number, IScheduler scheduler, Func<FlushPlanner> newPlanner, LaneServices services, ReplicaHostOptions options)
     {
         _services = services;
-        _bulkBytes = bulkBytes;
+        _bulkBytes = options.BulkWriteBytes;
         _jobs = new LaneJobs(services.Time);
         _areWritesWaiting = AreWritesWaiting;
         _round = new WriteRound(newPlanner(), _unflushed, services, Enqueue);
-        _bulkRound = new WriteRound(newPlanner(), _unflushed, services, Enqueue);
+        _bulkRounds = [.. Enumerable.Range(0, options.BulkWriters)
+            .Select(_ => new WriteRound(newPlanner(), _unflushed, services, Enqueue))];
+        _bulkWriters = new BulkWriters(options.BulkWriters, SignalBulk, WriteBulk, FlushBulk, FinishBulkRound);
         _loop = scheduler.CreateLoop($"disk-{number}", LoopKind.Disk, Guarded(RunRound));
-        _bulkLoop = scheduler.CreateLoop($"bulk-{number}", LoopKind.Disk, Guarded(RunBulkRound));
+        _bulkLoops = [.. Enumerable.Range(0, options.BulkWriters).Select(writer => scheduler.CreateLoop(
+            $"bulk-{(number * options.BulkWriters) + writer}",
+            LoopKind.Disk,
+            Guarded(() => _bulkWriters.Run(writer))))];
     }
 
     /// <summary>Set before the first round. If null, every log flushes its own segment.</summary>
@@ -115,7 +121,7 @@ internal sealed class WriteLane : IDisposable
     public void Dispose()
     {
         _loop.Dispose();
-        _bulkLoop.Dispose();
+        Array.ForEach(_bulkLoops, static loop => loop.Dispose());
     }
 
     private Task<T> Add<T>(Func<T> job, bool isForBulk)
@@ -179,7 +185,8 @@ internal sealed class WriteLane : IDisposable
         if (mayLend && (_bulk.Count > 0 || isJobForBulk == true))
         {
             (isBulkIdle, _isJobsTurn, _isBulkBusy) = (false, true, true);
-            _bulkLoop.Signal();
+            _bulkBegun = _services.Time.GetTimestamp();
+            _bulkWriters.Start(_bulk.Count);
         }
 
         foreach (GroupOwner owner in _small)
@@ -198,32 +205,35 @@ internal sealed class WriteLane : IDisposable
             _loop.Signal();
     }
 
-    private void RunBulkRound()
+    private void SignalBulk(int writer) => _bulkLoops[writer].Signal();
+
+    private void WriteBulk(int writer, int item)
     {
-        long begun = _services.Time.GetTimestamp();
-        foreach (GroupOwner owner in _bulk)
+        GroupOwner owner = _bulk[item];
+        if (owner.HasFailed)
+            return;
+
+        try
         {
-            if (owner.HasFailed)
-                continue;
-
-            try
-            {
-                PartitionLog log = owner.Log.Log;
-                log.AllowsDirectWrites = !owner.Unflushed.IsRelaxed;
-                int truncations = log.Truncations;
-                if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
-                    _bulkRound.Add(owner, truncations, outcome, forcesFlush: false);
-                else
-                    Enqueue(owner);
-            }
-            catch (Exception failure) when (owner.CanIsolateWrite(failure))
-            {
-                owner.Fail(failure);
-            }
+            PartitionLog log = owner.Log.Log;
+            log.AllowsDirectWrites = !owner.Unflushed.IsRelaxed;
+            int truncations = log.Truncations;
+            if (!log.IsShortOfDescriptors && log.TryWriteWithoutJournal() is { } outcome)
+                _bulkRounds[writer].Add(owner, truncations, outcome, forcesFlush: false);
+            else
+                Enqueue(owner);
         }
+        catch (Exception failure) when (owner.CanIsolateWrite(failure))
+        {
+            owner.Fail(failure);
+        }
+    }
 
-        _bulkRound.Flush(_bulkLoop);
-        _bulkTime = _services.Time.GetElapsedTime(begun);
+    private void FlushBulk(int writer) => _bulkRounds[writer].Flush(_bulkLoops[writer]);
+
+    private void FinishBulkRound()
+    {
+        _bulkTime = _services.Time.GetElapsedTime(_bulkBegun);
         _jobs.Run(isBulk: true, _bulkTime, _areWritesWaiting);
         _isBulkBusy = false;
         _loop.Signal();
@@ -255,7 +265,7 @@ internal sealed class WriteLane : IDisposable
         }
     }
 
-    /// <summary>Assigns the taken logs to the two threads. Returns whether some must wait for a later round.</summary>
+    /// <summary>Assigns the taken logs to the loop or the bulk threads. Returns whether some must wait.</summary>
     private bool Sort(bool mayLend)
     {
         bool hasPostponed = false;

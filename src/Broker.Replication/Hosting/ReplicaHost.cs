@@ -23,7 +23,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly Rebuilds _rebuilds;
     private readonly CleanPoints _cleanPoints;
     private readonly LaneServices _services;
-    private CompactionLane? _compaction;
+    private Compactor? _compaction;
     private readonly MessageRouter _router;
     private readonly GroupContext _context;
     private readonly GroupOpening _opening;
@@ -71,7 +71,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _loops = [.. Enumerable.Range(0, loops)
             .Select(i => NewLoop($"groups-{i}"))];
         _lanes = [.. Enumerable.Range(0, options.DiskLoops)
-            .Select(i => new WriteLane(i, environment.Scheduler, NewPlanner, services, options.BulkWriteBytes))];
+            .Select(i => new WriteLane(i, environment.Scheduler, NewPlanner, services, options))];
         _openers = [.. Enumerable.Range(0, options.HasStartupPhase ? 2 * _lanes.Length : 0)
             .Select(i => new OpeningLane(i, environment.Scheduler, environment.Time, Fail))];
         if (environment.SharedJournal is { } journal)
@@ -125,6 +125,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// <summary>The compaction counters.</summary>
     internal CompactionRecord Compaction => _context.Metrics.Compaction;
 
+    /// <summary>The longest that a log has been due for compaction.</summary>
+    public TimeSpan CompactionBacklogAge => Compaction.Backlog?.Age ?? TimeSpan.Zero;
+
     public ReplicationQuota Quota => _catchUp.Quota;
 
     /// <inheritdoc cref="ReplicaHostOptions.IsCatchUpLimitHard"/>
@@ -150,8 +153,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     {
         if (_options.CompactionInterval > TimeSpan.Zero)
         {
-            _compaction = new CompactionLane(
-                new CompactionTargets(() => Replicas, logs, _cleanPoints, _context.Reserve), _options,
+            _compaction = new Compactor(
+                new CompactionTargets(() => Replicas, logs, _cleanPoints, _environment.Storage), _options,
                 _environment.Scheduler, _services, _log);
         }
     }

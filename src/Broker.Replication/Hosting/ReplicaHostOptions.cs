@@ -81,6 +81,12 @@ public sealed record ReplicaHostOptions
     /// <summary>How long compaction pauses once no log is due. Zero disables compaction on this broker.</summary>
     public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromSeconds(15);
 
+    /// <summary>How many logs are compacted at once.</summary>
+    public int CompactionThreads { get; init; } = 1;
+
+    /// <summary>The threads of each disk loop that write large appends.</summary>
+    public int BulkWriters { get; init; } = 1;
+
     /// <summary>The throttle on compaction's reads and writes combined.</summary>
     public long CompactionBytesPerSecond { get; init; } = 64L << 20;
 

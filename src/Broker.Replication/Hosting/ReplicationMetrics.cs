@@ -68,6 +68,12 @@ internal sealed class ReplicationMetrics : IDisposable
         Count("broker.replication.compaction.passes", "{pass}", "Logs compacted.", () => Compaction.Passes);
         Count(
             "broker.replication.compaction.failed", "{pass}", "Incomplete compaction passes.", () => Compaction.Failed);
+        Gauge(
+            "broker.replication.compaction.backlog", "By", "Uncompacted bytes of the logs that are due for compaction.",
+            () => Compaction.Backlog?.Bytes ?? 0);
+        Gauge(
+            "broker.replication.compaction.delay", "s", "The longest that a log has been due for compaction.",
+            () => (long)(Compaction.Backlog?.Age.TotalSeconds ?? 0));
         Gauge("broker.replication.peer.memory", "By", "Received entries that are not on disk yet.", () => memory.Used);
         Observe(stalls);
     }

@@ -39,8 +39,9 @@ internal sealed class CompactedLogs(
         // The delete horizon is stored, so it counts from the latest that the time can be.
         long uncertainty = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - now);
         BrokerOptions options = live.At(image());
+        long tableBytes = options.Compaction.TableBytes / Math.Max(1, options.Threads.Compaction);
         return new RecordCompaction(
-            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, options.Compaction.TableBytes)),
+            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, tableBytes)),
             AbortedRecords.Of(partition),
             now,
             Math.Min(partition.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,

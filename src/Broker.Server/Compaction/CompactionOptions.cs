@@ -8,7 +8,7 @@ public sealed record CompactionOptions
 
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>The maximum size of one pass's key table.</summary>
+    /// <summary>The maximum size of the key tables of all threads together.</summary>
     public required long TableBytes { get; init; }
 
     /// <summary>A batch that decompresses to more bytes than this is kept as it is.</summary>

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>The settings for thread counts, and how their defaults follow from the cores and the heap.</summary>
@@ -12,6 +14,16 @@ internal static class ThreadSettings
     private const long HeapPerReadThread = 1024 * MiB;
     private const long HeapPerDecompressionThread = 2048 * MiB;
 
+    /// <summary>A compaction thread has a key table of 128 MiB, and decompresses batches.</summary>
+    private const long HeapPerCompactionThread = 4096 * MiB;
+
+    /// <summary>A smaller key table would need many more passes than another thread saves.</summary>
+    private const long MinKeyTableBytes = 32 * MiB;
+
+    /// <summary>A bulk writer has a buffer of 4 MiB.</summary>
+    private const long HeapPerBulkWriter = 256 * MiB;
+
+    private const int MaxCompactionThreads = 16;
     private const int MinReadThreads = 4;
     private const string Derived = "0: [derived from the cores](limits.md#threads).";
 
@@ -32,11 +44,16 @@ internal static class ThreadSettings
         "num.decompression.threads", 0, 0, 64,
         $"Threads for batches that are expensive to decompress or recompress; {Derived}");
 
-    public static IReadOnlyList<SettingDefinition> All { get; } = [Network, GroupLoops, DiskLoops, Read, Decompression];
+    private static readonly Setting<int> Compaction = SettingKind.Integer(
+        "log.cleaner.threads", 0, 0, int.MaxValue,
+        $"Threads that compact logs, of which at most 16 run. They share the log cleaner's memory and rate; {Derived}");
+
+    public static IReadOnlyList<SettingDefinition> All { get; } =
+        [Network, GroupLoops, DiskLoops, Read, Decompression, Compaction];
 
     public static ThreadCounts Bind(SettingValues values) => new(
         values.Get(Network), values.Get(GroupLoops), values.Get(DiskLoops), values.Get(Read),
-        values.Get(Decompression));
+        values.Get(Decompression), values.Get(Compaction), BulkWriters: 0);
 
     /// <summary>A host's defaults. More loops than its cores can run only make rounds and flushes smaller.</summary>
     public static ThreadCounts DefaultsFor(int processors, long heapBytes)
@@ -47,10 +64,13 @@ internal static class ThreadSettings
             GroupLoops: Math.Clamp(cores / 2, 1, 64),
             DiskLoops: cores < 4 ? 1 : Math.Clamp(cores / 4, 2, 16),
             Read: (int)Math.Clamp(Math.Min(cores / 2, heapBytes / HeapPerReadThread), MinReadThreads, 64),
-            Decompression: (int)Math.Clamp(Math.Min(cores / 4, heapBytes / HeapPerDecompressionThread), 1, 16));
+            Decompression: (int)Math.Clamp(Math.Min(cores / 4, heapBytes / HeapPerDecompressionThread), 1, 16),
+            Compaction: (int)Math.Clamp(
+                Math.Min(cores / 4, heapBytes / HeapPerCompactionThread), 1, MaxCompactionThreads),
+            BulkWriters: cores < 4 ? 1 : (int)Math.Clamp(Math.Min(cores, heapBytes / HeapPerBulkWriter), 1, 64));
     }
 
-    /// <summary>Fills in the host's counts where none is set, and scales the journal's default.</summary>
+    /// <summary>Fills in the host's counts where none is set, and scales the defaults that follow them.</summary>
     public static BrokerOptions Apply(BrokerOptions options, ThreadCounts host)
     {
         ThreadCounts set = options.Threads;
@@ -59,13 +79,49 @@ internal static class ThreadSettings
             Or(set.GroupLoops, host.GroupLoops),
             Or(set.DiskLoops, host.DiskLoops),
             Or(set.Read, host.Read),
-            Or(set.Decompression, host.Decompression));
+            Or(set.Decompression, host.Decompression),
+            Or(set.Compaction, IsDefault(options, Settings.CompactionTableBytes, options.Compaction.TableBytes)
+                ? host.Compaction
+                : 1),
+            host.BulkWriters);
         int journals = options.Given.ContainsKey(Settings.JournalBytes.Key) ? 1 : Math.Max(1, threads.DiskLoops / 2);
-        return options with { Threads = threads, JournalBytes = options.JournalBytes * journals };
+        options = options with { Threads = threads, JournalBytes = options.JournalBytes * journals };
+        return ScaleCompaction(options, Math.Min(threads.Compaction, host.Compaction));
 
         static int Or(int given, int fallback) => given > 0 ? given : fallback;
     }
+
+    // A configured size or rate is the total of all threads.
+    private static BrokerOptions ScaleCompaction(BrokerOptions options, int factor)
+    {
+        var derived = new SortedDictionary<string, string>(
+            options.Derived?.ToDictionary() ?? [], StringComparer.Ordinal);
+        long tableBytes = Scale(Settings.CompactionTableBytes, options.Compaction.TableBytes);
+        long rate = Scale(Settings.CompactionBytes, options.Compaction.BytesPerSecond);
+        int maxThreads = (int)Math.Clamp(tableBytes / MinKeyTableBytes, 1, MaxCompactionThreads);
+        return options with
+        {
+            Derived = derived,
+            Threads = options.Threads with { Compaction = Math.Min(options.Threads.Compaction, maxThreads) },
+            Compaction = options.Compaction with { TableBytes = tableBytes, BytesPerSecond = rate },
+        };
+
+        long Scale(SettingDefinition setting, long value)
+        {
+            if (factor <= 1 || !IsDefault(options, setting, value))
+                return value;
+            derived[setting.Key] = (value * factor).ToString(CultureInfo.InvariantCulture);
+            return value * factor;
+        }
+    }
+
+    private static bool IsDefault(BrokerOptions options, SettingDefinition setting, long value) =>
+        !options.Given.ContainsKey(setting.Key) && value.ToString(CultureInfo.InvariantCulture) == setting.Default;
 }
 
 /// <summary>How many threads or loops of each kind a broker runs; 0 where the default applies.</summary>
-internal readonly record struct ThreadCounts(int Network, int GroupLoops, int DiskLoops, int Read, int Decompression);
+internal readonly record struct ThreadCounts(
+    int Network, int GroupLoops, int DiskLoops, int Read, int Decompression, int Compaction, int BulkWriters)
+{
+    public int BulkWritersPerLoop => Math.Clamp(BulkWriters / Math.Max(1, DiskLoops), 1, 4);
+}

@@ -4,10 +4,12 @@ using Broker.Storage;
 
 namespace Broker.Server.Health;
 
-/// <summary>Reports a full disk, and replicas that wait for the state of a lost checkpoint.</summary>
+/// <summary>Reports a full disk, a compaction backlog, and replicas that lost their checkpoint.</summary>
 internal static class StorageConditions
 {
     private const string FreeSpace = "Delete records or topics, lower retention, or grow the disk.";
+
+    private static readonly TimeSpan MaxCompactionDelay = TimeSpan.FromHours(1);
 
     public static void Register(HealthConditions health, ReplicaHost host, DiskReserve reserve)
     {
@@ -19,12 +21,19 @@ internal static class StorageConditions
         health.Add("disk_reserve_exhausted", Severity.Failure, () => reserve.IsExhausted
             ? $"The disk reserve is used up, so consumers cannot join, commit or acknowledge. {FreeSpace}"
             : null);
+        health.Add("compaction_backlog", Severity.Warning, () => DescribeBacklog(host.CompactionBacklogAge));
         health.Add("state_lost", Severity.Failure, () =>
             host.Replicas.Count(IsWaiting) is > 0 and int count
                 ? $"{count} partition(s) without a leader lost their checkpoint on this broker. Start their other "
                     + "replicas. If no copy exists, run `broker topic accept-state-loss`."
                 : null);
     }
+
+    internal static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay
+        ? null
+        : $"A partition has been due for compaction for {(long)age.TotalMinutes} minutes. Check for lagging replicas "
+            + "and for compaction errors in the broker's log, or raise log.cleaner.io.max.bytes.per.second, "
+            + "log.cleaner.threads or log.cleaner.dedupe.buffer.size.";
 
     private static bool IsWaiting(Replica replica) =>
         replica.Status is { LacksState: true } status && status.Leader == BrokerId.None;

@@ -356,6 +356,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
         CatchUpBytesPerSecond = options.Moves.CatchUpBytesPerSecond,
         ScrubInterval = options.Scrub.Interval,
         ScrubBytesPerSecond = options.Scrub.BytesPerSecond,
+        BulkWriters = Math.Max(unset.BulkWriters, options.Threads.BulkWritersPerLoop),
+        CompactionThreads = Math.Max(unset.CompactionThreads, options.Threads.Compaction),
         CompactionInterval = options.Compaction.Interval,
         CompactionBytesPerSecond = options.Compaction.BytesPerSecond,
         Raft = unset.Raft with

@@ -15,8 +15,9 @@ internal static partial class ResourceLog
             DefaultsLowered(logger, heap >> 20, descriptors, settings);
         }
 
-        (int network, int groupLoops, int diskLoops, int read, int decompression) = effective.Threads;
-        Threads(logger, network, groupLoops, diskLoops, read, decompression);
+        (int network, int groupLoops, int diskLoops, int read, int decompression, int compaction, _) =
+            effective.Threads;
+        Threads(logger, network, groupLoops, diskLoops, read, decompression, compaction);
 
         int allowed = effective.Connections.MaxConnections;
         if (configured.Given.ContainsKey(Settings.Connections.Key) && allowed < configured.Connections.MaxConnections)
@@ -29,9 +30,9 @@ internal static partial class ResourceLog
 
     [LoggerMessage(2379, LogLevel.Information,
         "Threads: num.network.threads={Network}, num.group.loops={GroupLoops}, num.disk.loops={DiskLoops}, "
-        + "num.disk.read.threads={Read}, num.decompression.threads={Decompression}.")]
+        + "num.disk.read.threads={Read}, num.decompression.threads={Decompression}, log.cleaner.threads={Compaction}.")]
     private static partial void Threads(
-        ILogger logger, int network, int groupLoops, int diskLoops, int read, int decompression);
+        ILogger logger, int network, int groupLoops, int diskLoops, int read, int decompression, int compaction);
 
     [LoggerMessage(2381, LogLevel.Warning,
         "max.connections is {Configured}, but {Descriptors} file descriptors allow only {Allowed} clients. "

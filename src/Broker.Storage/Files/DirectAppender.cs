@@ -7,8 +7,8 @@ namespace Broker.Storage;
 /// </summary>
 internal static class DirectAppender
 {
-    /// <summary>One for each disk loop of a large host.</summary>
-    private const int MaxBuffers = 16;
+    /// <summary>One for each bulk writer of a large host.</summary>
+    private const int MaxBuffers = 64;
 
     private static readonly StripedPool<Staging> Buffers = new(MaxBuffers);
 

@@ -7,8 +7,8 @@ namespace Broker.Storage;
 internal sealed class FlushThreads : IDisposable
 {
     private readonly Lock _turn = new();
-    private readonly SemaphoreSlim _wake = new(0);
-    private readonly SemaphoreSlim _finished = new(0);
+    private readonly Permits _wake = new();
+    private readonly Permits _finished = new();
     private readonly int _count;
     private Thread[] _threads = [];
     private IReadOnlyList<IFile> _files = [];
@@ -56,12 +56,9 @@ internal sealed class FlushThreads : IDisposable
         // A flush in flight would otherwise wait for ever for threads that have ended.
         lock (_turn)
             _stopping = true;
-        if (_threads.Length > 0)
-            _wake.Release(_threads.Length);
+        _wake.Release(_threads.Length);
         foreach (Thread thread in _threads)
             thread.Join();
-        _wake.Dispose();
-        _finished.Dispose();
     }
 
     private void EnsureStarted()
@@ -84,7 +81,7 @@ internal sealed class FlushThreads : IDisposable
             if (_stopping)
                 return;
             FlushSome();
-            _finished.Release();
+            _finished.Release(1);
         }
     }
 
@@ -99,6 +96,33 @@ internal sealed class FlushThreads : IDisposable
         catch (Exception failure)
         {
             Interlocked.CompareExchange(ref _failure, failure, null);
+        }
+    }
+
+    /// <summary>A semaphore that does not spin, because a flush always outlasts the spinning.</summary>
+    private sealed class Permits
+    {
+        private readonly object _gate = new();
+        private int _count;
+
+        public void Release(int count)
+        {
+            lock (_gate)
+            {
+                _count += count;
+                for (int i = 0; i < count; i++)
+                    Monitor.Pulse(_gate);
+            }
+        }
+
+        public void Wait()
+        {
+            lock (_gate)
+            {
+                while (_count == 0)
+                    Monitor.Wait(_gate);
+                _count--;
+            }
         }
     }
 }

@@ -37,14 +37,16 @@ internal sealed class CacheTrim(LogFiles files, LogState state, LogResources res
 
     private bool IsEnabled => resources.TrimsPageCache && keptBytes > 0;
 
-    /// <summary>Whether an append should bypass the page cache: it is large, and no reader is waiting.</summary>
+    /// <summary>
+    /// Whether an append should bypass the page cache: it is large, and all readers are served from the tail cache.
+    /// </summary>
     public bool ShouldBypass(long bytes)
     {
         if (!IsEnabled || bytes < MinDirectBytes)
             return false;
         lock (state.Gate)
         {
-            return Consumers.Lowest() is null
+            return !Consumers.IsAnyBefore(state.Tail.Count > 0 ? state.Tail[0].Offset : state.NextOffset)
                 && (_uploadedAt is not { } at || resources.Time.GetElapsedTime(at) > UploadExpiry);
         }
     }

@@ -4,7 +4,7 @@ namespace Broker.Storage;
 
 /// <summary>
 /// Consecutive frames of one segment that are read and verified once, for all consumers. The mutable properties are
-/// guarded by the <see cref="ReadAheadCache"/>.
+/// set by the <see cref="ReadAheadCache"/>.
 /// </summary>
 /// <param name="truncations">The log's count when the range was planned. The range is valid for no other.</param>
 internal sealed class CachedRange(RangeLoader log, Segment segment, IndexRecord start, IndexRecord end, int truncations)
@@ -31,6 +31,9 @@ internal sealed class CachedRange(RangeLoader log, Segment segment, IndexRecord 
 
     /// <summary>Null before the range is loaded and after it is removed.</summary>
     public SharedBuffer? Buffer { get; set; }
+
+    /// <summary>Its place in the cache.</summary>
+    public int Slot { get; set; }
 
     public bool IsRemoved { get; set; }
 

@@ -33,6 +33,21 @@ internal sealed class ConsumerPositions(TimeProvider time)
         return lowest;
     }
 
+    /// <summary>Whether a consumer's next read starts before this offset.</summary>
+    public bool IsAnyBefore(Offset offset)
+    {
+        foreach (var read in _reads)
+        {
+            if (read.Next < offset && !read.Connection.IsCancellationRequested
+                && time.GetElapsedTime(read.Timestamp) <= Expiry)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>The next offsets of the consumers that the read cache serves. Valid until the next call.</summary>
     public ReadOnlySpan<Offset> Current()
     {

@@ -115,7 +115,7 @@ internal sealed class ConsumerReads(
         {
             bool lags = IsInFiles(next, limit) && trim.Consumers.IsExpected(from);
             trim.Consumers.Record(from, next, read.Connection);
-            if (_ranges.Cached > 0)
+            if (_ranges.Cached.Length > 0)
                 resources.ReadAhead.Advance(_ranges, trim.Consumers.Current());
             if (!lags || FirstMissing(next, limit, maxBytes) is null)
                 return null;

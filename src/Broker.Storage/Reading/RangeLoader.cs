@@ -17,10 +17,10 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     private static readonly TimeSpan OverflowTime = TimeSpan.FromSeconds(30);
 
     private long _overflowedAt = long.MinValue;
-    private volatile int _cached;
+    private volatile CachedRange[] _cached = [];
 
-    /// <summary>The number of this log's ranges in the cache. Only the cache sets it.</summary>
-    public int Cached
+    /// <summary>This log's ranges in the cache, which replaces the array and never modifies it.</summary>
+    public CachedRange[] Cached
     {
         get => _cached;
         set => _cached = value;
@@ -37,9 +37,16 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     public void NoteOverflow() => Volatile.Write(ref _overflowedAt, resources.Time.GetTimestamp());
 
     /// <summary>Under the log's gate. The range with this offset, which may still be loading.</summary>
-    public CachedRange? Find(Offset offset) => Cached > 0 && state.SegmentOf(offset) is { } segment
-        ? Cache.Find(segment, state.Truncations, offset)
-        : null;
+    public CachedRange? Find(Offset offset)
+    {
+        foreach (CachedRange range in Cached)
+        {
+            if (range.Contains(offset) && IsCurrent(range, state.SegmentOf(offset)))
+                return range;
+        }
+
+        return null;
+    }
 
     /// <summary>Under the log's gate. Adds a range with this offset to the cache; the caller must load it.</summary>
     /// <param name="isSequential">Whether the consumer is expected to need more than it requests now.</param>
@@ -56,8 +63,12 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
             : start.Position + size + EntryFrame.HeaderSize;
         int last = Math.Max(index.FloorByPosition(reach), first + 1);
         IndexRecord end = reach < segment.Length && last < index.Count ? index[last] : segment.End;
-        if (Cache.NextStart(segment, state.Truncations, offset) is { } next && next.Position < end.Position)
-            end = next;
+        foreach (CachedRange next in Cached)
+        {
+            if (IsCurrent(next, segment) && next.Start.Offset > offset && next.Start.Position < end.Position)
+                end = next.Start;
+        }
+
         if (offset >= end.Offset || end.Index > state.Written + 1 || end.Position - start.Position > PageSlab.Bytes)
             return null;
 
@@ -98,6 +109,9 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     private static long RoundDown(long value, int unit) => value - (value % unit);
 
     private static long RoundUp(long value, int unit) => RoundDown(value + unit - 1, unit);
+
+    private bool IsCurrent(CachedRange range, Segment? segment) =>
+        range.Segment == segment && range.Truncations == state.Truncations;
 
     private bool TryRead(CachedRange range, ref SharedBuffer? buffer, out long position)
     {

@@ -6,16 +6,19 @@ namespace Broker.Storage;
 /// The read cache: verified ranges of all logs of a broker, from when they are read or read ahead until every current
 /// consumer has passed them. Thread-safe; its lock may be taken under a log's gate.
 /// </summary>
+/// <remarks>
+/// The lock covers the change of one range. Searches run without it: a stale value can only evict the wrong range.
+/// </remarks>
 /// <param name="bytes">The memory for the ranges; 0 disables reading ahead and sharing.</param>
 public sealed class ReadAheadCache(long bytes)
 {
     /// <summary>A consumer that takes longer between two fetches is not limited by the broker.</summary>
     internal static readonly TimeSpan Expiry = TimeSpan.FromSeconds(5);
 
-    private const int MaxRanges = 256;
-
     private readonly Lock _gate = new();
-    private readonly List<CachedRange> _ranges = [];
+    private readonly CachedRange?[] _slots = new CachedRange?[Math.Clamp(bytes / (256 << 10), 256, 4096)];
+    private readonly Stack<int> _freed = new();
+    private int _count;
 
     public MemoryBudget Budget { get; } = new(bytes);
 
@@ -25,42 +28,8 @@ public sealed class ReadAheadCache(long bytes)
     /// <summary>Releases the ranges that no consumer has requested in time, and unused pages.</summary>
     public void Expire(TimeProvider time)
     {
-        lock (_gate)
-            EvictExpired(time);
+        EvictExpired(time);
         Pages.Trim();
-    }
-
-    internal CachedRange? Find(Segment segment, int truncations, Offset offset)
-    {
-        lock (_gate)
-        {
-            foreach (CachedRange range in _ranges)
-            {
-                if (range.Segment == segment && range.Truncations == truncations && range.Contains(offset))
-                    return range;
-            }
-
-            return null;
-        }
-    }
-
-    /// <summary>The start of the segment's first range after an offset.</summary>
-    internal IndexRecord? NextStart(Segment segment, int truncations, Offset offset)
-    {
-        lock (_gate)
-        {
-            IndexRecord? next = null;
-            foreach (CachedRange range in _ranges)
-            {
-                if (range.Segment == segment && range.Truncations == truncations && range.Start.Offset > offset
-                    && range.Start.Position < (next?.Position ?? long.MaxValue))
-                {
-                    next = range.Start;
-                }
-            }
-
-            return next;
-        }
     }
 
     /// <summary>
@@ -68,45 +37,41 @@ public sealed class ReadAheadCache(long bytes)
     /// </summary>
     internal bool TryAdd(CachedRange range, TimeProvider time)
     {
-        lock (_gate)
-        {
-            if (!Fits(range))
-                EvictExpired(time);
-            while (!Fits(range))
-            {
-                CachedRange? furthest = null;
-                foreach (CachedRange other in _ranges)
-                {
-                    if (other.IsPassed && other.Distance > (furthest?.Distance ?? 0))
-                        furthest = other;
-                }
+        (range.Charge, range.LastUsed) = (range.Length, time.GetTimestamp());
+        if (TryInsert(range))
+            return true;
 
-                if (furthest is null)
-                    return false;
-                Evict(furthest);
+        EvictExpired(time);
+        while (!TryInsert(range))
+        {
+            CachedRange? furthest = null;
+            foreach (CachedRange? other in _slots)
+            {
+                if (other is { IsPassed: true } && other.Distance > (furthest?.Distance ?? 0))
+                    furthest = other;
             }
 
-            Budget.Reserve(range.Length);
-            (range.Charge, range.LastUsed) = (range.Length, time.GetTimestamp());
-            range.Log.Cached++;
-            _ranges.Add(range);
-            return true;
+            if (furthest is null)
+                return false;
+            Evict(furthest);
         }
+
+        return true;
     }
 
     /// <summary>Ends a load: retains the verified buffer, or removes the range if there is none.</summary>
     internal void Complete(CachedRange range, SharedBuffer? buffer)
     {
+        if (buffer is null)
+        {
+            Remove(range);
+            return;
+        }
+
         lock (_gate)
         {
             if (range.IsRemoved)
                 return;
-            if (buffer is null)
-            {
-                Remove(range);
-                return;
-            }
-
             buffer.Retain();
             Budget.Reserve(buffer.Capacity - range.Charge);
             (range.Buffer, range.Charge) = (buffer, buffer.Capacity);
@@ -128,54 +93,53 @@ public sealed class ReadAheadCache(long bytes)
     /// <param name="positions">The next offset of each current consumer.</param>
     internal void Advance(RangeLoader log, ReadOnlySpan<Offset> positions)
     {
-        lock (_gate)
+        foreach (CachedRange range in log.Cached)
         {
-            for (int i = _ranges.Count - 1; i >= 0; i--)
-            {
-                CachedRange range = _ranges[i];
-                if (range.Log != log)
-                    continue;
-                long nearest = long.MaxValue;
-                bool isPassed = false;
-                foreach (Offset next in positions)
-                {
-                    if (next < range.End.Offset)
-                        nearest = Math.Min(nearest, Math.Max(0, range.Start.Offset - next));
-                    else
-                        isPassed = true;
-                }
+            // A range that is loading has a consumer, whose first read may not be recorded yet.
+            if (range.Buffer is null)
+                continue;
 
-                // A range that is loading has a consumer, whose first read may not be recorded yet.
-                if (range.Buffer is null)
-                    continue;
-                if (nearest == long.MaxValue)
-                    Remove(range);
+            long nearest = long.MaxValue;
+            bool isPassed = false;
+            foreach (Offset next in positions)
+            {
+                if (next < range.End.Offset)
+                    nearest = Math.Min(nearest, Math.Max(0, range.Start.Offset - next));
                 else
-                    (range.IsPassed, range.Distance) = (range.IsPassed || isPassed, range.BytesOf(nearest));
+                    isPassed = true;
             }
+
+            if (nearest == long.MaxValue)
+                Remove(range);
+            else
+                (range.IsPassed, range.Distance) = (range.IsPassed || isPassed, range.BytesOf(nearest));
         }
     }
 
-    internal void RemoveAll(RangeLoader log)
+    internal void RemoveAll(RangeLoader log) => Array.ForEach(log.Cached, Remove);
+
+    private bool TryInsert(CachedRange range)
     {
         lock (_gate)
         {
-            for (int i = _ranges.Count - 1; i >= 0; i--)
-            {
-                if (_ranges[i].Log == log)
-                    Remove(_ranges[i]);
-            }
+            if (_count == _slots.Length || Budget.Used + range.Charge > bytes)
+                return false;
+            Budget.Reserve(range.Charge);
+            range.Slot = _freed.TryPop(out int slot) ? slot : _count;
+            _slots[range.Slot] = range;
+            _count++;
+            range.Log.Cached = [.. range.Log.Cached, range];
+            return true;
         }
     }
-
-    private bool Fits(CachedRange range) => _ranges.Count < MaxRanges && Budget.Used + range.Length <= bytes;
 
     private void EvictExpired(TimeProvider time)
     {
-        for (int i = _ranges.Count - 1; i >= 0; i--)
+        long now = time.GetTimestamp();
+        foreach (CachedRange? range in _slots)
         {
-            if (time.GetElapsedTime(_ranges[i].LastUsed) > Expiry)
-                Evict(_ranges[i]);
+            if (range is not null && time.GetElapsedTime(range.LastUsed, now) > Expiry)
+                Evict(range);
         }
     }
 
@@ -188,10 +152,22 @@ public sealed class ReadAheadCache(long bytes)
 
     private void Remove(CachedRange range)
     {
-        _ranges.Remove(range);
-        range.Log.Cached--;
-        Budget.Release(range.Charge);
-        range.Buffer?.Release();
-        (range.IsRemoved, range.Buffer) = (true, null);
+        SharedBuffer? buffer;
+        lock (_gate)
+        {
+            if (range.IsRemoved)
+                return;
+            _slots[range.Slot] = null;
+            _freed.Push(range.Slot);
+            _count--;
+            CachedRange[] ranges = range.Log.Cached;
+            int at = Array.IndexOf(ranges, range);
+            range.Log.Cached = [.. ranges.AsSpan(0, at), .. ranges.AsSpan(at + 1)];
+            Budget.Release(range.Charge);
+            (buffer, range.IsRemoved, range.Buffer) = (range.Buffer, true, null);
+        }
+
+        // This can return pages to the operating system.
+        buffer?.Release();
     }
 }

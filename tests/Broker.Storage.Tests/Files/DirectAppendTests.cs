@@ -47,18 +47,22 @@ public sealed class DirectAppendTests : IDisposable
     [Theory]
     [InlineData("nobody", Large, false)]
     [InlineData("nobody", 100_000, true)]
-    [InlineData("consumer", Large, true)]
+    [InlineData("consumer", Large, false)]
+    [InlineData("lagging consumer", Large, true)]
     [InlineData("upload", Large, true)]
-    public void A_large_append_bypasses_the_page_cache_unless_the_log_is_read(string reader, int bytes, bool isCached)
+    public void A_large_append_bypasses_the_page_cache_unless_a_reader_lags(string reader, int bytes, bool isCached)
     {
         SkipWithoutDirectIo();
         using var bench = new LogBench(_files, _root);
         using var slices = new LogSlices { Budget = new MemoryBudget(long.MaxValue) };
         bench.Log.AllowsDirectWrites = true;
         bench.Append(EntryKind.Data, 1, 10);
+        bench.Append(EntryKind.Data, 1, 10);
         bench.Round();
-        if (reader == "consumer")
-            bench.Log.ReadBatches(Offset.Zero, new Offset(1), Large, true, slices);
+        bench.Resources.TailCache.Expire();
+        bench.Resources.TailCache.Expire();
+        if (reader is "consumer" or "lagging consumer")
+            bench.Log.ReadBatches(Offset.Zero, new Offset(reader == "consumer" ? 2 : 1), Large, true, slices);
         if (reader == "upload")
             bench.Log.ReadDataFrames(Offset.Zero, new Offset(1), Large, true, slices);
 

@@ -12,7 +12,7 @@ public sealed class StorageInterleavingTests : IDisposable
 
     private static string Root => Path.Combine(Path.GetTempPath(), $"storage-interleaving-{Environment.ProcessId}");
 
-    public void Dispose() => Directory.Delete(Root, recursive: true);
+    public void Dispose() => Directory.CreateDirectory(Root).Delete(recursive: true);
 
     [Fact]
     public void A_leased_file_stays_open_and_all_are_closed_in_the_end() =>
@@ -25,6 +25,37 @@ public sealed class StorageInterleavingTests : IDisposable
     [Fact]
     public void A_flush_ends_although_its_threads_are_disposed() =>
         Check(new MissingLock("FlushThreads.Dispose"), seeds: 50, run => OnDiskAsync(run, FlushAsync));
+
+    [Fact]
+    public void Logs_that_compete_for_a_full_read_cache_release_each_range_once() =>
+        Check(new MissingLock("ReadAheadCache.Remove"), seeds: 100, run => EvictAsync(run));
+
+    private static async Task EvictAsync(Run run)
+    {
+        var cache = new ReadAheadCache(2 << 10);
+        RangeLoader[] logs = [new(null!, null!, null!, null!), new(null!, null!, null!, null!)];
+        Load(logs[0]);
+        Load(logs[1]);
+        run.Time.Advance(2 * ReadAheadCache.Expiry);
+
+        await run.Together(
+            () => Load(logs[0]), () => Load(logs[1]), () => cache.Expire(run.Time), () => cache.RemoveAll(logs[0]));
+
+        Assert.Equal(logs.SelectMany(log => log.Cached).Sum(range => range.Charge), cache.Budget.Used);
+        Array.ForEach(logs, cache.RemoveAll);
+        Assert.Equal(0, cache.Budget.Used);
+
+        void Load(RangeLoader log)
+        {
+            var range = new CachedRange(log, null!, default, default(IndexRecord) with { Position = 1 << 10 }, 0);
+            if (!cache.TryAdd(range, run.Time))
+                return;
+            SharedBuffer buffer = SharedBuffer.Rent(range.Length);
+            cache.Complete(range, buffer);
+            buffer.Release();
+            cache.TryRetain(range, run.Time.GetTimestamp())?.Release();
+        }
+    }
 
     private static async Task LeaseAsync(Run run, IFileSystem disk, string root)
     {
