@@ -44,6 +44,8 @@ def read(brokers: Clients, partitions: int) -> Figures:
 def read_recent(brokers: Clients) -> Figures:
     """A new topic's first consumer, which starts when the producer has finished."""
     topic, records = brokers.topic(12, "recent"), brokers.rig.records(1_000_000)
+    # The first consumer creates the offsets topic, which must not be measured.
+    brokers.rig.run(*brokers.client("consume", brokers.topic(12), "--subscribe -n 1"))
     brokers.fill(topic, records)
     result = brokers.load("consume", topic, f"-n {records}")
     return result | {"msgs_s": result["msgs_s_after_first"]}

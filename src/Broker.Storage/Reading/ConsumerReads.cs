@@ -84,9 +84,13 @@ internal sealed class ConsumerReads(
                     return ReadOutcome.Ok;
                 }
 
-                // The first read of a log's only consumer is not cached: it may be the last.
-                if (range is null && !request.MemoryOnly && !trim.Consumers.Current().IsEmpty)
+                // A small first read of a log's only consumer is not cached: it may be the last. A large one is,
+                // because it would otherwise fill the page cache, and make the kernel read ahead.
+                if (range is null && !request.MemoryOnly
+                    && (_ranges.IsPaged(request.MaxBytes) || !trim.Consumers.Current().IsEmpty))
+                {
                     range = _ranges.TryAdd(request.NextOffset, request.MaxBytes, trim.Consumers.IsExpected(from));
+                }
             }
 
             if (range is not null && TryRead(range, request, into))

@@ -33,6 +33,9 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     private bool HasOverflowed => Volatile.Read(ref _overflowedAt) is not long.MinValue and var at
         && resources.Time.GetElapsedTime(at) < OverflowTime;
 
+    /// <summary>Whether a read of this size can use huge pages.</summary>
+    public bool IsPaged(long bytes) => bytes >= MinPagedBytes && HasPages;
+
     /// <summary>The cache removed a range that a slower consumer has yet to read.</summary>
     public void NoteOverflow() => Volatile.Write(ref _overflowedAt, resources.Time.GetTimestamp());
 
@@ -58,7 +61,7 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
         int first = index.FloorByOffset(offset);
         IndexRecord start = first >= 0 ? index[first] : segment.Beginning;
         long size = Math.Min(maxBytes, MaxRangeBytes);
-        long reach = isSequential && size >= MinPagedBytes && HasPages
+        long reach = isSequential && IsPaged(size)
             ? RoundDown(start.Position, AlignedMemory.PageSize) + RoundUp(size, PageSlab.PageBytes)
             : start.Position + size + EntryFrame.HeaderSize;
         int last = Math.Max(index.FloorByPosition(reach), first + 1);
@@ -116,7 +119,7 @@ internal sealed class RangeLoader(LogFiles files, LogState state, ConsumerPositi
     private bool TryRead(CachedRange range, ref SharedBuffer? buffer, out long position)
     {
         using FileLease lease = files.Lease(range.Segment.Path);
-        if (range.Length >= MinPagedBytes && HasPages)
+        if (IsPaged(range.Length))
         {
             (bool isShared, bool needsPageCache) = SharingOf(range);
             position = RoundDown(range.Start.Position, AlignedMemory.PageSize);
