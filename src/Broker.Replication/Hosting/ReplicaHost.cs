@@ -103,7 +103,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _opening = new GroupOpening(_context, environment);
         mesh.Deliver(_router);
         mesh.Observe(this);
-        _ticker = environment.Time.CreateTimer(_ => Tick(), null, options.Tick, options.Tick);
+        Action tick = environment.Scheduler.Metered("ticker", Tick);
+        _ticker = environment.Time.CreateTimer(_ => tick(), null, options.Tick, options.Tick);
     }
 
     /// <summary>Raised by the group's owner when a replica's status changes. Handlers must not block.</summary>

@@ -11,6 +11,9 @@ public interface IScheduler
     /// </summary>
     ILoop CreateLoop(string name, LoopKind kind, Action round);
 
+    /// <summary>Wraps a timer's work, so that its time counts for this kind of loop in the metrics.</summary>
+    Action Metered(string kind, Action work) => work;
+
     /// <summary>
     /// Reports a change in the number of threads that are blocked on a disk. Some may belong to the thread pool, which
     /// must then run others in their place.
