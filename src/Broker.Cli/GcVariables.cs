@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Globalization;
-using System.Runtime.InteropServices;
 
 namespace Broker.Cli;
 
@@ -13,6 +12,12 @@ internal static class GcVariables
     private const string Prefix = "DOTNET_GC";
     private const string LegacyPrefix = "COMPlus_GC";
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
+    private const int MaxYoungMebibytes = 64;
+
+    /// <summary><c>System.GC.Gen0MaxBudget</c> in the project file.</summary>
+    private const int BuiltInYoungBytes = 2 << 20;
+
+    private static readonly string[] YoungSizes = ["DOTNET_GCgen0size", "DOTNET_GCGen0MaxBudget"];
 
     // DynamicCodeSupport is off in every build, so RuntimeFeature cannot tell the builds apart.
     private static bool IsNative => AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") is null;
@@ -23,14 +28,27 @@ internal static class GcVariables
     /// </summary>
     public static void Apply(string[] args)
     {
-        if (!IsNative || OperatingSystem.IsWindows() || Environment.ProcessPath is not { } path)
+        if (!IsNative || OperatingSystem.IsWindows())
             return;
 
-        Dictionary<string, string> corrections = Corrections(Read());
-        if (corrections.Count > 0 && corrections.All(each => SetVariable(Utf8(each.Key), Utf8(each.Value), 1) == 0))
-            _ = Execute(Utf8(path), [Utf8(path), .. args.Select(Utf8), 0]);
+        // A correction can change the heap limit, so sizing waits for the next start.
+        Dictionary<string, string> variables = Read(), changes = Corrections(variables);
+        if (changes.Count == 0 && args is ["serve", ..])
+            changes = Sizes(variables, Environment.ProcessorCount, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        if (changes.Count > 0)
+            ProcessImage.Replace(args, changes);
+    }
 
-        static nint Utf8(string text) => Marshal.StringToCoTaskMemUTF8(text);
+    /// <summary>
+    /// A collection stops all threads, and more cores fill the young generation sooner, so it gets 1 MiB per core.
+    /// Empty if the built-in size will do, or if a variable already sets the size.
+    /// </summary>
+    internal static Dictionary<string, string> Sizes(Dictionary<string, string> variables, int cores, long heapBytes)
+    {
+        long bytes = Math.Min(Math.Min(cores, MaxYoungMebibytes), (heapBytes / 64) >> 20) << 20;
+        return bytes <= BuiltInYoungBytes || YoungSizes.Any(variables.ContainsKey)
+            ? []
+            : YoungSizes.ToDictionary(name => name, _ => bytes.ToString("X", CultureInfo.InvariantCulture));
     }
 
     public static IEnumerable<string> Warnings() =>
@@ -79,10 +97,4 @@ internal static class GcVariables
 
     private static Dictionary<string, string> Read() => Environment.GetEnvironmentVariables()
         .Cast<DictionaryEntry>().ToDictionary(each => (string)each.Key, each => (string?)each.Value ?? "");
-
-    [DllImport("libc", EntryPoint = "setenv")]
-    private static extern int SetVariable(nint name, nint value, int overwrite);
-
-    [DllImport("libc", EntryPoint = "execv")]
-    private static extern int Execute(nint path, nint[] arguments);
 }

@@ -27,6 +27,29 @@ public sealed class GcVariablesTests
     }
 
     [Theory]
+    [InlineData(8, 16_384, "800000")]
+    [InlineData(32, 16_384, "2000000")]
+    [InlineData(192, 16_384, "4000000")]
+    [InlineData(32, 384, "600000")]
+    public void The_young_generation_follows_the_cores_and_the_heap(int cores, long heapMebibytes, string size)
+    {
+        Dictionary<string, string> sizes = GcVariables.Sizes([], cores, heapMebibytes << 20);
+
+        Assert.Equal((size, size), (sizes["DOTNET_GCgen0size"], sizes["DOTNET_GCGen0MaxBudget"]));
+        // Otherwise the executable would replace itself for ever.
+        Assert.Empty(GcVariables.Sizes(sizes, cores, heapMebibytes << 20));
+        Assert.Empty(GcVariables.Corrections(sizes));
+    }
+
+    [Theory]
+    [InlineData(2, 16_384, "OTHER")]
+    [InlineData(32, 128, "OTHER")]
+    [InlineData(32, 16_384, "DOTNET_GCgen0size")]
+    [InlineData(32, 16_384, "DOTNET_GCGen0MaxBudget")]
+    public void A_small_host_and_a_configured_size_are_left_alone(int cores, long heapMebibytes, string variable) =>
+        Assert.Empty(GcVariables.Sizes(new() { [variable] = "10000" }, cores, heapMebibytes << 20));
+
+    [Theory]
     [InlineData("384m")]
     [InlineData("0x")]
     [InlineData("-1")]
