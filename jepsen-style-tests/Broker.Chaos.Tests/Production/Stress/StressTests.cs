@@ -39,6 +39,15 @@ public sealed class StressTests
         {
             await LoadAsync(profile);
             Assert.Equal(16 * ProductionCluster.Brokers, await SumAsync(profile, "dotnet_process_cpu_count"));
+
+            // The native executable has restarted itself in place, with a larger young generation.
+            foreach (Node node in profile.Cluster.Nodes)
+            {
+                string Read(string name) => File.ReadAllText($"/proc/{node.ProcessId}/{name}");
+                bool isNative = !Read("maps").Contains("libcoreclr", StringComparison.Ordinal);
+                Assert.Equal(isNative, Read("environ").Contains("DOTNET_GCGen0MaxBudget=", StringComparison.Ordinal));
+                Assert.Contains("\0serve\0--config\0", Read("cmdline"), StringComparison.Ordinal);
+            }
         });
 
     /// <summary>All brokers have the threads of four cores, but share one core with three busy loops.</summary>
