@@ -1,4 +1,4 @@
-# Three brokers with TLS, SCRAM and ACLs. Create ./secrets first: see docs/deployment.md.
+# Three brokers with TLS, SCRAM and ACLs. Create ./secrets first: see docs/operate/deployment.md.
 name: broker
 
 x-broker: &broker

@@ -95,7 +95,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of broker {{ $labels.broker }} is hung"
-          description: Check the device and the kernel log. See disk_hung in docs/runbooks.md.
+          description: Check the device and the kernel log. See disk_hung in docs/operate/runbooks.md.
 
       - alert: DiskSlowerThanPeers
         expr: broker_disk_state == 1
@@ -103,7 +103,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of broker {{ $labels.broker }} is far slower than the other brokers' disks"
-          description: Check the device and its I/O limits. See disk_slow in docs/runbooks.md.
+          description: Check the device and its I/O limits. See disk_slow in docs/operate/runbooks.md.
 
       - alert: BrokerSlowerThanPeers
         expr: broker_demoted == 1
@@ -111,7 +111,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} is far slower than the other brokers, and has stopped leading"
-          description: Check its bandwidth, packet loss and CPU limits. See broker_slow in docs/runbooks.md.
+          description: Check its bandwidth, packet loss and CPU limits. See broker_slow in docs/operate/runbooks.md.
 
       - alert: DiskFull
         expr: broker_replication_storage_full > 0
@@ -119,7 +119,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} refuses records because its disk is full"
-          description: Delete records, lower retention or grow the disk. See disk_full in docs/runbooks.md.
+          description: Delete records, lower retention or grow the disk. See disk_full in docs/operate/runbooks.md.
 
       - alert: BrokerLinkDown
         expr: broker_health_condition{condition=~"link_down|broker_isolated"} == 1
@@ -127,7 +127,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A link between broker {{ $labels.broker }} and a running broker is down"
-          description: Run broker cluster health --links. See link_down in docs/runbooks.md.
+          description: Run broker cluster health --links. See link_down in docs/operate/runbooks.md.
 
       - alert: DiskReserveExhausted
         expr: broker_health_condition{condition="disk_reserve_exhausted"} == 1
@@ -135,7 +135,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} has no disk space for commits and acknowledgements"
-          description: Free disk space. See disk_reserve_exhausted in docs/runbooks.md.
+          description: Free disk space. See disk_reserve_exhausted in docs/operate/runbooks.md.
 
       - alert: BalancerStuck
         expr: broker_balancer_state{state="stuck"} == 1
@@ -143,7 +143,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The balancer cannot repair the cluster
-          description: Run `broker cluster balancer status`. See balancer_stuck in docs/runbooks.md.
+          description: Run `broker cluster balancer status`. See balancer_stuck in docs/operate/runbooks.md.
 
       - alert: ReplicaStateLost
         expr: broker_replication_state_lost > 0
@@ -151,7 +151,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} lost a checkpoint and has not found another copy"
-          description: Start the other replicas. See state_lost in docs/runbooks.md.
+          description: Start the other replicas. See state_lost in docs/operate/runbooks.md.
 
       - alert: ReplicaFailed
         expr: broker_replicas_failed > 0
@@ -159,7 +159,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} has quarantined {{ $value }} replicas"
-          description: Keep their files, and run broker debug bundle. See replica_failed in docs/runbooks.md.
+          description: Keep their files, and run broker debug bundle. See replica_failed in docs/operate/runbooks.md.
 
       - alert: HistoryDiverged
         expr: broker_health_condition{condition="history_diverged"} == 1
@@ -167,7 +167,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} refuses a peer that holds another history"
-          description: Keep all data directories. See history_diverged in docs/runbooks.md.
+          description: Keep all data directories. See history_diverged in docs/operate/runbooks.md.
 
       - alert: CopiedBroker
         expr: broker_health_condition{condition=~"data_rolled_back|duplicate_broker"} == 1
@@ -175,7 +175,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
-          description: See data_rolled_back and duplicate_broker in docs/runbooks.md.
+          description: See data_rolled_back and duplicate_broker in docs/operate/runbooks.md.
 
       - alert: RecentCrash
         expr: broker_health_condition{condition=~"recent_crash|recent_replica_failure"} == 1
@@ -183,7 +183,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
-          description: Run broker debug bundle. See recent_crash in docs/runbooks.md.
+          description: Run broker debug bundle. See recent_crash in docs/operate/runbooks.md.
 
       - alert: RemoteStorageUnavailable
         expr: broker_health_condition{condition="remote_storage_unavailable"} == 1
@@ -191,7 +191,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Requests of broker {{ $labels.broker }} to remote storage fail"
-          description: Tiered records cannot be read, and the disks fill. See Outages in docs/tiered-storage.md.
+          description: Tiered records cannot be read, and the disks fill. See Outages in docs/operate/tiered-storage.md.
 
       - alert: RemoteStorageSlow
         expr: broker_health_condition{condition="remote_storage_slow"} == 1
@@ -199,7 +199,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Remote storage responds slowly to broker {{ $labels.broker }}"
-          description: Check the store and the network. See Outages in docs/tiered-storage.md.
+          description: Check the store and the network. See Outages in docs/operate/tiered-storage.md.
 
       - alert: RemoteStorageNotOwned
         expr: broker_remote_storage_owner == 0
@@ -207,7 +207,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} may not write to remote storage"
-          description: Run broker cluster health. See Ownership in docs/tiered-storage.md.
+          description: Run broker cluster health. See Ownership in docs/operate/tiered-storage.md.
 
       - alert: RemoteUploadsStuck
         expr: broker_health_condition{condition=~"remote_upload_stuck|remote_storage_missing|remote_eviction_blocked"} == 1
@@ -215,7 +215,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} does not upload or evict tiered topics"
-          description: Its disk may fill. Run broker cluster health, and see the condition in docs/runbooks.md.
+          description: Its disk may fill. Run broker cluster health, and see the condition in docs/operate/runbooks.md.
 
       - alert: RemoteDataUnreadable
         expr: broker_health_condition{condition=~"remote_object_corrupt|remote_manifest_incomplete"} == 1
@@ -223,7 +223,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} found corrupt or missing objects"
-          description: Run broker cluster health for their names. See docs/tiered-storage.md.
+          description: Run broker cluster health for their names. See docs/operate/tiered-storage.md.
 
       - alert: BackupOverdue
         expr: broker_health_condition{condition="backup_overdue"} == 1
@@ -231,7 +231,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The latest backup is older than backup.interval.ms"
-          description: Run broker cluster health for the cause. See backup_overdue in docs/runbooks.md.
+          description: Run broker cluster health for the cause. See backup_overdue in docs/operate/runbooks.md.
 
       - alert: BackupIncomplete
         expr: broker_health_condition{condition="backup_incomplete"} == 1
@@ -239,7 +239,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The latest backup needs missing or corrupt objects"
-          description: Run broker backup verify. See Verify in docs/backup.md.
+          description: Run broker backup verify. See Verify in docs/operate/backup.md.
 
       - alert: BackupNeedsAttention
         expr: broker_health_condition{condition=~"backup_history_incomplete|backup_unverified|retention_extended"} == 1
@@ -247,7 +247,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} reports {{ $labels.condition }}"
-          description: Run broker cluster health for the remedy. See docs/backup.md.
+          description: Run broker cluster health for the remedy. See docs/operate/backup.md.
 
       - alert: CopyDependsOnOriginal
         expr: broker_health_condition{condition="remote_copy_dependent"} == 1
@@ -255,7 +255,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} still reads from the original cluster's prefix"
-          description: Run broker cluster health for the cause. See docs/backup.md.
+          description: Run broker cluster health for the cause. See docs/operate/backup.md.
 
       - alert: TopicRestoreStuck
         expr: broker_health_condition{condition="topic_restore_stuck"} == 1
@@ -263,7 +263,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The restore of a topic makes no progress"
-          description: Run broker topic restores for the cause. See docs/backup.md.
+          description: Run broker topic restores for the cause. See docs/operate/backup.md.
 
       - alert: BackupCleanupFailing
         expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
@@ -335,7 +335,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} has used over 80% of a state budget"
-          description: See budget_nearly_used in docs/runbooks.md.
+          description: See budget_nearly_used in docs/operate/runbooks.md.
 
       - alert: StateBudgetRefusals
         expr: rate(broker_state_refusals_total[5m]) > 0
@@ -343,7 +343,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} refuses new entries of the {{ $labels.budget }} budget"
-          description: See budget_nearly_used in docs/runbooks.md.
+          description: See budget_nearly_used in docs/operate/runbooks.md.
 
       - alert: TeamLimitNearlyReached
         expr: broker_health_condition{condition="team_limit_nearly_reached"} > 0
@@ -351,7 +351,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A team uses 80% of a limit; see broker team list"
-          description: See team_limit_nearly_reached in docs/runbooks.md.
+          description: See team_limit_nearly_reached in docs/operate/runbooks.md.
 
       - alert: TeamLimitReached
         expr: broker_health_condition{condition="team_limit_reached"} > 0
@@ -359,7 +359,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A team has reached a limit; see broker team list"
-          description: See team_limit_reached in docs/runbooks.md.
+          description: See team_limit_reached in docs/operate/runbooks.md.
 
       - alert: QueueSaturated
         expr: broker_queue_saturated > 0
@@ -367,7 +367,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "New records of {{ $labels.topic }} wait for memory in group {{ $labels.group }}"
-          description: See queue_saturated in docs/runbooks.md.
+          description: See queue_saturated in docs/operate/runbooks.md.
 
       - alert: CertificateExpiresSoon
         expr: broker_tls_certificate_expiry_seconds < 14 * 86400
@@ -383,7 +383,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} refused a new certificate, or uses one that expires soon"
-          description: See certificate_problem in docs/runbooks.md.
+          description: See certificate_problem in docs/operate/runbooks.md.
 
       - alert: AuthenticationFailures
         expr: sum by (job, listener) (rate(broker_authentication_failures_total[5m])) > 1
@@ -399,7 +399,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Topic {{ $labels.topic }} has used {{ $value }} % of its backlog limit"
-          description: It refuses writes at 100 %. See queue_full in docs/runbooks.md.
+          description: It refuses writes at 100 %. See queue_full in docs/operate/runbooks.md.
 
       - alert: QueueUnattended
         expr: broker_health_condition{condition="queue_unattended"} == 1
@@ -407,7 +407,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A queue on broker {{ $labels.broker }} has jobs and no workers"
-          description: Start its workers. See queue_unattended in docs/runbooks.md.
+          description: Start its workers. See queue_unattended in docs/operate/runbooks.md.
 
       - alert: QueueJobsHeld
         expr: broker_health_condition{condition="queue_held"} == 1
@@ -415,7 +415,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An open transaction holds jobs of a queue on broker {{ $labels.broker }}"
-          description: End it, or fence its producer. See queue_held in docs/runbooks.md.
+          description: End it, or fence its producer. See queue_held in docs/operate/runbooks.md.
 
       - alert: QueueConsumerStalled
         expr: broker_health_condition{condition="queue_consumer_stalled"} == 1
@@ -423,7 +423,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A consumer on broker {{ $labels.broker }} has not settled its oldest job for 10 minutes"
-          description: Run broker cluster health to find it. See queue_consumer_stalled in docs/runbooks.md.
+          description: Run broker cluster health to find it. See queue_consumer_stalled in docs/operate/runbooks.md.
 
       - alert: QueueJobLooping
         expr: broker_health_condition{condition="queue_looping"} == 1
@@ -431,7 +431,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Consumers keep returning a job of a queue on broker {{ $labels.broker }}"
-          description: Make them fail or reject it. See queue_looping in docs/runbooks.md.
+          description: Make them fail or reject it. See queue_looping in docs/operate/runbooks.md.
 
       - alert: QueueWaitsForRetries
         expr: broker_health_condition{condition="queue_waits_for_retries"} == 1
@@ -439,7 +439,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Jobs of a queue on broker {{ $labels.broker }} wait for the retries of failing ones"
-          description: Let them overtake, or add a worker. See queue_waits_for_retries in docs/runbooks.md.
+          description: Let them overtake, or add a worker. See queue_waits_for_retries in docs/operate/runbooks.md.
 
       - alert: QueueIndexFull
         expr: broker_health_condition{condition="queue_index_full"} == 1
@@ -447,7 +447,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} lacks the memory to order the whole backlog of a queue"
-          description: Add workers or memory. See queue_index_full in docs/runbooks.md.
+          description: Add workers or memory. See queue_index_full in docs/operate/runbooks.md.
 
       - alert: DeadLettersBlocked
         expr: broker_health_condition{condition="dead_letters_blocked"} == 1
@@ -455,14 +455,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} cannot write dead letters"
-          description: See dead_letters_blocked in docs/runbooks.md.
+          description: See dead_letters_blocked in docs/operate/runbooks.md.
 
       - alert: NewDeadLetters
         expr: increase(broker_queue_dead_letters_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "Share group {{ $labels.group }} has new dead letters"
-          description: Fix the cause and redrive them. See NewDeadLetters in docs/runbooks.md.
+          description: Fix the cause and redrive them. See NewDeadLetters in docs/operate/runbooks.md.
 
       - alert: QueueRecordsDiscarded
         expr: >-
@@ -471,14 +471,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Share group {{ $labels.group }} discarded failed records of {{ $labels.topic }}"
-          description: Give it a dead-letter topic. See queue_discards in docs/runbooks.md.
+          description: Give it a dead-letter topic. See queue_discards in docs/operate/runbooks.md.
 
       - alert: QueueRecordsRemoved
         expr: increase(broker_queue_removed_total[10m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "Share group {{ $labels.group }} lost unfinished records of {{ $labels.topic }}"
-          description: They were deleted from the log. See queue_discards in docs/runbooks.md.
+          description: They were deleted from the log. See queue_discards in docs/operate/runbooks.md.
 
       - alert: ClockSkew
         expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3
@@ -486,7 +486,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of broker {{ $labels.broker }} disagrees with the other brokers' or has jumped"
-          description: Check NTP. See clock_skew in docs/runbooks.md.
+          description: Check NTP. See clock_skew in docs/operate/runbooks.md.
 
       - alert: PeerPortOpen
         expr: broker_peer_port_open == 1
@@ -494,7 +494,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} does not require other brokers to authenticate"
-          description: Set peer.secret or use TLS between brokers. See peer_port_open in docs/runbooks.md.
+          description: Set peer.secret or use TLS between brokers. See peer_port_open in docs/operate/runbooks.md.
 
       - alert: PeerAuthenticationFailures
         expr: rate(broker_peer_authentication_failures_total[5m]) > 0
@@ -502,4 +502,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} keeps rejecting a peer without valid credentials"
-          description: Find its address in the broker's log. See peer_port_open in docs/runbooks.md.
+          description: Find its address in the broker's log. See peer_port_open in docs/operate/runbooks.md.

@@ -90,7 +90,7 @@ public static partial class HttpApiServer
     }
 
     [LoggerMessage(LogLevel.Warning, "No listener requires authentication, so neither does the HTTP API. "
-        + "See docs/security.md, or set http.bind to a loopback address.")]
+        + "See docs/operate/security.md, or set http.bind to a loopback address.")]
     private static partial void LogOpen(ILogger logger);
 
     [LoggerMessage(LogLevel.Warning, "The HTTP API receives credentials unencrypted. Set http.ssl.enable=true.")]

@@ -56,7 +56,7 @@ public sealed class VersionTests(CliFixture cli)
         string[] files =
         [
             "README.md", "src/README.md", "cluster-configs/docker/Dockerfile", "cluster-configs/docker/compose.yaml",
-            .. Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md"),
+            .. Directory.GetFiles(Path.Combine(Checkout.Root, "docs"), "*.md", SearchOption.AllDirectories),
         ];
         Assert.Empty(
             from file in files

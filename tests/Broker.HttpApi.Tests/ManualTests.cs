@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Broker.HttpApi.Tests;
 
-/// <summary>Runs the shell examples of docs/http-api.md. A line that starts with "# " is expected output.</summary>
+/// <summary>Runs the shell examples of docs/develop/http-api.md. "# " starts a line of expected output.</summary>
 [Trait("Tier", "Default")]
 public sealed class ManualTests
 {

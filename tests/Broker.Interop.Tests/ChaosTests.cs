@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests;
 
-/// <summary>Short forms of the durability scripts in docs/testing.md.</summary>
+/// <summary>Short forms of the durability scripts in docs/internals/testing.md.</summary>
 public sealed class ChaosTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

@@ -10,24 +10,38 @@ public sealed partial class PagesTests
     private const string Decisions = "docs/decisions/README.md";
 
     [Fact]
-    public void Links_between_pages_lead_to_files() => Report.None(
+    public void Links_lead_to_files_and_headings() => Report.None(
         from page in Pages()
-        from target in LinkedFrom(page)
-        let path = Path.Combine(Repository.Root, target)
-        where !File.Exists(path) && !Directory.Exists(path)
-        select $"{page} → {target}",
-        "a link to nowhere");
+        from link in new Page(page).Links
+        where !link.Exists
+        select $"{page} → {link}",
+        "a broken link");
 
     [Fact]
     public void Every_page_is_in_the_index() => Report.None(
         from page in Repository.FilesBelow("docs", "*.md")
-        where page != Index
+        where page != Index && !new Page(page).HasMoved
         let index = page.StartsWith("docs/decisions/", StringComparison.Ordinal) && page != Decisions
             ? Decisions
             : Index
-        where !LinkedFrom(index).Contains(page)
+        where !new Page(index).Links.Any(link => link.File == page)
         select $"{page} is not linked from {index}",
         "a page that readers cannot find");
+
+    [Fact]
+    public void Links_name_the_current_place_of_a_page() => Report.None(
+        from page in Pages()
+        from link in new Page(page).Links
+        where link.Page is { HasMoved: true }
+        select $"{page} → {link}",
+        "a link to a forwarding page");
+
+    [Fact]
+    public void Pages_are_grouped_by_reader() => Report.None(
+        from page in Repository.FilesBelow("docs", "*.md")
+        where page != Index && page.Count(letter => letter == '/') == 1 && !new Page(page).HasMoved
+        select page,
+        "a page belongs in start, develop, operate, migrate, reference or internals");
 
     [Fact]
     public void Only_the_changelog_names_commits() => Report.None(
@@ -69,18 +83,8 @@ public sealed partial class PagesTests
             .SelectMany(folder => Repository.FilesBelow(folder, "*.md"))
             .Concat(Directory.EnumerateFiles(Repository.Root, "*.md").Select(Repository.Relative));
 
-    /// <summary>The files and folders that a page links to, as paths from the root.</summary>
-    private static IEnumerable<string> LinkedFrom(string page) =>
-        from Match link in Link().Matches(Repository.Read(page))
-        let target = link.Groups["target"].Value
-        where !target.Contains("://", StringComparison.Ordinal) && !target.StartsWith('#')
-        select Repository.Relative(Path.Combine(Repository.Root, Path.GetDirectoryName(page)!, target.Split('#')[0]));
-
     private static IEnumerable<string> Scripts() =>
         Repository.FilesBelow("scripts", "*").Where(path => path.Count(letter => letter == '/') == 1);
-
-    [GeneratedRegex(@"\]\((?<target>[^)\s]+)\)")]
-    private static partial Regex Link();
 
     // Requires a digit and a letter, which numbers and words lack. '#' starts a hex value, and '-' joins a UUID.
     [GeneratedRegex(@"(?<![\w#-])(?=[a-f]*[0-9])(?=[0-9]*[a-f])[0-9a-f]{7,40}(?![\w-])")]

@@ -1,8 +1,8 @@
 namespace Broker.Tidy.Tests;
 
 /// <summary>
-/// Who may refer to whom, and which packages each room may use: the table of docs/architecture.md in code. What is
-/// absent here is forbidden. A room that does not exist yet may stand here already.
+/// Who may refer to whom, and which packages each room may use: the table of docs/internals/architecture.md in code.
+/// What is absent here is forbidden. A room that does not exist yet may stand here already.
 /// </summary>
 internal static class ProjectTable
 {

@@ -14,7 +14,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message,
 
 BROKERS = {
     "bootstrap.servers": os.environ.get("BROKER_BOOTSTRAP", "localhost:9092"),
-    # Leave a dead host within 15 s: see docs/client-timeouts.md.
+    # Leave a dead host within 15 s: see docs/develop/client-timeouts.md.
     "socket.timeout.ms": 4000,
     "socket.connection.setup.timeout.ms": 3000,
 }

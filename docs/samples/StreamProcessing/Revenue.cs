@@ -87,7 +87,7 @@ public static class Revenue
         ReplicationFactor = -1, // Changelog and repartition topics use the broker's default.replication.factor.
         Logger = loggers,
 
-        // Leave a dead host within 15 s: see docs/client-timeouts.md.
+        // Leave a dead host within 15 s: see docs/develop/client-timeouts.md.
         SocketTimeoutMs = 4000,
         SocketConnectionSetupTimeoutMs = 3000,
         CoordinatorQueryIntervalMs = 3000,

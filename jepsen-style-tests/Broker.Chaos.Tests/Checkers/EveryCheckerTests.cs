@@ -47,7 +47,7 @@ public sealed class EveryCheckerTests
     [Fact]
     public void Its_name_is_on_the_page()
     {
-        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "chaos-harness.md"));
+        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "internals", "chaos-harness.md"));
 
         Assert.All(
             Judge.Checkers(Promised),

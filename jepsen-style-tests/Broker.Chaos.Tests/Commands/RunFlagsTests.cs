@@ -57,7 +57,7 @@ public sealed class RunFlagsTests
     [Fact]
     public void The_default_timers_are_those_of_the_brokers()
     {
-        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "configuration.md"));
+        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "reference", "settings.md"));
 
         foreach ((string key, long value) in ClusterTimers.Defaults)
             Assert.Contains($"| `{key}` | `{value}` |", page, StringComparison.Ordinal);

@@ -1,1 +1,1 @@
-"""The side-by-side benchmarks of scripts/bench. See docs/benchmarks.md."""
+"""The side-by-side benchmarks of scripts/bench. See docs/reference/benchmarks.md."""

@@ -179,7 +179,8 @@ def compare(options: argparse.Namespace) -> int:
         save()
     except OSError as error:
         raise ClusterError(f"cannot write --output: {error}") from None
-    print(f"Writing results to {options.output}{'' if options.no_store else ' and docs/benchmarks.md'}", flush=True)
+    page = "" if options.no_store else " and docs/reference/benchmarks.md"
+    print(f"Writing results to {options.output}{page}", flush=True)
     try:
         measure(options, results, save)
     finally:

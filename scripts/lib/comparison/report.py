@@ -1,4 +1,4 @@
-"""The terminal's table, with the baseline and the targets, and the table of docs/benchmarks.md, without them."""
+"""The terminal's table, with the baseline and the targets, and that of docs/reference/benchmarks.md, without them."""
 
 from pathlib import Path
 
@@ -7,7 +7,7 @@ from brokers import ROOT
 from .figures import ROWS, SYSTEMS, UNITS, Row, rows_of
 from .results import Results, replace_text
 
-PAGE, STORED = Path(ROOT, "docs/benchmarks.md"), Path(ROOT, "docs/benchmarks/comparison.json")
+PAGE, STORED = Path(ROOT, "docs/reference/benchmarks.md"), Path(ROOT, "docs/benchmarks/comparison.json")
 BEGIN, END = "<!-- measured: begin -->", "<!-- measured: end -->"
 
 

@@ -1,1 +1,1 @@
-"""The commands of scripts/bench that measure one subject on this checkout alone. See docs/benchmarks.md."""
+"""The commands of scripts/bench that measure one subject on this checkout alone. See docs/reference/benchmarks.md."""

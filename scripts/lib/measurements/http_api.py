@@ -1,4 +1,4 @@
-"""Compares batched HTTP produce with the Kafka listener on three temporary brokers. See docs/http-api.md."""
+"""Compares batched HTTP produce with the Kafka listener on three temporary brokers. See docs/develop/http-api.md."""
 
 import argparse
 import http.client

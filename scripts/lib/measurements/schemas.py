@@ -1,4 +1,4 @@
-"""Measures the cost of schema validation, and the memory of many schema versions. See docs/schemas.md."""
+"""Measures the cost of schema validation, and the memory of many schema versions. See docs/develop/schemas.md."""
 
 import argparse
 import http.client

@@ -12,7 +12,7 @@ internal sealed record RaftGroup(IReadOnlyList<int> Members, int MinInSync = 1)
     public int Quorum => Math.Max((Members.Count / 2) + 1, MinInSync);
 }
 
-/// <summary>Decides whether faults leave every Raft group a healthy majority (docs/availability.md).</summary>
+/// <summary>Decides whether faults leave every Raft group a healthy majority (docs/start/availability.md).</summary>
 internal sealed class RaftGroups(int brokers, IReadOnlyList<RaftGroup> groups)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);

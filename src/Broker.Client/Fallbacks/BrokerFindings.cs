@@ -82,7 +82,7 @@ internal sealed class BrokerFindings(ListenerProbe probe)
         select new HealthProblem(
             severity,
             $"broker {report.BrokerId}: {condition.Message.TrimEnd('.')}",
-            $"See {condition.Kind} in docs/runbooks.md")
+            $"See {condition.Kind} in docs/operate/runbooks.md")
         {
             Broker = report.BrokerId,
             Condition = condition.Kind,

@@ -26,7 +26,8 @@ internal sealed class SignInEndpoints(HttpApiHost host) : IDisposable
     private readonly IdentityProvider? _provider = ProviderOf(host.Node());
 
     private IdentityProvider Provider => _provider ?? throw new ProblemException(
-        404, "NOT_FOUND", "This broker has no single sign-on.", "Set http.oidc.client.id; see docs/console.md.");
+        404, "NOT_FOUND", "This broker has no single sign-on.",
+        "Set http.oidc.client.id; see docs/operate/console.md.");
 
     public void Map(IEndpointRouteBuilder root)
     {

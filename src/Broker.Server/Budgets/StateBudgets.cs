@@ -3,7 +3,7 @@ using Broker.Server.Configuration;
 
 namespace Broker.Server.Budgets;
 
-/// <summary>A broker's budgets for the state that clients create (docs/limits.md).</summary>
+/// <summary>A broker's budgets for the state that clients create (docs/reference/limits.md).</summary>
 internal sealed class StateBudgets
 {
     private IEnumerable<AclBinding>? _acls;

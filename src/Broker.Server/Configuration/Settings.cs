@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration;
 
 /// <summary>
 /// Every configuration key, except those of the listeners, which the operator names (<see cref="ListenerSettings"/>). A
-/// test compares docs/configuration.md with this list.
+/// test compares docs/reference/settings.md with this list.
 /// </summary>
 public static class Settings
 {

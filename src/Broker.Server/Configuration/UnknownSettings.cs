@@ -28,7 +28,7 @@ internal static partial class UnknownSettings
         if (ConcernsSecurity(key))
             return $"{text.WrittenKey ?? text.Key}: unsupported security setting in {text.Origin}. {RemedyFor(key)}";
 
-        return text.MayBeUnknown ? null : $"{text.Key}: unknown key in {text.Origin}; see docs/configuration.md.";
+        return text.MayBeUnknown ? null : $"{text.Key}: unknown key in {text.Origin}; see docs/reference/settings.md.";
     }
 
     /// <summary>The known key that this one equals or misspells, if any.</summary>
@@ -70,7 +70,7 @@ internal static partial class UnknownSettings
             "Plugins cannot be loaded; remove it, and restrict changes with ACLs.",
         _ when key.Split('.').Any(word => word is "gssapi" or "delegation") =>
             "There is no Kerberos and no delegation token; remove it, and use SCRAM, OAUTHBEARER or certificates.",
-        _ => "Ignoring it could leave the broker unprotected; replace or remove it (see docs/security.md).",
+        _ => "Ignoring it could leave the broker unprotected; replace or remove it (see docs/operate/security.md).",
     };
 
     // A broker's own logins, JVM internals, keys that only clients read, and the credentials of other systems.

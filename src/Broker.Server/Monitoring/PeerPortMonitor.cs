@@ -9,7 +9,7 @@ internal static partial class PeerPortMonitor
 {
     private const string Open = "The peer port does not require authentication, so a caller that poses as a known "
         + "broker bypasses SASL and ACLs. Set peer.secret or use TLS between brokers, and then remove the migration "
-        + "setting; see docs/security.md.";
+        + "setting; see docs/operate/security.md.";
 
     /// <param name="admission">Null with mutual TLS, and on a broker without any authentication.</param>
     public static void Register(PeerAdmission? admission, HealthConditions health, BrokerMeter meter, ILogger logger)

@@ -41,6 +41,7 @@ internal static partial class NodeLog
     public static partial void Fatal(ILogger logger, BrokerId broker, Exception failure);
 
     [LoggerMessage(2321, LogLevel.Error,
-        "{Partition}: quarantined after an internal error; its files are kept. See replica_failed in docs/runbooks.md")]
+        "{Partition}: quarantined after an internal error; its files are kept. "
+        + "See replica_failed in docs/operate/runbooks.md")]
     public static partial void ReplicaFailed(ILogger logger, PartitionId partition, Exception failure);
 }

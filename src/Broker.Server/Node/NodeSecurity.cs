@@ -132,6 +132,6 @@ internal sealed partial class NodeSecurity
         "Time until the listener's certificate or one of its CAs expires.");
 
     [LoggerMessage(LogLevel.Warning, "Other hosts can connect without authentication to {Ports}. "
-        + "See docs/security.md, or bind to a loopback address.")]
+        + "See docs/operate/security.md, or bind to a loopback address.")]
     private partial void LogOpenPorts(string ports);
 }

@@ -21,7 +21,7 @@ public static class SecurityCheck
             + "certificates (principal.prefix.enable)",
         { Listeners.Count: 0, Tokens: null, Http: null } => null,
         _ => "a password, a token and a certificate with the same name are the same user, also in super.users; "
-            + "principal.prefix.enable=true separates them (see docs/security.md)",
+            + "principal.prefix.enable=true separates them (see docs/operate/security.md)",
     };
 
     /// <summary>Describes, for an operator, how other brokers authenticate.</summary>
@@ -30,7 +30,8 @@ public static class SecurityCheck
         { RequiresPeerTls: true } => "mutual TLS",
         { RequiresPeerSecret: true } => "shared secret",
         { HasPeerSecret: true } => "only for unknown brokers; remove peer.secret.migration once all have the secret",
-        { ChallengesPeers: true } => "only for unknown brokers; set peer.secret or use TLS (see docs/security.md)",
+        { ChallengesPeers: true } =>
+            "only for unknown brokers; set peer.secret or use TLS (see docs/operate/security.md)",
         _ => "off",
     };
 }

@@ -76,8 +76,8 @@ internal sealed class ReplicaRestore(
     private BackupException LostMeanwhile(RestoreLoss loss, BrokerId holder) => new(
         $"{loss.Describe(plan.Original)}. Broker {holder} has restored that partition intact, and replicas must not "
         + "differ. Put the object back and repeat the command. To keep those records without it, see 'An incomplete "
-        + "backup' in docs/backup.md. To give them up, empty the data directories of all new brokers, and restore "
-        + $"with --force --accept-data-loss, on broker {holder} first.");
+        + "backup' in docs/operate/backup.md. To give them up, empty the data directories of all new brokers, and "
+        + $"restore with --force --accept-data-loss, on broker {holder} first.");
 
     private static void AppendMembers(PartitionLog log, PartitionImage placed)
     {

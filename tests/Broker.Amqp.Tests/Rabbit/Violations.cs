@@ -5,7 +5,7 @@ namespace Broker.Amqp.Tests.Rabbit;
 
 /// <summary>
 /// Input that the broker refuses on an open channel 1, and its reply. RabbitMQ's reply is the same unless it is listed:
-/// those are the intended differences, which docs/rabbitmq.md explains.
+/// those are the intended differences, which docs/migrate/rabbitmq.md explains.
 /// </summary>
 internal static class Violations
 {

@@ -41,10 +41,11 @@ internal static class MetricList
            select new Instrument(file.Project, each.Name, method.Groups["kind"].Value.ToLowerInvariant(), each.Unit),
     ];
 
-    /// <summary>The table in docs/metrics.md, which MonitoringTests compares with what real brokers serve.</summary>
+    /// <summary>The reference page, which MonitoringTests compares with what real brokers serve.</summary>
     public static IReadOnlyList<(string Name, string Type, string[] Labels)> Series { get; } =
     [
-        .. from row in Regex.Matches(Checkout.Read("docs/metrics.md"), @"(?m)^\| `(broker_\w+)` \| (\w+) \|(.*?)\|")
+        .. from row in Regex.Matches(
+               Checkout.Read("docs/reference/metrics.md"), @"(?m)^\| `(broker_\w+)` \| (\w+) \|(.*?)\|")
            let labels = Regex.Matches(row.Groups[3].Value, @"\w+").Select(label => label.Value)
            select (row.Groups[1].Value, row.Groups[2].Value, labels.ToArray()),
     ];

@@ -161,7 +161,7 @@ public sealed class OutboxRelayTests(Servers servers, ITestOutputHelper output)
         Assert.Equal(expected, batch.Count);
     }
 
-    /// <summary>Prints the outbox figures of docs/benchmarks.md.</summary>
+    /// <summary>Prints the outbox figures of docs/reference/benchmarks.md.</summary>
     [Fact, Trait("Tier", "Full")]
     public async Task Throughput_through_PostgreSQL()
     {

@@ -12,7 +12,7 @@ using Shop.V1;
 
 namespace Broker.Client.SchemaRegistry.Tests.Guide;
 
-/// <summary>The code of docs/sdk-schemas.md, in the order of the page.</summary>
+/// <summary>The code of docs/develop/sdk-schemas.md, in the order of the page.</summary>
 internal static class Snippets
 {
     // <snippet>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Client.Tests.Guide;
 
-/// <summary>The code of docs/sdk.md, in the order of the page.</summary>
+/// <summary>The code of docs/develop/sdk.md, in the order of the page.</summary>
 internal static partial class Snippets
 {
     public static async Task StartAsync()

@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Broker.Interop.Tests.Compatibility;
 
-/// <summary>What docs/compatibility.md says between its marks.</summary>
+/// <summary>What docs/reference/compatibility.md says between its marks.</summary>
 internal static class CompatibilityPage
 {
     private const string Begin = "<!-- tried: begin -->";
     private const string End = "<!-- tried: end -->";
 
-    private static string File => Path.Combine(Tree.Root, "docs", "compatibility.md");
+    private static string File => Path.Combine(Tree.Root, "docs", "reference", "compatibility.md");
 
     /// <param name="capabilities">Rows that were tried, each by every client that can.</param>
     public static string Render(IEnumerable<Capability> capabilities)

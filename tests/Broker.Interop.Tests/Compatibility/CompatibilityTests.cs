@@ -5,8 +5,8 @@ using Xunit;
 namespace Broker.Interop.Tests.Compatibility;
 
 /// <summary>
-/// Every stock client does all that it can do, and docs/compatibility.md says so. All clients are at work at the same
-/// time; with <c>WRITE_COMPATIBILITY=1</c> (scripts/compatibility) the page is written instead of compared.
+/// Every stock client does all that it can do, and docs/reference/compatibility.md says so. All clients are at work at
+/// the same time; with <c>WRITE_COMPATIBILITY=1</c> (scripts/compatibility) the page is written instead of compared.
 /// </summary>
 public sealed class CompatibilityTests(SharedCluster cluster)
 {

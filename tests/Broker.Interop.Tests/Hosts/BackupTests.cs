@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
 
-/// <summary>The procedures of docs/backup.md. Backups are restored in another network, under other names.</summary>
+/// <summary>The procedures of docs/operate/backup.md. Restores use another network and other names.</summary>
 [Trait("Tier", "Full")]
 public sealed class BackupTests
 {

@@ -11,7 +11,7 @@ using PartitionDescription = Broker.Client.PartitionDescription;
 
 namespace Broker.Interop.Tests.Links;
 
-/// <summary>Stock clients with the settings of docs/client-timeouts.md, and the loss of a host.</summary>
+/// <summary>Stock clients with the settings of docs/develop/client-timeouts.md, and the loss of a host.</summary>
 public sealed class SilentHostTests : IDisposable
 {
     /// <summary>Below the clients' default timeouts, which would otherwise pass the test.</summary>
@@ -42,7 +42,7 @@ public sealed class SilentHostTests : IDisposable
 
     private static string PublishedSettings(string library)
     {
-        string row = File.ReadLines(Path.Combine(Tree.Root, "docs", "client-timeouts.md"))
+        string row = File.ReadLines(Path.Combine(Tree.Root, "docs", "develop", "client-timeouts.md"))
             .First(line => Regex.IsMatch(line, $@"^\|[^|]*{library}", RegexOptions.IgnoreCase));
         JsonObject settings = [];
         foreach (Match setting in Regex.Matches(row.Split('|')[2], "`([^=`]+)=([^`]+)`"))

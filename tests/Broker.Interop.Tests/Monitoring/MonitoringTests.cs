@@ -221,7 +221,7 @@ public sealed class MonitoringTests : IDisposable
 
     private static async Task CheckDocumentationAsync(Prometheus prometheus)
     {
-        string page = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "docs", "metrics.md"), Token);
+        string page = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "docs", "reference", "metrics.md"), Token);
         string[] documented = [.. Regex.Matches(page, @"(?m)^\| `(broker_\w+?)(?:_total)?` \| (\w+) \|.*\| (.*) \|$")
             .Select(row => $"{row.Groups[1]} {row.Groups[2]} {row.Groups[3]}")];
         string[] served = [.. (await prometheus.GetAsync("metadata")).AsObject()

@@ -56,7 +56,7 @@ public sealed class BrokerOptionsLoaderTests
         "num.partition: unknown key in broker.json; did you mean num.partitions?")]
     [InlineData("\"listeners.client.advertize\": \"a:1\"",
         "listeners.client.advertize: unknown key in broker.json; did you mean listeners.client.advertised?")]
-    [InlineData("\"num.io.threads\": 8", "num.io.threads: unknown key in broker.json; see docs/configuration.md.")]
+    [InlineData("\"num.io.threads\": 8", "num.io.threads: unknown key in broker.json; see docs/reference/settings.md.")]
     [InlineData("\"http.bind\": \"127.0.0.1:9192\"",
         "http.bind: another listener also binds 127.0.0.1:9192; use a different port.")]
     [InlineData("\"num.partitions\": 0", "num.partitions: invalid value '0' in broker.json; expected: 1 to 100000.")]

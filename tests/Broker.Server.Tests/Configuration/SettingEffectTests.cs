@@ -54,7 +54,7 @@ public sealed class SettingEffectTests
         Assert.False(Load("--start.rehearsal.enable=false").Rehearses);
         Assert.False(IsRead("BrokerOptions.Rehearses"));
         Assert.Contains(
-            RepositoryFiles.Read("docs", "configuration.md").Split('\n'),
+            RepositoryFiles.Read("docs", "reference", "settings.md").Split('\n'),
             row => row.Contains(Settings.Rehearsal.Key) && row.Contains("Has no effect"));
     }
 

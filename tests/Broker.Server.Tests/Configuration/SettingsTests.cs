@@ -12,7 +12,7 @@ public sealed class SettingsTests
     [Fact]
     public void The_documentation_lists_every_key_as_it_is_defined()
     {
-        string[] rows = RepositoryFiles.Read("docs", "configuration.md").Split('\n')
+        string[] rows = RepositoryFiles.Read("docs", "reference", "settings.md").Split('\n')
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal)).ToArray();
         Assert.Equal(Documented.Select(Row), rows);
     }

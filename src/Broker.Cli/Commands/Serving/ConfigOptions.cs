@@ -32,7 +32,7 @@ internal sealed class ConfigOptions
         if (file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(environment))
         {
             throw new UsageException("No configuration. Pass --config FILE or set BROKER__KEY environment variables "
-                + "(see docs/configuration.md). For a local cluster, run 'broker dev'.");
+                + "(see docs/operate/configuration.md). For a local cluster, run 'broker dev'.");
         }
 
         BrokerOptions options = BrokerOptionsLoader.Load(

@@ -4,7 +4,7 @@ namespace Broker.Server.Configuration.Live;
 
 /// <summary>
 /// The settings that can be changed while brokers run (KIP-226), for one broker or for all. All others are read at
-/// startup. A test compares docs/configuration.md with this list.
+/// startup. A test compares docs/reference/settings.md with this list.
 /// </summary>
 public static class DynamicSettings
 {

@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Serving;
 
-/// <summary>The procedures of docs/runbooks.md, through the executable.</summary>
+/// <summary>The procedures of docs/operate/runbooks.md, through the executable.</summary>
 public sealed class RunbookTests(CliFixture cli)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -13,7 +13,8 @@ public sealed class ApplyCommandTests(CliFixture cli)
     public async Task The_examples_of_the_manual_work()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, TestContext.Current.CancellationToken);
-        ILookup<string, string> blocks = Regex.Matches(Checkout.Read("docs/setup-files.md"), @"(?s)```(\w+)\n(.*?)```")
+        string page = Checkout.Read("docs/operate/setup-files.md");
+        ILookup<string, string> blocks = Regex.Matches(page, @"(?s)```(\w+)\n(.*?)```")
             .ToLookup(block => block.Groups[1].Value, block => block.Groups[2].Value);
         string file = blocks["yaml"].First();
         foreach (Match command in Regex.Matches(blocks["sh"].Single(), "broker ([^#\n]+)"))

@@ -32,7 +32,7 @@ public sealed class SetupSchemaTests
     [Fact]
     public void The_manual_names_every_key() => Assert.All(
         ResourceKinds.All.SelectMany(kind => kind.Fields.Select(each => each.Name).Append(kind.Section)),
-        key => Assert.Contains($"`{key}`", Checkout.Read("docs/setup-files.md")));
+        key => Assert.Contains($"`{key}`", Checkout.Read("docs/operate/setup-files.md")));
 
     internal static bool Accepts(string json) => Schema.Validate(Encoding.UTF8.GetBytes(json)) is null;
 }

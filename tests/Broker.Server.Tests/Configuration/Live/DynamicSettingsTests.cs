@@ -11,7 +11,7 @@ public sealed class DynamicSettingsTests
     [Fact]
     public void The_documentation_lists_every_one()
     {
-        string page = RepositoryFiles.Read("docs", "configuration.md");
+        string page = RepositoryFiles.Read("docs", "reference", "settings.md");
         string section = page[page.IndexOf("## While brokers run", StringComparison.Ordinal)..];
         Assert.Equal(
             DynamicSettings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal),

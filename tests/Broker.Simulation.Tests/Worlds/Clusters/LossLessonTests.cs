@@ -6,8 +6,8 @@ using Xunit;
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
 /// <summary>
-/// Lessons of others (docs/testing.md) about what a whole broker's disk loses: the others make up for it under load,
-/// and nobody has to do anything.
+/// Lessons of others (docs/internals/testing.md) about what a whole broker's disk loses: the others make up for it
+/// under load, and nobody has to do anything.
 /// </summary>
 public sealed class LossLessonTests
 {

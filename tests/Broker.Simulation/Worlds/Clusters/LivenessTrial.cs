@@ -8,9 +8,9 @@ using Broker.Simulation.Time;
 namespace Broker.Simulation.Worlds.Clusters;
 
 /// <summary>
-/// Checks the promise of docs/availability.md. A healthy cluster gets faults that do not heal, because a fault that
-/// heals also ends the livelock that it caused. Clients must make progress, leadership must come to rest, and readiness
-/// and health must show the faults. Afterwards the cluster must recover by itself.
+/// Checks the promise of docs/start/availability.md. A healthy cluster gets faults that do not heal, because a fault
+/// that heals also ends the livelock that it caused. Clients must make progress, leadership must come to rest, and
+/// readiness and health must show the faults. Afterwards the cluster must recover by itself.
 /// </summary>
 internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
 {

@@ -40,7 +40,7 @@ internal sealed class BrokerSurvey(
         select new Finding(
             severity == Severity.Failure ? FindingSeverity.Error : FindingSeverity.Warning,
             $"broker {report.Key}: {(withNames?.Invoke(condition.Kind) ?? condition.Message).TrimEnd('.')}",
-            $"See {condition.Kind} in docs/runbooks.md",
+            $"See {condition.Kind} in docs/operate/runbooks.md",
             ". ",
             report.Key,
             condition.Kind);
