@@ -1,0 +1,37 @@
+using System.Text.RegularExpressions;
+using Xunit;
+
+namespace Broker.Tidy.Tests;
+
+/// <summary>A reader finds the page, heading or term that a message, an alert or a released package names.</summary>
+public sealed class NamedPagesTests
+{
+    private const string Address = @"(?<file>docs/[\w/-]+\.md)(#(?<anchor>[\w-]+))?";
+
+    [Fact]
+    public void Pages_that_releases_name_stay_reachable() => Report.None(
+        from line in Repository.Read("tests/Broker.Tidy.Tests/released-pages.txt").TrimEnd().Split('\n')
+        where !line.StartsWith('#') && !IsReachable(Regex.Match(line, $"^{Address}( (?<term>.+))?$"))
+        select line,
+        "keep a forwarding page with this heading, and the term on the page that it leads to");
+
+    [Fact]
+    public void Pages_that_the_source_names_exist() => Report.None(
+        from file in Repository.Sources.Select(file => file.Path).Concat(Repository.FilesBelow("cluster-configs", "*"))
+        let text = Repository.Read(file)
+        where text.Contains("docs/", StringComparison.Ordinal)
+        from mention in Regex.Matches(text, $@"(See (?<term>\w+)( and (?<term>\w+))? in )?{Address}")
+        where !IsReachable(mention)
+        select $"{file}: {mention}",
+        "no such page, heading or term");
+
+    private static bool IsReachable(Match mention)
+    {
+        PageLink link = new(mention.Groups["file"].Value, mention.Groups["anchor"].Value);
+        if (link is not { Exists: true, Page: { } page })
+            return false;
+
+        string text = page.HasMoved ? string.Concat(page.Links.Select(each => each.Page?.Text)) : page.Text;
+        return mention.Groups["term"].Captures.All(term => text.Contains(term.Value, StringComparison.Ordinal));
+    }
+}
