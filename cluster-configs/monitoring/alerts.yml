@@ -480,6 +480,15 @@ groups:
           summary: "Share group {{ $labels.group }} lost unfinished records of {{ $labels.topic }}"
           description: They were deleted from the log. See queue_discards in docs/runbooks.md.
 
+      # Disk loops are left out: they flush continuously under a moderate load, and then take more in each round.
+      - alert: LoopSaturated
+        expr: rate(broker_loop_busiest_seconds_total{kind=~"groups|ticker|peer_.*|routing_.*"}[5m]) > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.kind }} loop of broker {{ $labels.broker }} is busy more than 90% of the time"
+          description: Spread the load over more partitions, loops or brokers. See the loop metrics in docs/metrics.md.
+
       - alert: ClockSkew
         expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3
         for: 1m

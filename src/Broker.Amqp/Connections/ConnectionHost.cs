@@ -30,7 +30,7 @@ internal sealed class ConnectionHost
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(2);
 
     private readonly IClientTransport _transport;
-    private readonly Serial _serial = new();
+    private readonly Serial _serial = new() { Meter = new LoopMeter("amqp") };
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _inputEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _ended = new();
@@ -212,6 +212,7 @@ internal sealed class ConnectionHost
         _ended.Cancel();
         Memory.Set(0);
         Interlocked.Decrement(ref Services.Counts.Connections);
+        _serial.Meter!.Dispose();
         _completion.SetResult();
     }
 

@@ -1,3 +1,4 @@
+using Broker.Storage;
 using MessagePack;
 
 namespace Broker.Replication;
@@ -108,11 +109,13 @@ internal sealed class PeerChannel(
 
     private async Task<PeerConnectionException?> SendAsync()
     {
+        using var meter = new LoopMeter("peer_send");
         var batch = new List<PeerFrame>();
         try
         {
             while (await _queue.TakeAsync(batch))
             {
+                meter.Claim();
                 foreach (PeerFrame frame in batch)
                     _delivery.Writing(frame.Kind);
                 await connection.SendAsync(batch, CancellationToken.None);
@@ -137,6 +140,7 @@ internal sealed class PeerChannel(
 
     private async Task<PeerConnectionException?> ReceiveAsync()
     {
+        using var meter = new LoopMeter("peer_receive");
         try
         {
             while (await connection.ReceiveAsync(context.Options.MaxFrameBytes, CancellationToken.None) is { } frame)
@@ -144,6 +148,7 @@ internal sealed class PeerChannel(
                 Activity.Received();
                 context.Metrics.CountReceived(frame.Length);
                 receiver.Received(this, frame);
+                meter.Claim();
             }
 
             HasReceivedEnd = !_isClosing;

@@ -7,6 +7,7 @@ namespace Broker.Replication;
 /// <summary>
 /// A connected TCP socket on the broker's I/O threads or, with portable I/O, on the runtime's. One receive and one send
 /// may run at a time. Both fail with <see cref="SocketException"/> or <see cref="ObjectDisposedException"/>.
+/// The work after a wait is charged to the loop that began the operation.
 /// </summary>
 public sealed class PolledSocket : IDisposable
 {
@@ -78,15 +79,18 @@ public sealed class PolledSocket : IDisposable
             return;
         }
 
+        LoopMeter? loop = LoopMeter.Current;
         Interlocked.Increment(ref _operations);
         try
         {
             if (RunQueue.IsTurnOver)
                 await Task.Yield();
+            loop?.Claim();
             while (Remainder(segments, Send(segments)) is { } unsent)
             {
                 segments = unsent;
                 await _writable.WaitAsync();
+                loop?.Claim();
             }
         }
         finally
@@ -110,15 +114,18 @@ public sealed class PolledSocket : IDisposable
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync<TState>(Func<TState, bool> trySend, TState state)
     {
+        LoopMeter? loop = LoopMeter.Current;
         Interlocked.Increment(ref _operations);
         try
         {
             if (RunQueue.IsTurnOver)
                 await Task.Yield();
+            loop?.Claim();
             ThrowIfClosed();
             while (!trySend(state))
             {
                 await _writable.WaitAsync();
+                loop?.Claim();
                 ThrowIfClosed();
             }
         }
@@ -194,6 +201,7 @@ public sealed class PolledSocket : IDisposable
     {
         using CancellationTokenRegistration wake =
             token.UnsafeRegister(static readable => ((AsyncSignal)readable!).Set(), _readable);
+        LoopMeter? loop = LoopMeter.Current;
         Interlocked.Increment(ref _operations);
         try
         {
@@ -203,6 +211,7 @@ public sealed class PolledSocket : IDisposable
                 if (ready.IsCompleted && RunQueue.IsTurnOver)
                     await Task.Yield();
                 await ready;
+                loop?.Claim();
                 if (TryReceive(into.Span, token) is { } count)
                     return count;
             }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Broker.Storage;
 
 namespace Broker.Replication;
 
@@ -75,13 +76,16 @@ internal sealed class SocketPoller
     private void Run(int index)
     {
         RunQueue queue = _threads[index] = RunQueue.OfThread;
+        using var meter = new LoopMeter("network");
         Span<byte> buffer = stackalloc byte[MaxEvents * EventSize];
         while (true)
         {
             ReadOnlySpan<byte> events = Wait(buffer, Timeout.Infinite);
+            long began = meter.BeginRound();
             queue.BeginTurn();
             Dispatch(events);
             queue.FinishTurn();
+            meter.EndRound(began);
         }
     }
 

@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Replication;
 
 /// <summary>A loop with a background thread of its own, for rounds that block on files.</summary>
@@ -11,7 +13,7 @@ internal sealed class DiskLoop : ILoop
     public DiskLoop(string name, Action round)
     {
         _round = round;
-        new Thread(Run) { IsBackground = true, Name = name }.Start();
+        new Thread(() => Run(name)) { IsBackground = true, Name = name }.Start();
     }
 
     public void Signal()
@@ -46,8 +48,9 @@ internal sealed class DiskLoop : ILoop
         _wake.Release();
     }
 
-    private void Run()
+    private void Run(string name)
     {
+        using LoopMeter meter = ThreadScheduler.NewMeter(name);
         while (true)
         {
             _wake.Wait();
@@ -55,7 +58,9 @@ internal sealed class DiskLoop : ILoop
                 return;
 
             Interlocked.Exchange(ref _signalled, false);
+            long began = meter.BeginRound();
             _round();
+            meter.EndRound(began);
         }
     }
 }

@@ -1,10 +1,12 @@
+using Broker.Storage;
+
 namespace Broker.Replication;
 
 /// <summary>
 /// A loop without a thread of its own. A round runs in the <see cref="RunQueue"/> of the thread that signalled it,
 /// after that thread's other ready work.
 /// </summary>
-internal sealed class PoolLoop(Action round) : ILoop
+internal sealed class PoolLoop(Action round, LoopMeter? meter = null) : ILoop
 {
     private const int Resting = 0;
     private const int Queued = 1;
@@ -37,7 +39,11 @@ internal sealed class PoolLoop(Action round) : ILoop
         }
     }
 
-    public void Dispose() => _disposed = true;
+    public void Dispose()
+    {
+        _disposed = true;
+        meter?.Dispose();
+    }
 
     private void Queue() => RunQueue.Post(static loop => ((PoolLoop)loop!).Execute(), this, defer: true);
 
@@ -46,6 +52,7 @@ internal sealed class PoolLoop(Action round) : ILoop
         Interlocked.Exchange(ref _state, Running);
         if (!_disposed)
             round();
+        meter?.Claim();
 
         if (Interlocked.CompareExchange(ref _state, Resting, Running) == Running)
             return;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Broker.Storage;
 
 namespace Broker.Replication;
 
@@ -34,6 +35,9 @@ internal sealed class RunQueue
 
     public bool IsAlive => _thread.IsAlive;
 
+    /// <summary>Counts the turns of a pool thread. The watchdog disposes it after the thread has ended.</summary>
+    public LoopMeter PoolMeter { get; } = new("pool");
+
     /// <summary>Runs the callback in the current thread's turn or, outside a turn, on the thread pool.</summary>
     /// <param name="defer">Waits until nothing else is ready, so that the callback finds a whole batch of work.</param>
     public static void Post(SendOrPostCallback callback, object? state, bool defer = false)
@@ -65,15 +69,22 @@ internal sealed class RunQueue
     {
         try
         {
+            long began = LoopClock.Now;
             while (TryTake(out Item item))
             {
+                LoopMeter.Current = null;
                 item.Callback(item.State);
-                if (Stopwatch.GetTimestamp() > _turnEnd)
+                long timestamp = Stopwatch.GetTimestamp();
+                long ended = LoopClock.At(timestamp);
+                LoopMeter.Current?.Add(ended - began);
+                began = ended;
+                if (timestamp > _turnEnd)
                     break;
             }
         }
         finally
         {
+            LoopMeter.Current = null;
             Volatile.Write(ref _turnEnd, 0);
             SynchronizationContext.SetSynchronizationContext(_outer);
             MoveToPool();
@@ -105,10 +116,12 @@ internal sealed class RunQueue
     private static void Run(ReadOnlySpan<Item> items)
     {
         RunQueue queue = OfThread;
+        long began = queue.PoolMeter.BeginRound();
         queue.BeginTurn();
         foreach (Item item in items)
             Post(item.Callback, item.State);
         queue.FinishTurn();
+        queue.PoolMeter.EndRound(began);
     }
 
     private bool TryTake(out Item item)

@@ -19,7 +19,7 @@ internal static class StallWatchdog
 
     public static RunQueue Watch(RunQueue queue)
     {
-        ImmutableInterlocked.Update(ref _queues, all => all.RemoveAll(other => !other.IsAlive).Add(queue));
+        ImmutableInterlocked.Update(ref _queues, all => all.RemoveAll(RetireIfEnded).Add(queue));
         if (!Interlocked.Exchange(ref _isStarted, true))
             new Thread(Run) { IsBackground = true, Name = "io-watchdog" }.UnsafeStart();
         return queue;
@@ -35,6 +35,15 @@ internal static class StallWatchdog
             ThreadPool.GetMinThreads(out int workers, out int ports);
             ThreadPool.SetMinThreads(workers + change, ports);
         }
+    }
+
+    private static bool RetireIfEnded(RunQueue queue)
+    {
+        if (queue.IsAlive)
+            return false;
+
+        queue.PoolMeter.Dispose();
+        return true;
     }
 
     private static void Run()

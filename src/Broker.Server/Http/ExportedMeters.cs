@@ -16,7 +16,7 @@ internal static class ExportedMeters
     private static readonly string[] SmallFamilies =
     [
         "broker.replication.", "broker.remote.", "broker.backup.", "broker.balancer.", "broker.disk.", "broker.amqp.",
-        "broker.exchange.", "broker.transient.", "broker.streams.", "dotnet.",
+        "broker.exchange.", "broker.transient.", "broker.streams.", "broker.loop", "dotnet.",
     ];
 
     public static MeterProviderBuilder AddBrokerMeters(this MeterProviderBuilder builder, bool isOtlp = false)

@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Server.Messaging;
 
 /// <summary>
@@ -11,6 +13,9 @@ internal sealed class Serial : SynchronizationContext
     private readonly SynchronizationContext _outer = Current ?? new();
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _items = [];
     private bool _isScheduled;
+
+    /// <summary>Charged for the turns, if set. Its owner disposes it.</summary>
+    public LoopMeter? Meter { get; init; }
 
     /// <summary>Calls code outside the connection, whose own awaits must not continue here.</summary>
     public static T Outside<T>(Func<T> call)
@@ -57,6 +62,7 @@ internal sealed class Serial : SynchronizationContext
     {
         SynchronizationContext? previous = Current;
         SetSynchronizationContext(this);
+        Meter?.Claim();
         try
         {
             for (int i = 0; i < ItemsPerTurn; i++)

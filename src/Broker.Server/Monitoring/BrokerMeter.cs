@@ -44,6 +44,9 @@ internal sealed class BrokerMeter(Meter meter, BrokerId broker) : IDisposable
     public void Counters(string name, string? unit, string description, Func<IEnumerable<Measurement<long>>> read) =>
         meter.CreateObservableCounter(name, read, unit, description);
 
+    public void Counters(string name, string unit, string description, Func<IEnumerable<Measurement<double>>> read) =>
+        meter.CreateObservableCounter(name, read, unit, description);
+
     public IEnumerable<Measurement<long>> By(string label, IEnumerable<(string Key, long Value)> values) =>
         values.Select(each => Measure(each.Value, new Tag(label, each.Key)));
 

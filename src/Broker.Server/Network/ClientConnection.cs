@@ -4,6 +4,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Network.Frames;
 using Broker.Server.Network.Secure;
 using Broker.Server.Security;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Network;
@@ -101,6 +102,7 @@ public sealed class ClientConnection : IDisposable
 
     private async Task ServeAsync()
     {
+        using var meter = new LoopMeter("client_receive");
         _clock.Start();
         Task writing = WriteAsync();
         try
@@ -111,12 +113,15 @@ public sealed class ClientConnection : IDisposable
             long turnStart = _time.GetTimestamp();
             while (await _reader.ReadAsync() is { } frame)
             {
+                meter.Claim();
                 await _session.BeginAsync(frame);
+                meter.Claim();
                 if (!_reader.HasBufferedBytes || _time.GetElapsedTime(turnStart) < MaxTurn)
                     continue;
 
                 // A client that always has another request ready must not starve Raft work on this thread.
                 await Task.Yield();
+                meter.Claim();
                 turnStart = _time.GetTimestamp();
             }
 
@@ -136,10 +141,12 @@ public sealed class ClientConnection : IDisposable
 
     private async Task WriteAsync()
     {
+        using var meter = new LoopMeter("client_send");
         try
         {
             while (await _session.NextAsync() is { } response)
             {
+                meter.Claim();
                 GatherWith(response);
                 bool isLast = _session.IsOver;
                 if (isLast)

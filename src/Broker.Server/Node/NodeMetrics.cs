@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Broker.Protocol.Records;
+using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
@@ -25,6 +26,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
     public void ObserveNode(BrokerNode node)
     {
         NodeDisk.Observe(node.Disk, _meter);
+        if (environment.Scheduler is ThreadScheduler)
+            LoopMetrics.Register(_meter, LoopUsage.OfProcess);
         _meter.Gauges(
             "broker.build.info", null, "Always 1; the label is the broker's version.",
             () => _meter.By("version", [(ProductVersion.Number, 1L)]));

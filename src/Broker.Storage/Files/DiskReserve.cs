@@ -162,6 +162,7 @@ public sealed class DiskReserve : IDisposable
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.DiskReserve.Measure();
             if (_file is null)
                 return true;
 
@@ -188,6 +189,7 @@ public sealed class DiskReserve : IDisposable
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.DiskReserve.Measure();
             if (_file is null)
                 return true;
 

@@ -35,6 +35,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
         long forgets;
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.OpenFiles.Measure();
             if (TryShare(path) is { } shared)
                 return shared;
             forgets = _forgets;
@@ -101,6 +102,7 @@ public sealed class OpenFiles(IFileSystem fileSystem, int capacity = OpenFiles.D
         bool isForgotten;
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.OpenFiles.Measure();
             if (lease.AddHolders(-1) > 0)
                 return;
             isForgotten = lease.IsForgotten;

@@ -63,6 +63,7 @@ internal sealed class ProgressFile(IFileSystem fileSystem, string directory, Inc
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.Progress.Measure();
             if (!_logs.TryGetValue(group, out (int Slot, LogIndex Index) known))
                 known.Slot = _free.Count > 0 ? _free.Pop() : _slots++;
             else if (known.Index == index)

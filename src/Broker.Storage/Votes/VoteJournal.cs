@@ -136,13 +136,17 @@ public sealed partial class VoteJournal : IDisposable
     public void RecordMark(PartitionId group, LogIndex flushed)
     {
         lock (_gate)
+        {
+            using LockMeter.Hold hold = LockMeter.Votes.Measure();
             Put(group, StateOf(group) with { Mark = flushed });
+        }
     }
 
     public void RecordCommit(PartitionId group, LogIndex commit)
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.Votes.Measure();
             GroupState state = StateOf(group);
             if (commit > state.Commit)
                 Put(group, state with { Commit = commit });

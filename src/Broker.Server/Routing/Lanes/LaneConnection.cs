@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Routing.Lanes;
 
@@ -106,6 +107,7 @@ internal sealed class LaneConnection(TimeProvider time)
 
     private async Task SendAsync(IPeerConnection connection)
     {
+        using var meter = new LoopMeter("routing_send");
         Stack<PeerFrame> spare = [];
         List<PeerFrame> frames = [];
         List<ProtocolWriter?> bodies = [];
@@ -113,6 +115,7 @@ internal sealed class LaneConnection(TimeProvider time)
         {
             while (!Closed.IsCompleted)
             {
+                meter.Claim();
                 lock (_gate)
                 {
                     while (frames.Count < MaxFramesPerSend && _queue.TryDequeue(out var next))
@@ -154,6 +157,7 @@ internal sealed class LaneConnection(TimeProvider time)
 
     private async Task ReceiveAsync(IPeerConnection connection, ILaneEnd end)
     {
+        using var meter = new LoopMeter("routing_receive");
         try
         {
             while (await connection.ReceiveAsync(MaxFrameBytes, CancellationToken.None) is { } frame)
@@ -166,6 +170,7 @@ internal sealed class LaneConnection(TimeProvider time)
                 else
                     await end.ReceivedAsync(BinaryPrimitives.ReadInt64LittleEndian(frame.Header.Span), frame);
                 _isReading = true;
+                meter.Claim();
             }
         }
         catch (Exception failure) when (failure is PeerConnectionException or ProtocolException)

@@ -1,0 +1,155 @@
+"""Runs three brokers with the settings of a large host, and attributes their CPU time to serial resources: loops,
+connections, broker-wide locks and GC pauses. A broker's CPU time divided by that of its busiest resource bounds the
+cores that it could use. The bound shows neither cache contention nor waiting for disks."""
+
+import argparse
+import contextlib
+import json
+import os
+import re
+import tempfile
+import time
+import urllib.request
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from brokers import Cluster, ClusterError
+from comparison import programs
+from comparison.deployment import secure
+from comparison.rig import Rig
+from comparison.usage import cpu_seconds
+
+PARTITIONS = 96
+CLIENTS = 24
+BULK = f"produce bulk --producers {CLIENTS} --linger 100ms --buffer-size 4MiB"
+# The arguments of "broker perf", and the most records that one run takes.
+WORKLOADS = {
+    "bulk": (BULK, 800_000),
+    "reads": (f"consume bulk --groups 3 --consumers {CLIENTS // 3}", 800_000),
+    "small": (f"produce small --producers {CLIENTS} --keys 9600 --linger 0ms --buffer-size 32KiB --batch-size 2KiB",
+              200_000),
+    "queues": (f"end-to-end jobs --queue --producers {CLIENTS} --consumers {CLIENTS} --buffer-size 128KiB "
+               "--batch-size 16KiB", 300_000),
+    "tls": (BULK, 800_000),
+    "tls-16k": (f"produce small --producers {CLIENTS} --buffer-size 1MiB --batch-size 16KiB", 400_000),
+}
+# Any idle thread of these takes the next event, so they are not serial. Their time includes the loops that they run.
+POOLED = ("network", "pool")
+SERIES = re.compile(r'(?m)^(broker_loop_bus\w+|dotnet_gc_pause\w+|dotnet_monitor\w+)(?:\{(.*)\})? (\S+)')
+Counters = defaultdict[tuple[str, str], float]
+
+
+@dataclass(frozen=True)
+class Share:
+    """Fractions of one broker's CPU time."""
+    kind: str
+    busiest: float
+    total: float
+
+
+def counters(cluster: Cluster) -> list[Counters]:
+    time.sleep(0.4)  # the exporter caches its response for 300 ms
+    brokers = []
+    for broker in cluster.brokers.values():
+        with urllib.request.urlopen(f"http://{broker.config['http.bind']}/metrics", timeout=30) as response:
+            text = response.read().decode()
+        if "broker_loop_busy" not in text:
+            raise ClusterError("this executable has no loop metrics; use a release after 1.1.0")
+        values: Counters = defaultdict(float, {("cpu", ""): cpu_seconds([broker.pid])})
+        for name, labels, value in SERIES.findall(text):
+            values[name, "".join(re.findall(r'kind="(\w+)"', labels))] = float(value)
+        brokers.append(values)
+    return brokers
+
+
+def shares(used: list[Counters]) -> list[Share]:
+    """For each kind, the figures of the broker on which one resource has the largest share."""
+    found = [Share(kind, value / each["cpu", ""], each["broker_loop_busy_seconds_total", kind] / each["cpu", ""])
+             for each in used for (name, kind), value in each.items() if name == "broker_loop_busiest_seconds_total"]
+    largest = {share.kind: share for share in sorted(found, key=lambda share: share.busiest)}
+    return sorted(largest.values(), key=lambda share: -share.busiest)
+
+
+def report(name: str, records: int, used: list[Counters]) -> dict[str, object]:
+    cpu, paused, contentions = (sum(each[key, ""] for each in used) for key in (
+        "cpu", "dotnet_gc_pause_time_seconds_total", "dotnet_monitor_lock_contentions_total"))
+    kinds = shares(used)
+    largest = next(share for share in kinds if share.kind not in POOLED)
+    print(f"\n{name}: a bound of {1 / largest.busiest:.1f} cores, set by {largest.kind}\n"
+          f"  {cpu:.1f} s CPU, {1e6 * cpu / records:.1f} µs a record; {paused:.2f} s elapsed in GC pauses; "
+          f"{contentions:.0f} lock contentions\n  {'resource':20}{'busiest':>8}{'all':>8}")
+    for share in sorted(kinds, key=lambda share: share.kind in POOLED):
+        if share.busiest >= 0.002:
+            note = "  threads, not serial" if share.kind in POOLED else "  above 1/16" * (share.busiest > 1 / 16)
+            print(f"  {share.kind:20}{share.busiest:8.1%}{share.total:8.1%}{note}", flush=True)
+    return {"bound": 1 / largest.busiest, "cpu_us": 1e6 * cpu / records, "shares": [asdict(each) for each in kinds]}
+
+
+@contextlib.contextmanager
+def deploy(options: argparse.Namespace, tls: bool) -> Iterator[tuple[Rig, Cluster]]:
+    with tempfile.TemporaryDirectory(prefix="bench-serial-") as folder:
+        rig = Rig(Path(folder), scale=1, paced_seconds=0, replicas=0, kills=0, driver="", timeout=120 + options.seconds)
+        rig.require_space(8)
+        cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides={"group.initial.rebalance.delay.ms": 0})
+        cluster.launcher = [
+            "env", f"DOTNET_PROCESSOR_COUNT={options.cores}", "BROKER_LOOP_CLOCK=cpu", options.executable]
+        configs = [broker.config for broker in cluster.brokers.values()]
+        settings = secure(rig, options.client, rig.folder / "tls", configs) if tls else []
+        (rig.folder / "client.properties").write_text("\n".join(settings))
+        for broker, config in zip(cluster.brokers.values(), configs, strict=True):
+            Path(broker.config_file).write_text(json.dumps(config))
+        try:
+            cluster.start(options.set)
+            yield rig, cluster
+        finally:
+            cluster.kill()
+
+
+def measure(options: argparse.Namespace, rig: Rig, cluster: Cluster, name: str) -> dict[str, object]:
+    def perf(workload: str, fraction: float) -> int:
+        arguments, records = WORKLOADS[workload]
+        result = json.loads(rig.run(
+            options.client, "perf", *arguments.split(), *([] if workload == "reads" else ["-p", PARTITIONS, "-r", 3]),
+            "-n", round(records * fraction), "-d", f"{options.seconds}s", "-b", cluster.bootstrap,
+            "--command-config", rig.folder / "client.properties", "--report-interval", 0, "--format", "json"))
+        return sum(each["records"] for each in result.get("groups") or [result["produce"]])
+
+    if name == "reads" and "bulk" not in options.only:
+        perf("bulk", 1)
+    perf(name, 0.1)  # creates the topic, its files and the connections between brokers
+    before = counters(cluster)
+    records = perf(name, 1)
+    used = [defaultdict(float, {key: value - old[key] for key, value in new.items()})
+            for old, new in zip(before, counters(cluster), strict=True)]
+    return report(name, records, used)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="scripts/bench serial", description=__doc__)
+    parser.add_argument("--executable", type=os.path.abspath, help="default: BROKER_EXECUTABLE, or a new native build")
+    parser.add_argument("--client", type=os.path.abspath, help="the executable for the load; default: the same")
+    parser.add_argument("--cores", type=int, default=32, help="the cores that the brokers assume (32)")
+    parser.add_argument("--seconds", type=int, default=10, help="the most that each workload runs (10)")
+    parser.add_argument("--only", nargs="+", choices=list(WORKLOADS), default=list(WORKLOADS), help="some workloads")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a broker setting; repeatable")
+    parser.add_argument("--output", type=Path, help="also write the figures to this JSON file")
+    options = parser.parse_args()
+    if min(options.cores, options.seconds) < 1:
+        parser.error("--cores and --seconds must be positive")
+    if options.output and not options.output.parent.is_dir():
+        parser.error(f"the folder of --output does not exist: {options.output.parent}")
+    options.executable = options.executable or programs.current()
+    options.client = options.client or options.executable
+    for program in (options.executable, options.client):
+        if not (os.path.isfile(program) and os.access(program, os.X_OK)):
+            parser.error(f"{program} is not an executable file")
+    results = {}
+    for tls in (False, True):
+        if names := [name for name in WORKLOADS if name in options.only and name.startswith("tls") == tls]:
+            with deploy(options, tls) as (rig, cluster):
+                for name in names:
+                    results[name] = measure(options, rig, cluster, name)
+                    if options.output:
+                        options.output.write_text(json.dumps(results, indent=1) + "\n")
