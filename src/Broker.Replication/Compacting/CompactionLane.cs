@@ -23,6 +23,7 @@ internal sealed class CompactionLane : IDisposable
     private readonly CompactionSchedule _schedule;
     private readonly CompactionBacklog _backlog;
     private readonly bool _measuresBacklog;
+    private readonly bool _isOnlyLane;
     private readonly SteppedLoop _loop;
     private readonly CancellationTokenSource _ended = new();
 
@@ -37,12 +38,13 @@ internal sealed class CompactionLane : IDisposable
         CompactionTargets targets,
         CompactionSchedule schedule,
         CompactionBacklog backlog,
-        TimeSpan interval,
+        ReplicaHostOptions options,
         IScheduler scheduler,
         LaneServices services,
         ILogger log)
     {
-        (_targets, _schedule, _backlog, _interval) = (targets, schedule, backlog, interval);
+        (_targets, _schedule, _backlog, _interval) = (targets, schedule, backlog, options.CompactionInterval);
+        _isOnlyLane = options.CompactionThreads == 1;
         _record = services.Metrics.Compaction;
         _services = services;
         _log = log;
@@ -92,7 +94,7 @@ internal sealed class CompactionLane : IDisposable
     private TimeSpan Choose()
     {
         PartitionId? assigned = _schedule.TryAssign(
-            _targets.MaxPasses, _services.Reserve.IsShort, _targets.PrepareIdleLogs,
+            _isOnlyLane ? 1 : _targets.MaxPasses, _services.Reserve.IsShort, _targets.PrepareIdleLogs,
             skipped => (_chosen = _targets.Dirtiest(skipped))?.Id, out TimeSpan delay);
         if (assigned is not null)
             _ = AskAsync(_chosen!);

@@ -16,7 +16,7 @@ internal sealed class Compactor : IDisposable
         _schedule = new CompactionSchedule(options, services.Time);
         var backlog = new CompactionBacklog(services.Time);
         _lanes = [.. Enumerable.Range(0, options.CompactionThreads).Select(number => new CompactionLane(
-            number, targets, _schedule, backlog, options.CompactionInterval, scheduler, services, log))];
+            number, targets, _schedule, backlog, options, scheduler, services, log))];
         if (_lanes.Length > 1)
             _schedule.Changed += Wake;
         services.Metrics.Compaction.Backlog = backlog;

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Broker.Server.Configuration;
 
 /// <summary>The settings for thread counts, and how their defaults follow from the cores and the heap.</summary>
@@ -46,14 +44,15 @@ internal static class ThreadSettings
 
     private static readonly Setting<int> Compaction = SettingKind.Integer(
         "log.cleaner.threads", 0, 0, int.MaxValue,
-        $"Threads that compact logs, of which at most 16 run. They share the log cleaner's memory and rate; {Derived}");
+        "Threads that compact logs, and share the log cleaner's memory and rate. At most 16 run, and one for each "
+        + "32 MiB of that memory; 0: one, unless `host.scaling.enable` is set.");
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Network, GroupLoops, DiskLoops, Read, Decompression, Compaction];
+        [Network, GroupLoops, DiskLoops, Read, Decompression, Compaction, HostScaling.Enable];
 
     public static ThreadCounts Bind(SettingValues values) => new(
         values.Get(Network), values.Get(GroupLoops), values.Get(DiskLoops), values.Get(Read),
-        values.Get(Decompression), values.Get(Compaction), BulkWriters: 0);
+        values.Get(Decompression), values.Get(Compaction), BulkWriters: 0, values.Get(HostScaling.Enable));
 
     /// <summary>A host's defaults. More loops than its cores can run only make rounds and flushes smaller.</summary>
     public static ThreadCounts DefaultsFor(int processors, long heapBytes)
@@ -73,6 +72,8 @@ internal static class ThreadSettings
     /// <summary>Fills in the host's counts where none is set, and scales the defaults that follow them.</summary>
     public static BrokerOptions Apply(BrokerOptions options, ThreadCounts host)
     {
+        options = HostScaling.Apply(options, host);
+        int maxCompaction = (int)Math.Clamp(options.Compaction.TableBytes / MinKeyTableBytes, 1, MaxCompactionThreads);
         ThreadCounts set = options.Threads;
         var threads = new ThreadCounts(
             Or(set.Network, host.Network),
@@ -80,48 +81,20 @@ internal static class ThreadSettings
             Or(set.DiskLoops, host.DiskLoops),
             Or(set.Read, host.Read),
             Or(set.Decompression, host.Decompression),
-            Or(set.Compaction, IsDefault(options, Settings.CompactionTableBytes, options.Compaction.TableBytes)
-                ? host.Compaction
-                : 1),
-            host.BulkWriters);
+            Math.Clamp(set.Compaction, 1, maxCompaction),
+            host.BulkWriters,
+            set.ScalesWithHost);
         int journals = options.Given.ContainsKey(Settings.JournalBytes.Key) ? 1 : Math.Max(1, threads.DiskLoops / 2);
-        options = options with { Threads = threads, JournalBytes = options.JournalBytes * journals };
-        return ScaleCompaction(options, Math.Min(threads.Compaction, host.Compaction));
+        return options with { Threads = threads, JournalBytes = options.JournalBytes * journals };
 
         static int Or(int given, int fallback) => given > 0 ? given : fallback;
     }
-
-    // A configured size or rate is the total of all threads.
-    private static BrokerOptions ScaleCompaction(BrokerOptions options, int factor)
-    {
-        var derived = new SortedDictionary<string, string>(
-            options.Derived?.ToDictionary() ?? [], StringComparer.Ordinal);
-        long tableBytes = Scale(Settings.CompactionTableBytes, options.Compaction.TableBytes);
-        long rate = Scale(Settings.CompactionBytes, options.Compaction.BytesPerSecond);
-        int maxThreads = (int)Math.Clamp(tableBytes / MinKeyTableBytes, 1, MaxCompactionThreads);
-        return options with
-        {
-            Derived = derived,
-            Threads = options.Threads with { Compaction = Math.Min(options.Threads.Compaction, maxThreads) },
-            Compaction = options.Compaction with { TableBytes = tableBytes, BytesPerSecond = rate },
-        };
-
-        long Scale(SettingDefinition setting, long value)
-        {
-            if (factor <= 1 || !IsDefault(options, setting, value))
-                return value;
-            derived[setting.Key] = (value * factor).ToString(CultureInfo.InvariantCulture);
-            return value * factor;
-        }
-    }
-
-    private static bool IsDefault(BrokerOptions options, SettingDefinition setting, long value) =>
-        !options.Given.ContainsKey(setting.Key) && value.ToString(CultureInfo.InvariantCulture) == setting.Default;
 }
 
 /// <summary>How many threads or loops of each kind a broker runs; 0 where the default applies.</summary>
 internal readonly record struct ThreadCounts(
-    int Network, int GroupLoops, int DiskLoops, int Read, int Decompression, int Compaction, int BulkWriters)
+    int Network, int GroupLoops, int DiskLoops, int Read, int Decompression, int Compaction, int BulkWriters,
+    bool ScalesWithHost = false)
 {
     public int BulkWritersPerLoop => Math.Clamp(BulkWriters / Math.Max(1, DiskLoops), 1, 4);
 }

@@ -29,7 +29,7 @@ internal static class StorageConditions
                 : null);
     }
 
-    internal static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay
+    private static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay
         ? null
         : $"A partition has been due for compaction for {(long)age.TotalMinutes} minutes. Check for lagging replicas "
             + "and for compaction errors in the broker's log, or raise log.cleaner.io.max.bytes.per.second, "

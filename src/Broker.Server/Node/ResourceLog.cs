@@ -15,7 +15,7 @@ internal static partial class ResourceLog
             DefaultsLowered(logger, heap >> 20, descriptors, settings);
         }
 
-        (int network, int groupLoops, int diskLoops, int read, int decompression, int compaction, _) =
+        (int network, int groupLoops, int diskLoops, int read, int decompression, int compaction, _, _) =
             effective.Threads;
         Threads(logger, network, groupLoops, diskLoops, read, decompression, compaction);
 

@@ -70,6 +70,7 @@ public sealed class ReadAheadCache(long bytes)
 
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
             if (range.IsRemoved)
                 return;
             buffer.Retain();
@@ -83,6 +84,7 @@ public sealed class ReadAheadCache(long bytes)
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
             range.Buffer?.Retain();
             range.LastUsed = timestamp;
             return range.Buffer;
@@ -122,6 +124,7 @@ public sealed class ReadAheadCache(long bytes)
     {
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
             if (_count == _slots.Length || Budget.Used + range.Charge > bytes)
                 return false;
             Budget.Reserve(range.Charge);
@@ -155,6 +158,7 @@ public sealed class ReadAheadCache(long bytes)
         SharedBuffer? buffer;
         lock (_gate)
         {
+            using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
             if (range.IsRemoved)
                 return;
             _slots[range.Slot] = null;

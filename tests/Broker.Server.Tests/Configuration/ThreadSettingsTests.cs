@@ -22,24 +22,6 @@ public sealed class ThreadSettingsTests
             new ThreadCounts(network, groups, disks, reads, decompression, compaction, writers),
             ThreadSettings.DefaultsFor(cores, heapMiB << 20));
 
-    [Theory]
-    [InlineData(2, "log.cleaner.threads=0", 1, 128, 64)]
-    [InlineData(32, "log.cleaner.threads=0", 8, 1024, 512)]
-    [InlineData(32, "log.cleaner.threads=2", 2, 256, 128)]
-    [InlineData(2, "log.cleaner.threads=100", 4, 128, 64)]
-    [InlineData(32, "log.cleaner.io.max.bytes.per.second=67108864", 8, 1024, 64)]
-    [InlineData(32, "log.cleaner.dedupe.buffer.size=134217728", 1, 128, 64)]
-    public void Compaction_follows_the_host_and_a_configured_limit_covers_all_threads(
-        int cores, string setting, int threads, long tableMiB, long rateMiB)
-    {
-        BrokerOptions options =
-            ThreadSettings.Apply(TestOptions.With("--" + setting), ThreadSettings.DefaultsFor(cores, 64L << 30));
-
-        Assert.Equal(
-            (threads, tableMiB << 20, rateMiB << 20),
-            (options.Threads.Compaction, options.Compaction.TableBytes, options.Compaction.BytesPerSecond));
-    }
-
     [Fact]
     public void Settings_replace_the_defaults_and_the_journal_grows_with_the_disk_loops_unless_it_is_set()
     {
@@ -52,10 +34,10 @@ public sealed class ThreadSettingsTests
 
         BrokerOptions options = ThreadSettings.Apply(TestOptions.With(counts), host);
 
-        Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2, 2, 8), options.Threads);
+        Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2, 1, 8), options.Threads);
         Assert.Equal(256L << 20, options.JournalBytes);
         options = ThreadSettings.Apply(TestOptions.With([.. counts, "--log.journal.bytes=1048576"]), host);
         Assert.Equal(1 << 20, options.JournalBytes);
-        Assert.Equal(host, ThreadSettings.Apply(TestOptions.With(), host).Threads);
+        Assert.Equal(host with { Compaction = 1 }, ThreadSettings.Apply(TestOptions.With(), host).Threads);
     }
 }

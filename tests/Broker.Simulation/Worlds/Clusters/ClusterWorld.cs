@@ -51,7 +51,11 @@ public sealed class ClusterWorld : World
             },
         };
         HasLosses = options.HasLosses ?? (options.HasNemesis && seed % 5 == 3);
-        HostOptions = SeatOptions.WithScrub(this, DrawHostOptions());
+        HostOptions = SeatOptions.WithScrub(this, DrawHostOptions()) with
+        {
+            BulkWriters = Seed % 6 == 0 ? 3 : 1,
+            CompactionThreads = Seed % 4 == 2 ? 3 : 1,
+        };
         TailCacheBytes = Queue.Draw(0, 32) << 10;
         Leadership = SeatOptions.LeadershipOf(seed);
         foreach (BrokerId id in brokers)

@@ -33,7 +33,7 @@ internal sealed class BrokerDiagnostics(
             Conditions = string.Concat(health.Current(topic => authorizer.CanSeeTopic(call, topic))
                 .Select(each => $"{each.Severity} {each.Kind}: {secrets.Redact(each.Message)}\n")),
             Configs = $"# static\n{secrets.Format(options.Given)}"
-                + $"# defaults lowered to fit this host\n{secrets.Format(options.Derived?.AsEnumerable() ?? [])}"
+                + $"# defaults adjusted to this host\n{secrets.Format(options.Derived?.AsEnumerable() ?? [])}"
                 + $"# dynamic, all brokers\n{secrets.Format(cluster.Image.ConfigsOf(BrokerId.None))}"
                 + $"# dynamic, this broker\n{secrets.Format(cluster.Image.ConfigsOf(cluster.Self))}",
             Metrics = await metrics.TakeAsync(IsVisible, call.Cancellation),

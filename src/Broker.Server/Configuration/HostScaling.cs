@@ -1,0 +1,61 @@
+using System.Globalization;
+
+namespace Broker.Server.Configuration;
+
+/// <summary>Raises the default cache sizes and compaction limits on a large host, if the operator allows it.</summary>
+internal static class HostScaling
+{
+    public static readonly Setting<bool> Enable = SettingKind.Flag(
+        "host.scaling.enable", false,
+        "Raise the default sizes of the caches, and the log cleaner's threads, memory and rate, with the cores and "
+        + "the heap. Configured values are kept.");
+
+    /// <summary>Keeps the budget for responses below 2 GiB.</summary>
+    private const int MaxCacheFactor = 7;
+
+    /// <summary>Call after <see cref="DerivedDefaults.Apply"/>. A default that it has lowered stays low.</summary>
+    public static BrokerOptions Apply(BrokerOptions options, ThreadCounts host)
+    {
+        if (!options.Threads.ScalesWithHost)
+            return options;
+
+        var derived = new SortedDictionary<string, string>(
+            options.Derived?.ToDictionary() ?? [], StringComparer.Ordinal);
+
+        // A configured key table is sized for one pass, so only a configured thread count divides it.
+        int threads = options.Threads.Compaction > 0 ? options.Threads.Compaction
+            : IsDefault(Settings.CompactionTableBytes, options.Compaction.TableBytes) ? host.Compaction
+            : 1;
+        int cleaners = Math.Min(threads, host.Compaction);
+        int caches = Math.Clamp(host.Network / 2, 1, MaxCacheFactor);
+        long heap = options.Resources.HeapBytes;
+        return options with
+        {
+            Derived = derived,
+            Threads = options.Threads with { Compaction = threads },
+            Compaction = options.Compaction with
+            {
+                TableBytes = Raise(Settings.CompactionTableBytes, options.Compaction.TableBytes, cleaners),
+                BytesPerSecond = Raise(Settings.CompactionBytes, options.Compaction.BytesPerSecond, cleaners),
+            },
+            TailCacheBytes = Raise(Settings.TailCacheBytes, options.TailCacheBytes, caches, heap / 16),
+            Requests = options.Requests with
+            {
+                QueuedResponseBytes =
+                    Raise(Settings.QueuedResponseBytes, options.Requests.QueuedResponseBytes, caches, heap / 8),
+            },
+        };
+
+        bool IsDefault(SettingDefinition setting, long value) =>
+            !options.Given.ContainsKey(setting.Key) && value.ToString(CultureInfo.InvariantCulture) == setting.Default;
+
+        long Raise(SettingDefinition setting, long value, int factor, long max = long.MaxValue)
+        {
+            long raised = IsDefault(setting, value) ? Math.Min(value * factor, max) : value;
+            if (raised <= value)
+                return value;
+            derived[setting.Key] = raised.ToString(CultureInfo.InvariantCulture);
+            return raised;
+        }
+    }
+}
