@@ -18,7 +18,9 @@ public sealed class ReadAheadCache(long bytes)
     private readonly Lock _gate = new();
     private readonly CachedRange?[] _slots = new CachedRange?[Math.Clamp(bytes / (256 << 10), 256, 4096)];
     private readonly Stack<int> _freed = new();
-    private int _count;
+
+    /// <summary>The slots from this one on were never used.</summary>
+    private int _end;
 
     public MemoryBudget Budget { get; } = new(bytes);
 
@@ -45,7 +47,7 @@ public sealed class ReadAheadCache(long bytes)
         while (!TryInsert(range))
         {
             CachedRange? furthest = null;
-            foreach (CachedRange? other in _slots)
+            foreach (CachedRange? other in _slots.AsSpan(0, _end))
             {
                 if (other is { IsPassed: true } && other.Distance > (furthest?.Distance ?? 0))
                     furthest = other;
@@ -125,12 +127,11 @@ public sealed class ReadAheadCache(long bytes)
         lock (_gate)
         {
             using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
-            if (_count == _slots.Length || Budget.Used + range.Charge > bytes)
+            if (_end - _freed.Count == _slots.Length || Budget.Used + range.Charge > bytes)
                 return false;
             Budget.Reserve(range.Charge);
-            range.Slot = _freed.TryPop(out int slot) ? slot : _count;
+            range.Slot = _freed.TryPop(out int slot) ? slot : _end++;
             _slots[range.Slot] = range;
-            _count++;
             range.Log.Cached = [.. range.Log.Cached, range];
             return true;
         }
@@ -139,7 +140,7 @@ public sealed class ReadAheadCache(long bytes)
     private void EvictExpired(TimeProvider time)
     {
         long now = time.GetTimestamp();
-        foreach (CachedRange? range in _slots)
+        foreach (CachedRange? range in _slots.AsSpan(0, _end))
         {
             if (range is not null && time.GetElapsedTime(range.LastUsed, now) > Expiry)
                 Evict(range);
@@ -163,7 +164,6 @@ public sealed class ReadAheadCache(long bytes)
                 return;
             _slots[range.Slot] = null;
             _freed.Push(range.Slot);
-            _count--;
             CachedRange[] ranges = range.Log.Cached;
             int at = Array.IndexOf(ranges, range);
             range.Log.Cached = [.. ranges.AsSpan(0, at), .. ranges.AsSpan(at + 1)];

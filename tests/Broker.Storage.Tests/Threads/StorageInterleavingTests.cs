@@ -139,7 +139,7 @@ public sealed class StorageInterleavingTests : IDisposable
     private static void Check(PlantedRace race, int seeds, Func<Run, Task> scenario)
     {
         Interleavings.Explore(scenario, seeds);
-        Assert.Throws<InterleavingException>(() => Interleavings.Explore(scenario, 10 * seeds, race));
+        Assert.Throws<InterleavingException>(() => Interleavings.Explore(scenario, seeds: 2000, race));
     }
 
     private static async Task OnDiskAsync(Run run, Func<Run, IFileSystem, string, Task> scenario)
