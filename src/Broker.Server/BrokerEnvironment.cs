@@ -50,6 +50,9 @@ public sealed partial record BrokerEnvironment
     /// <summary>The Raft group options that no setting controls. The simulator uses small values.</summary>
     public ReplicaHostOptions Replicas { get; init; } = ReplicaHostOptions.Default;
 
+    /// <summary>Likewise for the connections between brokers.</summary>
+    public PeerMeshOptions Mesh { get; init; } = PeerMeshOptions.Default;
+
     /// <summary>The heap and file descriptors that this broker's default budgets are derived from.</summary>
     public ResourceLimits Limits { get; init; } = ResourceLimits.Unlimited;
 

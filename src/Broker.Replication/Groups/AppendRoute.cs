@@ -4,11 +4,11 @@ using Broker.Raft;
 namespace Broker.Replication;
 
 /// <summary>
-/// Chooses the connection for one group's appends to one follower. While some of them are large, all use the peer's
+/// Chooses the connection for one group's appends to one follower. While some of them are large, all use a
 /// connection for large appends, so that other groups do not wait behind them. To keep their order, the route changes
 /// only once the earlier appends are acknowledged. OWNER only.
 /// </summary>
-internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerMesh mesh, ReplicaHostOptions options)
+internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerOutbox outbox, ReplicaHostOptions options)
 {
     /// <summary>A change costs a round trip, so a group returns only after this long without a large append.</summary>
     private static readonly TimeSpan ReturnDelay = TimeSpan.FromSeconds(1);
@@ -32,7 +32,7 @@ internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerMesh mesh, R
     {
         if (isLarge)
             _largeUntil = core.Now + options.InTicks(ReturnDelay);
-        PeerChannel? wanted = core.Now < _largeUntil ? mesh.OpenLargeAppends(peer) : null;
+        PeerChannel? wanted = outbox.OpenAppends(peer, areLarge: core.Now < _largeUntil);
         if (wanted != Channel)
         {
             if (MustWait())
@@ -48,7 +48,7 @@ internal sealed class AppendRoute(BrokerId peer, RaftCore core, PeerMesh mesh, R
     public bool Send(PeerFrame frame)
     {
         if (Channel is not { } channel)
-            return mesh.Send(peer, frame, PeerLane.Main);
+            return outbox.Mesh.Send(peer, frame, PeerLane.Main);
         if (!channel.TrySend(frame, isData: true))
             return false;
         _lastFrame = channel.EntryFrames;

@@ -9,7 +9,7 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
 {
     private readonly List<BrokerId> _refused = [];
 
-    /// <summary>For the followers that ever got a large append.</summary>
+    /// <summary>For the followers that ever got a large append, or frequent small ones.</summary>
     private AppendRoute[] _routes = [];
 
     /// <summary>For the followers whose appends go through the catch-up lane.</summary>
@@ -37,8 +37,8 @@ internal sealed class EntrySender(GroupContext context, GroupOwner owner)
 
         bool isLarge = bytes > context.Options.LargeAppendBytes;
         AppendRoute? route = RouteTo(peer);
-        if (route is null && isLarge)
-            _routes = [.. _routes, route = new AppendRoute(peer, owner.Core, context.Mesh, context.Options)];
+        if (route is null && (isLarge || context.Mesh.SpreadsSmallAppends(peer)))
+            _routes = [.. _routes, route = new AppendRoute(peer, owner.Core, owner.Loop.Outbox, context.Options)];
         return route?.Admit(isLarge) ?? true;
     }
 

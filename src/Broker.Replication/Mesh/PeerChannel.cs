@@ -7,9 +7,10 @@ namespace Broker.Replication;
 /// A connection after its handshake, with one send loop and one receive loop. A failure of either ends both.
 /// </summary>
 internal sealed class PeerChannel(
-    IPeerConnection connection, PeerIdentity remote, PeerMeshContext context, IPeerChannelReceiver receiver)
+    IPeerConnection connection, PeerIdentity remote, PeerMeshContext context, IPeerChannelReceiver receiver,
+    PeerMemory? sendBudget = null)
 {
-    private readonly SendQueue _queue = new(context.Frames, context.Options);
+    private readonly SendQueue _queue = new(context.Frames, context.Options, sendBudget);
     private readonly DeliveryTracker _delivery = new();
     private int _calls;
     private volatile PeerIdentity _remote = remote;

@@ -37,6 +37,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     public PeerAddress Peer { get; }
 
+    /// <summary>The limit for queued entries, if this link shares it with others.</summary>
+    public PeerMemory? SendBudget { get; init; }
+
     /// <summary>The session, if there is one.</summary>
     public PeerChannel? Channel => _channel;
 
@@ -162,7 +165,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
         _known = remote;
         (_failure, _fellSilent, _hadSession) = (null, false, true);
-        var channel = new PeerChannel(connection, remote, _context, this);
+        var channel = new PeerChannel(connection, remote, _context, this, SendBudget);
 
         // With a fence, so that either this thread sees the stop, or the stopping thread sees the channel.
         Interlocked.Exchange(ref _channel, channel);

@@ -1,17 +1,45 @@
 namespace Broker.Replication;
 
-/// <summary>This broker's outbound connections to one peer.</summary>
-internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
+/// <summary>
+/// This broker's outbound connections to one peer: main, catch-up, and those for appends, which are dialled on first
+/// use. The peer sees the latter as connections of the bulk lane, of which every release accepts any number.
+/// </summary>
+internal sealed class PeerLinks
 {
     private readonly Lock _gate = new();
-    private volatile PeerLink? _largeAppends;
+    private readonly PeerMeshContext _context;
+    private readonly IPeerObserver _observer;
+    private readonly PeerLink?[] _large;
+    private readonly PeerLink?[] _small;
+    private readonly PeerMemory _largeBudget;
+
+    /// <summary>The links that were started.</summary>
+    private volatile PeerLink[] _all;
+    private volatile bool _spreadsSmallAppends;
+    private long _smallAppends;
     private bool _isStopped;
 
-    public PeerAddress Peer { get; } = peer;
+    public PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
+    {
+        (_context, _observer, Peer) = (context, observer, peer);
+        _large = new PeerLink?[context.Options.AppendConnections];
+        _small = new PeerLink?[_large.Length];
+        _largeBudget = new(context.Options.DataQueueBytes);
+        Main = new(context, observer, peer, PeerLane.Main) { SendBudget = new(context.Options.DataQueueBytes) };
+        Bulk = new(context, observer, peer, PeerLane.Bulk);
+        _all = [Main, Bulk];
+    }
 
-    public PeerLink Main { get; } = new(context, observer, peer, PeerLane.Main);
+    public PeerAddress Peer { get; }
 
-    public PeerLink Bulk { get; } = new(context, observer, peer, PeerLane.Bulk);
+    public PeerLink Main { get; }
+
+    public PeerLink Bulk { get; }
+
+    /// <summary>Whether small appends are frequent. Rare ones cost less on the main connection.</summary>
+    public bool SpreadsSmallAppends => _spreadsSmallAppends;
+
+    private IEnumerable<PeerLink> ForNewEntries => _all.Where(link => link != Bulk);
 
     public void Start()
     {
@@ -20,56 +48,62 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
     }
 
     /// <summary>
-    /// A second connection of the bulk lane, so that large appends wait for no catch-up. The first call starts to dial
-    /// it. Null while it is down.
+    /// The connection for one sender's large or small appends. The first call starts to dial it. Null while it is down,
+    /// or if the appends belong on the main connection.
     /// </summary>
-    public PeerChannel? OpenLargeAppends()
+    public PeerChannel? OpenAppends(int sender, bool areLarge)
     {
-        if (_largeAppends is { } link)
-            return link.Channel;
+        if (!areLarge && !_spreadsSmallAppends)
+            return null;
+
+        PeerLink?[] links = areLarge ? _large : _small;
+        int index = sender % links.Length;
+        if (Volatile.Read(ref links[index]) is { } open)
+            return open.Channel is { } found && found.Remote.Process == Main.Channel?.Remote.Process ? found : null;
+
         lock (_gate)
         {
-            if (_largeAppends is null && !_isStopped)
-                (_largeAppends = new(context, observer, Peer, PeerLane.Bulk)).Start();
+            if (links[index] is not null || _isStopped)
+                return null;
+
+            PeerMemory? budget = areLarge ? _largeBudget : Main.SendBudget;
+            var link = new PeerLink(_context, _observer, Peer, PeerLane.Bulk) { SendBudget = budget };
+            _all = [.. _all, link];
+            Volatile.Write(ref links[index], link);
+            link.Start();
             return null;
         }
     }
 
     /// <summary>Sends this broker's cluster id to the peer.</summary>
-    public void Announce()
-    {
-        Main.Announce();
-        Bulk.Announce();
-        _largeAppends?.Announce();
-    }
+    public void Announce() => Array.ForEach(_all, static link => link.Announce());
 
-    public void Hurry()
-    {
-        Main.Hurry();
-        Bulk.Hurry();
-        _largeAppends?.Hurry();
-    }
+    public void Hurry() => Array.ForEach(_all, static link => link.Hurry());
 
-    public void EndSessions()
-    {
-        Main.EndSession();
-        Bulk.EndSession();
-        _largeAppends?.EndSession();
-    }
+    public void EndSessions() => Array.ForEach(_all, static link => link.EndSession());
 
+    /// <summary>Call once per ping interval.</summary>
     public void Ping()
     {
-        Main.Ping();
-        Bulk.Ping();
-        _largeAppends?.Ping();
+        Array.ForEach(_all, static link => link.Ping());
+        if (_small.Length == 1)
+            return;
+
+        // A lost connection lowers the sum, which returns small appends to the main connection for an interval.
+        long sent = _small.Append(Main).Sum(link => link?.Channel?.EntryFrames ?? 0);
+        long recent = sent - Interlocked.Exchange(ref _smallAppends, sent);
+
+        // Every change costs each group a round trip, so the rate must fall much lower before they return.
+        _spreadsSmallAppends = recent * (_spreadsSmallAppends ? 8 : 1) >= _context.Options.FrequentAppends;
     }
 
     /// <inheritdoc cref="PeerMesh.SampleDelay"/>
     public TimeSpan SampleDelay(bool pings)
     {
         TimeSpan longest = TimeSpan.Zero;
-        foreach (PeerChannel? channel in (ReadOnlySpan<PeerChannel?>)[Main.Channel, _largeAppends?.Channel])
+        foreach (PeerLink link in ForNewEntries)
         {
+            PeerChannel? channel = link.Channel;
             if (channel?.Pings.Delay is { } delay && delay > longest)
                 longest = delay;
             if (pings && channel is { Pings.AwaitsPong: false })
@@ -82,9 +116,9 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
     /// <inheritdoc cref="PeerMesh.DropBacklogs"/>
     public void DropBacklogs(TimeSpan delay)
     {
-        foreach (PeerLink? link in (ReadOnlySpan<PeerLink?>)[Main, _largeAppends])
+        foreach (PeerLink link in ForNewEntries)
         {
-            if (link?.Channel?.Pings.Delay >= delay)
+            if (link.Channel?.Pings.Delay >= delay)
                 link.EndSession();
         }
     }
@@ -93,9 +127,7 @@ internal sealed class PeerLinks(PeerMeshContext context, IPeerObserver observer,
     {
         lock (_gate)
             _isStopped = true;
-        await Main.StopAsync();
-        await Bulk.StopAsync();
-        if (_largeAppends is { } link)
+        foreach (PeerLink link in _all)
             await link.StopAsync();
     }
 }

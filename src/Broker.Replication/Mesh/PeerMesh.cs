@@ -25,6 +25,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     private IPeerListener? _listener;
     private ITimer? _pings;
     private Task _accepting = Task.CompletedTask;
+    private int _senders;
     private bool _stopped;
 
     public PeerMesh(PeerIdentity self, PeerMeshOptions options, PeerMeshEnvironment environment)
@@ -266,11 +267,15 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
 
     internal bool CanCallDirectly(BrokerId peer) => IsWorking(Find(peer)?.Main.Channel?.Activity);
 
-    /// <inheritdoc cref="PeerLinks.OpenLargeAppends"/>
-    internal PeerChannel? OpenLargeAppends(BrokerId peer) =>
-        Find(peer)?.OpenLargeAppends() is { } channel && channel.Remote.Process == SessionWith(peer)?.Process
-            ? channel
-            : null;
+    /// <summary>Numbers the senders of appends in turn, so that they spread evenly over the connections.</summary>
+    internal int NewSender() => Interlocked.Increment(ref _senders) - 1;
+
+    /// <inheritdoc cref="PeerLinks.OpenAppends"/>
+    internal PeerChannel? OpenAppends(BrokerId peer, int sender, bool areLarge) =>
+        Find(peer)?.OpenAppends(sender, areLarge);
+
+    /// <inheritdoc cref="PeerLinks.SpreadsSmallAppends"/>
+    internal bool SpreadsSmallAppends(BrokerId peer) => Find(peer)?.SpreadsSmallAppends == true;
 
     /// <summary>The connection for catch-up; null while it is down.</summary>
     internal PeerChannel? BulkChannel(BrokerId peer) => Find(peer)?.Bulk.Channel;

@@ -18,6 +18,14 @@ public sealed record PeerMeshOptions
     /// </summary>
     public int DataQueueBytes { get; init; } = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// The connections to one peer for large appends. If there are several, frequent small appends get as many.
+    /// </summary>
+    public int AppendConnections { get; init; } = 1;
+
+    /// <summary>With this many small appends to a peer in a ping interval, they leave the main connection.</summary>
+    internal int FrequentAppends { get; init; } = 400;
+
     /// <summary>The bytes of entries per send, which bounds how long a heartbeat waits.</summary>
     public int SendBatchBytes { get; init; } = 2 * 1024 * 1024;
 

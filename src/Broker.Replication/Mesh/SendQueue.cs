@@ -6,7 +6,8 @@ namespace Broker.Replication;
 /// The send queue of one connection. Control frames go before entries, and each kind has a limit in bytes. A frame that
 /// does not fit is rejected, which the sender sees in the result.
 /// </summary>
-internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
+/// <param name="budget">The limit for entries, if this queue shares it with others.</param>
+internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options, PeerMemory? budget = null)
 {
     /// <summary>Pongs have their own limit, because the peer matches them to its pings by their order.</summary>
     private const int MaxPongs = 1024;
@@ -15,6 +16,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
     private readonly AsyncSignal _signal = new();
     private readonly Queue<PeerFrame> _control = new();
     private readonly Queue<PeerFrame> _data = new();
+    private readonly PeerMemory _budget = budget ?? new(options.DataQueueBytes);
     private long _controlBytes;
     private int _pongs;
     private long _dataBytes;
@@ -81,6 +83,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
                 pool.Return(frame);
             _control.Clear();
             _data.Clear();
+            _budget.Give(_dataBytes);
             _controlBytes = _dataBytes = 0;
         }
 
@@ -102,7 +105,10 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
 
     private bool AddData(PeerFrame frame)
     {
-        if (_dataBytes > 0 && _dataBytes + frame.Length > options.DataQueueBytes)
+        // A stalled connection may hold the whole budget, and must not stop the others.
+        if (_dataBytes == 0)
+            _budget.Take(frame.Length);
+        else if (!_budget.TryTake(frame.Length))
             return false;
 
         _dataBytes += frame.Length;
@@ -125,6 +131,7 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options)
         {
             batch += frame.Length;
             _dataBytes -= frame.Length;
+            _budget.Give(frame.Length);
             into.Add(frame);
         }
     }

@@ -13,8 +13,16 @@ internal sealed class PeerOutbox(PeerMesh mesh)
 
     private readonly List<(BrokerId Peer, PeerFrame Frame)> _frames = [];
     private readonly List<BrokerId> _waking = [];
+    private int? _sender;
 
     public PeerMesh Mesh => mesh;
+
+    /// <summary>
+    /// The connection for this loop's appends, or null for the main one. Its groups share it, so that a round's appends
+    /// to a peer take one system call.
+    /// </summary>
+    public PeerChannel? OpenAppends(BrokerId peer, bool areLarge) =>
+        mesh.OpenAppends(peer, _sender ??= mesh.NewSender(), areLarge);
 
     public void Add(PartitionId group, in RaftMessage message, bool senderIsFull)
     {

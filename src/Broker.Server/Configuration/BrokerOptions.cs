@@ -30,6 +30,9 @@ public sealed record BrokerOptions
     /// <summary>The limit for connecting to another broker, and again for the handshake.</summary>
     public TimeSpan PeerConnectTimeout { get; init; } = TimeSpan.FromSeconds(4);
 
+    /// <summary>0 derives it from the group loops.</summary>
+    internal int PeerAppendConnections { get; init; }
+
     /// <summary>Null if no HTTP is served.</summary>
     public HostAndPort? HttpBind { get; init; }
 

@@ -136,6 +136,7 @@ public static class BrokerOptionsLoader
             PeerBind = peerBind.GetValueOrDefault(),
             PeerAdvertised = (values.Address(Settings.PeerAdvertised) ?? peerBind).GetValueOrDefault(),
             PeerConnectTimeout = values.Get(Settings.PeerConnectTimeout),
+            PeerAppendConnections = values.Get(Settings.PeerAppendConnections),
             HttpBind = values.Address(Settings.HttpBind),
             ServesHttpApi = values.Get(HttpApiSettings.Enable),
             SchemaRegistry = SchemaRegistrySettings.Read(values),

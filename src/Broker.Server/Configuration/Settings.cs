@@ -42,6 +42,11 @@ public static class Settings
         "peer.connect.timeout.ms", 4_000, 100, 120_000,
         "How long to wait for a name lookup and a TCP connection to another broker, and again for the handshake.");
 
+    internal static readonly Setting<int> PeerAppendConnections = SettingKind.Integer(
+        "peer.append.connections", 0, 0, 32,
+        "Connections to each other broker for large appends, and as many for frequent small ones; 0: a quarter of the "
+        + "group loops, from 1 to 8.");
+
     public static readonly Setting<HostAndPort?> HttpBind = SettingKind.Address(
         "http.bind", "",
         "The HTTP address for health checks and metrics; empty: disabled.");
@@ -381,8 +386,8 @@ public static class Settings
     /// <summary>All of them, in the order in which the documentation lists them.</summary>
     public static readonly IReadOnlyList<SettingDefinition> All =
     [
-        BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, PeerConnectTimeout, HttpBind,
-        Rehearsal,
+        BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, PeerConnectTimeout,
+        PeerAppendConnections, HttpBind, Rehearsal,
         Voters, FoundingLevel,
         Partitions, ReplicationFactor, AllowedUnreplicated, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration, ClockStepDelay,

@@ -27,7 +27,7 @@ internal sealed class NodePeers : IAsyncDisposable
         Admission = keys is null ? null : new PeerAdmission(options, keys, broker => Mesh!.SessionWith(broker));
         Mesh = new PeerMesh(
             new PeerIdentity(cluster, identity.Broker, identity.Incarnation, identity.Process),
-            MeshOptionsOf(PeerMeshOptions.Default, options),
+            MeshOptionsOf(environment.Mesh, options),
             new PeerMeshEnvironment(
                 environment.PeerNetwork, environment.Time, new Random(environment.Random.Next()), environment.Loggers)
             {
@@ -111,6 +111,9 @@ internal sealed class NodePeers : IAsyncDisposable
         MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),
         ControlQueueBytes = options.Resources.Share(64, nominal.ControlQueueBytes),
         DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
+        AppendConnections = options.PeerAppendConnections > 0
+            ? options.PeerAppendConnections
+            : Math.Max(nominal.AppendConnections, Math.Min(options.Threads.GroupLoops / 4, 8)),
         ConnectTimeout = options.PeerConnectTimeout,
         HandshakeTimeout = options.PeerConnectTimeout,
         PendingHandshakes = options.Resources.PeerHandshakes,

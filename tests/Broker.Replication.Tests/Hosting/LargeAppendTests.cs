@@ -47,7 +47,7 @@ public sealed class LargeAppendTests : IAsyncLifetime
 
         await TicksAsync(30);
 
-        Assert.Equal(1, _leader.Mesh.OpenLargeAppends(Follower.Id)!.EntryFrames);
+        Assert.Equal(1, _leader.Mesh.OpenAppends(Follower.Id, 0, areLarge: true)!.EntryFrames);
         _resumed.SetResult();
         await large;
     }
@@ -84,19 +84,53 @@ public sealed class LargeAppendTests : IAsyncLifetime
         Assert.True(attempts > 1);
     }
 
+    [Theory]
+    [InlineData(Large)]
+    [InlineData(Small)]
+    public async Task A_stalled_connection_delays_only_its_own_loop_and_is_detected_and_replaced(int bytes)
+    {
+        const int Marker = 5000;
+        await StartAsync(resendTicks: 10, blocks: sent => sent > bytes + Marker, connections: 3);
+        Task stalled = CommitAsync(group: 0, bytes + Marker);
+        await Eventually.BecomesTrue(() => !_sent.IsEmpty);
+        Task later = CommitAsync(group: 0, bytes);
+
+        await CommitAsync(group: 2, bytes);
+
+        Assert.False(stalled.IsCompleted || later.IsCompleted);
+        var delay = TimeSpan.FromMilliseconds(300);
+        await Eventually.BecomesTrue(() => _leader.Mesh.SampleDelay(Follower.Id, pings: true) > delay);
+        _leader.Mesh.DropBacklogs(TimeSpan.Zero);
+        _resumed.SetResult();
+        await Task.WhenAll(stalled, later);
+        Assert.True(_sent.Count(sent => sent.Bytes > bytes + Marker) > 1);
+    }
+
     private TestBroker Follower => _cluster.Brokers.Single(broker => broker != _leader);
 
-    private async Task StartAsync(int resendTicks, Func<int, bool> blocks)
+    private async Task StartAsync(int resendTicks, Func<int, bool> blocks, int connections = 1)
     {
         var options = new ClusterOptions { Brokers = 2, Voters = 2, Network = _network };
         var raft = new RaftOptions { ElectionTicks = 500, ResendTicks = resendTicks, SleepTicks = 0 };
-        var mesh = new PeerMeshOptions { SilenceLimit = Eventually.Deadline };
+        var mesh = new PeerMeshOptions
+        {
+            SilenceLimit = Eventually.Deadline,
+            HandshakeTimeout = Eventually.Deadline,
+            AppendConnections = connections,
+            FrequentAppends = 0,
+        };
         _cluster = await TestCluster.StartAsync(
-            options with { Host = options.Host with { Raft = raft }, Mesh = mesh }, groups: 3);
+            options with { Host = options.Host with { Raft = raft, OwnerLoops = connections }, Mesh = mesh },
+            groups: 3);
         _leader = await _cluster.LeaderAsync();
         Assert.Same(_leader, await _cluster.LeaderAsync(TestCluster.Group(2)));
         await _cluster.LeaderAsync(TestCluster.Group(1));
-        await Eventually.BecomesTrue(() => _leader.Mesh.OpenLargeAppends(Follower.Id) is not null);
+        foreach (int sender in Enumerable.Range(0, connections))
+        {
+            await Eventually.BecomesTrue(() => _leader.Mesh.OpenAppends(Follower.Id, sender, true) is not null
+                && (connections == 1 || _leader.Mesh.OpenAppends(Follower.Id, sender, false) is not null));
+        }
+
         _network.BeforeAppend = sent =>
         {
             if (sent.Message.PrevIndex.Value == 0)

@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using Broker.Interleaving;
+using Broker.Model;
 using Broker.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Broker.Replication.Tests.Threads;
@@ -198,6 +201,45 @@ public sealed class LoopInterleavingTests
         }
     });
 
+    [Fact]
+    public void Send_queues_share_one_budget() => Check(new MissingLock("SendQueue.TryAdd"), async run =>
+    {
+        var pool = new PeerFramePool();
+        var budget = new PeerMemory(2 * PeerFrame.PrefixSize);
+        SendQueue stalled = new(pool, PeerMeshOptions.Default, budget);
+        SendQueue other = new(pool, PeerMeshOptions.Default, budget);
+        Assert.Equal([true, true, false, true, false], new[] { stalled, stalled, stalled, other, other }.Select(Add));
+
+        Task taking = run.Start(async () => await other.TakeAsync([]));
+        await run.Together(() => Add(stalled), () => Add(other), () => Add(other), stalled.Close, other.Close);
+        await taking;
+
+        Assert.Equal(0, budget.Used);
+
+        bool Add(SendQueue queue) => queue.TryAdd(pool.Begin(PeerFrameKind.Entries), isData: true);
+    });
+
+    [Fact]
+    public void Append_links_start_once_and_all_stop() => Check(new MissingLock("PeerLinks.OpenAppends"), async run =>
+    {
+        var network = new SilentNetwork();
+        var context = new PeerMeshContext(
+            new PeerIdentity(ClusterId.Empty, new(1), default, default),
+            new PeerMeshOptions { AppendConnections = 2, ConnectTimeout = Timeout.InfiniteTimeSpan },
+            new PeerMeshEnvironment(network, run.Time, run.Random, NullLoggerFactory.Instance));
+        using PeerMetrics metrics = context.Metrics;
+        var links = new PeerLinks(context, null!, new PeerAddress(new(2), new("peer", 1)));
+
+        Task stopping = run.Start(links.StopAsync);
+        await run.Together(() => Open(0), () => Open(1), () => Open(2));
+        await stopping;
+
+        Assert.InRange(network.Dials.Count, 0, 2);
+        Assert.All(network.Dials, dial => Assert.True(dial.IsCanceled));
+
+        void Open(int sender) => links.OpenAppends(sender, areLarge: true);
+    });
+
     private static void Fail(Exception failure) => Assert.Fail(failure.ToString());
 
     private static void Check(PlantedRace race, Func<Run, Task> scenario)
@@ -209,6 +251,21 @@ public sealed class LoopInterleavingTests
             seed: 1);
         Interleavings.Explore(scenario);
         Assert.Throws<InterleavingException>(() => Interleavings.Explore(scenario, seeds: 3000, race));
+    }
+
+    private sealed class SilentNetwork : IPeerNetwork
+    {
+        public ConcurrentQueue<Task> Dials { get; } = new();
+
+        public IPeerListener Listen(HostAndPort bind) => throw new NotSupportedException();
+
+        public ValueTask<IPeerConnection> ConnectAsync(HostAndPort address, CancellationToken token)
+        {
+            var dial = new TaskCompletionSource<IPeerConnection>();
+            token.Register(() => dial.SetCanceled(token));
+            Dials.Enqueue(dial.Task);
+            return new(dial.Task);
+        }
     }
 
     /// <summary>A disk loop waits in the kernel, where the scheduler cannot follow it.</summary>

@@ -30,6 +30,7 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
         new("moves", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Moving, lines))),
         new("gone", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Gone, lines))),
         new("draining", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Draining, lines))),
+        new("large-hosts", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.LargeHosts, lines))),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),

@@ -70,11 +70,16 @@ public abstract class World
     /// <summary>Small, so that the journal rotates and overflows often.</summary>
     internal long JournalBytes => Options.JournalBytes ?? (Seed % 7 * (64L << 10));
 
+    /// <summary>Brokers need not agree on the number of connections, and one has a single one.</summary>
+    internal PeerMeshOptions MeshOptionsOf(int broker) => Options.HasLargeHosts
+        ? new() { AppendConnections = 1 + ((broker + (Seed & 3)) % 3), FrequentAppends = 1 << (Seed & 3) }
+        : PeerMeshOptions.Default;
+
     protected abstract string? Live();
 
     protected ReplicaHostOptions DrawHostOptions() => ReplicaHostOptions.Default with
     {
-        OwnerLoops = 1 + Queue.Random.Next(2),
+        OwnerLoops = (Options.HasLargeHosts ? 3 : 1) + Queue.Random.Next(2),
         DiskLoops = 1 + Queue.Random.Next(2),
         BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37 % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
         SpareLinger = Seed % 4 == 1 ? TimeSpan.FromMilliseconds(100) : ReplicaHostOptions.Default.SpareLinger,

@@ -75,6 +75,11 @@ public sealed record WorldOptions
     /// <summary>Every other group promises by what is written.</summary>
     public static readonly WorldOptions Relaxed = new() { HasRelaxedGroups = true };
 
+    /// <summary>Appends use several connections per peer, and often change between them.</summary>
+    public static readonly WorldOptions LargeHosts = new() { HasLargeHosts = true };
+
+    public bool HasLargeHosts { get; init; }
+
     public TimeSpan Torment { get; init; } = TimeSpan.FromSeconds(6);
 
     /// <summary>After the last fault: everything has to be well again within this.</summary>

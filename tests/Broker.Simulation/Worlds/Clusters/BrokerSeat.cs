@@ -140,6 +140,7 @@ internal sealed class BrokerSeat : Machine
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
+            Mesh = _world.MeshOptionsOf(Id.Value),
         };
         var node = new BrokerNode(
             SeatOptions.Of(_world, Id), _world.Bucket?.Attach(environment, Id, life) ?? environment);

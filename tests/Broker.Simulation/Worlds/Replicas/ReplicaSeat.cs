@@ -215,7 +215,7 @@ internal sealed class ReplicaSeat : Machine
         _files = new OpenFiles(files);
         _mesh = new PeerMesh(
             new PeerIdentity(_world.Cluster, Id, _incarnation, ProcessIncarnation.New(random)),
-            PeerMeshOptions.Default,
+            _world.MeshOptionsOf(Id.Value),
             new PeerMeshEnvironment(_world.Network.For(Id, life), time, random, loggers));
         var power = PowerMark.Begin(files, Root, BootId, journal);
         var storage = new LogResources
