@@ -1,6 +1,6 @@
 """Runs three brokers with the settings of a large host, and attributes their CPU time to serial resources: loops,
 connections, broker-wide locks and GC pauses. A broker's CPU time divided by that of its busiest resource bounds the
-cores that it could use. The bound shows neither cache contention nor waiting for disks."""
+cores that it could use. The bound shows neither cache contention nor waiting for a disk or in a run queue."""
 
 import argparse
 import contextlib
@@ -35,8 +35,12 @@ WORKLOADS = {
     "tls": (BULK, 800_000),
     "tls-16k": (f"produce small --producers {CLIENTS} --buffer-size 1MiB --batch-size 16KiB", 400_000),
 }
-# Any idle thread of these takes the next event, so they are not serial. Their time includes the loops that they run.
+# Threads that run other loops' work. Any idle one takes the next event, so the bound leaves them out.
 POOLED = ("network", "pool")
+# These are also counted in the loop in which they happen.
+NESTED = ("after_flush", "gc", "lock_")
+REQUIRED = ("broker_loop_busy_seconds_total", "dotnet_gc_pause_time_seconds_total",
+            "dotnet_monitor_lock_contentions_total")
 SERIES = re.compile(r'(?m)^(broker_loop_bus\w+|dotnet_gc_pause\w+|dotnet_monitor\w+)(?:\{(.*)\})? (\S+)')
 Counters = defaultdict[tuple[str, str], float]
 
@@ -55,8 +59,8 @@ def counters(cluster: Cluster) -> list[Counters]:
     for broker in cluster.brokers.values():
         with urllib.request.urlopen(f"http://{broker.config['http.bind']}/metrics", timeout=30) as response:
             text = response.read().decode()
-        if "broker_loop_busy" not in text:
-            raise ClusterError("this executable has no loop metrics; use a release after 1.1.0")
+        if missing := [name for name in REQUIRED if name not in text]:
+            raise ClusterError(f"this executable does not export {missing[0]}; use a release after 1.1.0")
         values: Counters = defaultdict(float, {("cpu", ""): cpu_seconds([broker.pid])})
         for name, labels, value in SERIES.findall(text):
             values[name, "".join(re.findall(r'kind="(\w+)"', labels))] = float(value)
@@ -73,8 +77,7 @@ def shares(used: list[Counters]) -> list[Share]:
 
 
 def report(name: str, records: int, used: list[Counters]) -> dict[str, object]:
-    cpu, paused, contentions = (sum(each[key, ""] for each in used) for key in (
-        "cpu", "dotnet_gc_pause_time_seconds_total", "dotnet_monitor_lock_contentions_total"))
+    cpu, paused, contentions = (sum(each[key, ""] for each in used) for key in ("cpu", *REQUIRED[1:]))
     kinds = shares(used)
     largest = next(share for share in kinds if share.kind not in POOLED)
     print(f"\n{name}: a bound of {1 / largest.busiest:.1f} cores, set by {largest.kind}\n"
@@ -82,8 +85,12 @@ def report(name: str, records: int, used: list[Counters]) -> dict[str, object]:
           f"{contentions:.0f} lock contentions\n  {'resource':20}{'busiest':>8}{'all':>8}")
     for share in sorted(kinds, key=lambda share: share.kind in POOLED):
         if share.busiest >= 0.002:
-            note = "  threads, not serial" if share.kind in POOLED else "  above 1/16" * (share.busiest > 1 / 16)
-            print(f"  {share.kind:20}{share.busiest:8.1%}{share.total:8.1%}{note}", flush=True)
+            note = "  threads, not in the bound" if share.kind in POOLED else "  above 1/16" * (share.busiest > 1 / 16)
+            note += "  part of other rows" * share.kind.startswith(NESTED)
+            print(f"  {share.kind:20}{share.busiest:8.1%}{share.total:8.1%}{note}")
+    busy = {share.kind: sum(each[REQUIRED[0], share.kind] for each in used) for share in kinds}
+    in_loops = sum(seconds for kind, seconds in busy.items() if not kind.startswith(POOLED + NESTED))
+    print(f"  {'in no loop':28}{1 - (in_loops - busy.get('after_flush', 0)) / cpu:8.1%}", flush=True)
     return {"bound": 1 / largest.busiest, "cpu_us": 1e6 * cpu / records, "shares": [asdict(each) for each in kinds]}
 
 
@@ -96,7 +103,7 @@ def deploy(options: argparse.Namespace, tls: bool) -> Iterator[tuple[Rig, Cluste
         cluster.launcher = [
             "env", f"DOTNET_PROCESSOR_COUNT={options.cores}", "BROKER_LOOP_CLOCK=cpu", options.executable]
         configs = [broker.config for broker in cluster.brokers.values()]
-        settings = secure(rig, options.client, rig.folder / "tls", configs) if tls else []
+        settings = secure(rig, options.client, rig.folder / "tls", configs) if tls else ["security.protocol=PLAINTEXT"]
         (rig.folder / "client.properties").write_text("\n".join(settings))
         for broker, config in zip(cluster.brokers.values(), configs, strict=True):
             Path(broker.config_file).write_text(json.dumps(config))

@@ -22,6 +22,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private volatile bool _wasClosed;
     private volatile bool _hadSession;
     private PeerIdentity? _known;
+    private (PeerChannel? Channel, long Frames) _counted;
     private Task _running = Task.CompletedTask;
     private volatile PeerConnectionException? _failure;
 
@@ -57,6 +58,19 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     /// <summary>Whether the last session ended with an orderly close, as opposed to a reset or a timeout.</summary>
     public bool WasClosed => _wasClosed && _channel is null;
+
+    /// <summary>How many consecutive calls of <see cref="CountAppends"/> have found none.</summary>
+    public int IdleIntervals { get; private set; }
+
+    /// <summary>The frames of entries since the last call. One caller at a time.</summary>
+    public long CountAppends()
+    {
+        PeerChannel? channel = _channel;
+        long frames = channel?.EntryFrames ?? 0;
+        long added = frames - (channel == _counted.Channel ? _counted.Frames : 0);
+        (_counted, IdleIntervals) = ((channel, frames), added > 0 ? 0 : IdleIntervals + 1);
+        return added;
+    }
 
     public void Start() => _running = RunAsync();
 

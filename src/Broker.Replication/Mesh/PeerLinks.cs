@@ -12,11 +12,11 @@ internal sealed class PeerLinks
     private readonly PeerLink?[] _large;
     private readonly PeerLink?[] _small;
     private readonly PeerMemory _largeBudget;
+    private readonly List<Task> _closing = [];
 
     /// <summary>The links that were started.</summary>
     private volatile PeerLink[] _all;
     private volatile bool _spreadsSmallAppends;
-    private long _smallAppends;
     private bool _isStopped;
 
     public PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
@@ -60,6 +60,8 @@ internal sealed class PeerLinks
         int index = sender % links.Length;
         if (Volatile.Read(ref links[index]) is { } open)
             return open.Channel is { } found && found.Remote.Process == Main.Channel?.Remote.Process ? found : null;
+        if (links.Length > 1 && Main.Failure is not null)
+            return null;
 
         lock (_gate)
         {
@@ -89,12 +91,18 @@ internal sealed class PeerLinks
         if (_small.Length == 1)
             return;
 
-        // A lost connection lowers the sum, which returns small appends to the main connection for an interval.
-        long sent = _small.Append(Main).Sum(link => link?.Channel?.EntryFrames ?? 0);
-        long recent = sent - Interlocked.Exchange(ref _smallAppends, sent);
+        lock (_gate)
+        {
+            if (_isStopped)
+                return;
 
-        // Every change costs each group a round trip, so the rate must fall much lower before they return.
-        _spreadsSmallAppends = recent * (_spreadsSmallAppends ? 8 : 1) >= _context.Options.FrequentAppends;
+            _closing.RemoveAll(static closing => closing.IsCompleted);
+            CountAndCloseIdle(_large);
+            long recent = Main.CountAppends() + CountAndCloseIdle(_small);
+
+            // Every change costs each group a round trip, so the rate must fall much lower before they return.
+            _spreadsSmallAppends = recent * (_spreadsSmallAppends ? 8 : 1) >= _context.Options.FrequentAppends;
+        }
     }
 
     /// <inheritdoc cref="PeerMesh.SampleDelay"/>
@@ -129,5 +137,32 @@ internal sealed class PeerLinks
             _isStopped = true;
         foreach (PeerLink link in _all)
             await link.StopAsync();
+        await Waiting.AllAsync(_closing);
+    }
+
+    private async Task CloseAsync(PeerLink link)
+    {
+        _all = Array.FindAll(_all, other => other != link);
+        await link.StopAsync();
+    }
+
+    // They also close without a session, so that their handshakes do not crowd out the main ones when the peer returns.
+    private long CountAndCloseIdle(PeerLink?[] links)
+    {
+        long appends = 0;
+        for (int i = 0; i < links.Length; i++)
+        {
+            if (links[i] is not { } link)
+                continue;
+
+            appends += link.CountAppends();
+            if (link.IdleIntervals < _context.Options.MaxIdleIntervals && Main.Channel is not null)
+                continue;
+
+            Volatile.Write(ref links[i], null);
+            _closing.Add(CloseAsync(link));
+        }
+
+        return appends;
     }
 }

@@ -26,6 +26,9 @@ public sealed record PeerMeshOptions
     /// <summary>With this many small appends to a peer in a ping interval, they leave the main connection.</summary>
     internal int FrequentAppends { get; init; } = 400;
 
+    /// <summary>One of several connections for appends closes after this many ping intervals without any.</summary>
+    internal int MaxIdleIntervals { get; init; } = 60;
+
     /// <summary>The bytes of entries per send, which bounds how long a heartbeat waits.</summary>
     public int SendBatchBytes { get; init; } = 2 * 1024 * 1024;
 

@@ -105,8 +105,8 @@ internal sealed class SendQueue(PeerFramePool pool, PeerMeshOptions options, Pee
 
     private bool AddData(PeerFrame frame)
     {
-        // A stalled connection may hold the whole budget, and must not stop the others.
-        if (_dataBytes == 0)
+        // A stalled connection may hold the whole budget, so each of the others may exceed it by a little.
+        if (_dataBytes == 0 || _dataBytes + frame.Length <= _budget.Limit / (4 * options.AppendConnections))
             _budget.Take(frame.Length);
         else if (!_budget.TryTake(frame.Length))
             return false;

@@ -7,6 +7,7 @@ internal sealed class DiskLoop : ILoop
 {
     private readonly Action _round;
     private readonly ThreadSemaphore _wake = new();
+    private readonly LoopMeter _continuations = new("after_flush");
     private bool _signalled;
     private volatile bool _disposed;
 
@@ -31,6 +32,7 @@ internal sealed class DiskLoop : ILoop
     public void RunWithContinuations(Action action)
     {
         RunQueue queue = RunQueue.OfThread;
+        long began = _continuations.BeginRound();
         queue.BeginTurn();
         try
         {
@@ -39,12 +41,14 @@ internal sealed class DiskLoop : ILoop
         finally
         {
             queue.FinishTurn();
+            _continuations.EndRound(began);
         }
     }
 
     public void Dispose()
     {
         _disposed = true;
+        _continuations.Dispose();
         _wake.Release();
     }
 

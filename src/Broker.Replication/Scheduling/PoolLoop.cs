@@ -50,9 +50,10 @@ internal sealed class PoolLoop(Action round, LoopMeter? meter = null) : ILoop
     private void Execute()
     {
         Interlocked.Exchange(ref _state, Running);
+        long began = meter?.BeginRound() ?? 0;
         if (!_disposed)
             round();
-        meter?.Claim();
+        meter?.EndRound(began);
 
         if (Interlocked.CompareExchange(ref _state, Resting, Running) == Running)
             return;

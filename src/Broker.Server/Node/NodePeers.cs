@@ -105,6 +105,10 @@ internal sealed class NodePeers : IAsyncDisposable
         return Mesh.DisposeAsync();
     }
 
+    /// <summary>Each connection can hold a few MiB outside the budgets, and a descriptor at both ends.</summary>
+    internal static int AppendConnectionsFor(int groupLoops, ResourceLimits limits) =>
+        (int)Math.Clamp(Math.Min(groupLoops / 4, Math.Min(limits.HeapBytes >> 29, limits.Descriptors / 4096)), 1, 8);
+
     private static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
     {
         // A forwarded request, or a batch that an older broker appended, can be as large as a client's request.
@@ -113,7 +117,7 @@ internal sealed class NodePeers : IAsyncDisposable
         DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
         AppendConnections = options.PeerAppendConnections > 0
             ? options.PeerAppendConnections
-            : Math.Max(nominal.AppendConnections, Math.Min(options.Threads.GroupLoops / 4, 8)),
+            : Math.Max(nominal.AppendConnections, AppendConnectionsFor(options.Threads.GroupLoops, options.Resources)),
         ConnectTimeout = options.PeerConnectTimeout,
         HandshakeTimeout = options.PeerConnectTimeout,
         PendingHandshakes = options.Resources.PeerHandshakes,

@@ -100,7 +100,7 @@ public sealed class LargeAppendTests : IAsyncLifetime
         Assert.False(stalled.IsCompleted || later.IsCompleted);
         var delay = TimeSpan.FromMilliseconds(300);
         await Eventually.BecomesTrue(() => _leader.Mesh.SampleDelay(Follower.Id, pings: true) > delay);
-        _leader.Mesh.DropBacklogs(TimeSpan.Zero);
+        await ((IPeerConnection)_sent.First().Connection).DisposeAsync();
         _resumed.SetResult();
         await Task.WhenAll(stalled, later);
         Assert.True(_sent.Count(sent => sent.Bytes > bytes + Marker) > 1);
@@ -118,6 +118,7 @@ public sealed class LargeAppendTests : IAsyncLifetime
             HandshakeTimeout = Eventually.Deadline,
             AppendConnections = connections,
             FrequentAppends = 0,
+            MaxIdleIntervals = int.MaxValue,
         };
         _cluster = await TestCluster.StartAsync(
             options with { Host = options.Host with { Raft = raft, OwnerLoops = connections }, Mesh = mesh },

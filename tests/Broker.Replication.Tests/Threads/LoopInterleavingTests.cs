@@ -231,10 +231,10 @@ public sealed class LoopInterleavingTests
         var links = new PeerLinks(context, null!, new PeerAddress(new(2), new("peer", 1)));
 
         Task stopping = run.Start(links.StopAsync);
-        await run.Together(() => Open(0), () => Open(1), () => Open(2));
+        await run.Together(() => Open(0), () => Open(1), () => Open(2), links.Ping);
         await stopping;
 
-        Assert.InRange(network.Dials.Count, 0, 2);
+        Assert.InRange(network.Dials.Count, 0, 3);
         Assert.All(network.Dials, dial => Assert.True(dial.IsCanceled));
 
         void Open(int sender) => links.OpenAppends(sender, areLarge: true);

@@ -72,7 +72,7 @@ public abstract class World
 
     /// <summary>Brokers need not agree on the number of connections, and one has a single one.</summary>
     internal PeerMeshOptions MeshOptionsOf(int broker) => Options.HasLargeHosts
-        ? new() { AppendConnections = 1 + ((broker + (Seed & 3)) % 3), FrequentAppends = 1 << (Seed & 3) }
+        ? new() { AppendConnections = 1 + (broker % 3), FrequentAppends = 1 << (Seed & 3), MaxIdleIntervals = 2 }
         : PeerMeshOptions.Default;
 
     protected abstract string? Live();
