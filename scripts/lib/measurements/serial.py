@@ -27,7 +27,7 @@ BULK = f"produce bulk --producers {CLIENTS} --linger 100ms --buffer-size 4MiB"
 # The arguments of "broker perf", and the most records that one run takes.
 WORKLOADS = {
     "bulk": (BULK, 800_000),
-    "reads": (f"consume bulk --groups 3 --consumers {CLIENTS // 3}", 800_000),
+    "reads": (f"consume bulk --groups {CLIENTS}", 150_000),
     "small": (f"produce small --producers {CLIENTS} --keys 9600 --linger 0ms --buffer-size 32KiB --batch-size 2KiB",
               200_000),
     "queues": (f"end-to-end jobs --queue --producers {CLIENTS} --consumers {CLIENTS} --buffer-size 128KiB "
