@@ -27,6 +27,8 @@ public sealed class PolledSocket : IDisposable
     private volatile bool _hasEnded;
     private volatile bool _isClosed;
     private int _operations;
+    private LoopMeter? _sendLoop;
+    private LoopMeter? _receiveLoop;
 
     /// <summary>Takes ownership of the socket, also if it throws.</summary>
     public PolledSocket(Socket socket)
@@ -79,7 +81,7 @@ public sealed class PolledSocket : IDisposable
             return;
         }
 
-        LoopMeter? loop = LoopMeter.Current;
+        LoopMeter? loop = Claim(ref _sendLoop);
         Interlocked.Increment(ref _operations);
         try
         {
@@ -114,7 +116,7 @@ public sealed class PolledSocket : IDisposable
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public async ValueTask SendAsync<TState>(Func<TState, bool> trySend, TState state)
     {
-        LoopMeter? loop = LoopMeter.Current;
+        LoopMeter? loop = Claim(ref _sendLoop);
         Interlocked.Increment(ref _operations);
         try
         {
@@ -166,6 +168,9 @@ public sealed class PolledSocket : IDisposable
             _writable.Set();
     }
 
+    // A loop that resumed from another wait, such as for memory or within TLS, has not claimed its work item yet.
+    private static LoopMeter? Claim(ref LoopMeter? last) => last = LoopMeter.Current ??= last;
+
     private static bool TryJoin(List<ArraySegment<byte>> segments, out ReadOnlySpan<byte> joined)
     {
         joined = segments is [var only] ? only.AsSpan() : default;
@@ -201,7 +206,7 @@ public sealed class PolledSocket : IDisposable
     {
         using CancellationTokenRegistration wake =
             token.UnsafeRegister(static readable => ((AsyncSignal)readable!).Set(), _readable);
-        LoopMeter? loop = LoopMeter.Current;
+        LoopMeter? loop = Claim(ref _receiveLoop);
         Interlocked.Increment(ref _operations);
         try
         {
