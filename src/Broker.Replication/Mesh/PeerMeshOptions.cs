@@ -24,7 +24,7 @@ public sealed record PeerMeshOptions
     public int AppendConnections { get; init; } = 1;
 
     /// <summary>With this many small appends to a peer in a ping interval, they leave the main connection.</summary>
-    internal int FrequentAppends { get; init; } = 400;
+    internal int FrequentAppends { get; init; } = 100;
 
     /// <summary>One of several connections for appends closes after this many ping intervals without any.</summary>
     internal int MaxIdleIntervals { get; init; } = 60;
