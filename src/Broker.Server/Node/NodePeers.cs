@@ -27,7 +27,7 @@ internal sealed class NodePeers : IAsyncDisposable
         Admission = keys is null ? null : new PeerAdmission(options, keys, broker => Mesh!.SessionWith(broker));
         Mesh = new PeerMesh(
             new PeerIdentity(cluster, identity.Broker, identity.Incarnation, identity.Process),
-            MeshOptionsOf(PeerMeshOptions.Default, options),
+            MeshOptionsOf(environment.Mesh, options),
             new PeerMeshEnvironment(
                 environment.PeerNetwork, environment.Time, new Random(environment.Random.Next()), environment.Loggers)
             {
@@ -105,12 +105,19 @@ internal sealed class NodePeers : IAsyncDisposable
         return Mesh.DisposeAsync();
     }
 
+    /// <summary>Each connection can hold a few MiB outside the budgets, and a descriptor at both ends.</summary>
+    internal static int AppendConnectionsFor(int groupLoops, ResourceLimits limits) =>
+        (int)Math.Clamp(Math.Min(groupLoops / 4, Math.Min(limits.HeapBytes >> 29, limits.Descriptors / 4096)), 1, 8);
+
     private static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
     {
         // A forwarded request, or a batch that an older broker appended, can be as large as a client's request.
         MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),
         ControlQueueBytes = options.Resources.Share(64, nominal.ControlQueueBytes),
         DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
+        AppendConnections = options.PeerAppendConnections > 0
+            ? options.PeerAppendConnections
+            : Math.Max(nominal.AppendConnections, AppendConnectionsFor(options.Threads.GroupLoops, options.Resources)),
         ConnectTimeout = options.PeerConnectTimeout,
         HandshakeTimeout = options.PeerConnectTimeout,
         PendingHandshakes = options.Resources.PeerHandshakes,
