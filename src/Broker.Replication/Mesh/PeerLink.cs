@@ -22,6 +22,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private volatile bool _wasClosed;
     private volatile bool _hadSession;
     private PeerIdentity? _known;
+    private (PeerChannel? Channel, long Frames) _counted;
     private Task _running = Task.CompletedTask;
     private volatile PeerConnectionException? _failure;
 
@@ -36,6 +37,9 @@ internal sealed class PeerLink : IPeerChannelReceiver
     }
 
     public PeerAddress Peer { get; }
+
+    /// <summary>The limit for queued entries, if this link shares it with others.</summary>
+    public PeerMemory? SendBudget { get; init; }
 
     /// <summary>The session, if there is one.</summary>
     public PeerChannel? Channel => _channel;
@@ -54,6 +58,19 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
     /// <summary>Whether the last session ended with an orderly close, as opposed to a reset or a timeout.</summary>
     public bool WasClosed => _wasClosed && _channel is null;
+
+    /// <summary>How many consecutive calls of <see cref="CountAppends"/> have found none.</summary>
+    public int IdleIntervals { get; private set; }
+
+    /// <summary>The frames of entries since the last call. One caller at a time.</summary>
+    public long CountAppends()
+    {
+        PeerChannel? channel = _channel;
+        long frames = channel?.EntryFrames ?? 0;
+        long added = frames - (channel == _counted.Channel ? _counted.Frames : 0);
+        (_counted, IdleIntervals) = ((channel, frames), added > 0 ? 0 : IdleIntervals + 1);
+        return added;
+    }
 
     public void Start() => _running = RunAsync();
 
@@ -162,7 +179,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
         _known = remote;
         (_failure, _fellSilent, _hadSession) = (null, false, true);
-        var channel = new PeerChannel(connection, remote, _context, this);
+        var channel = new PeerChannel(connection, remote, _context, this, SendBudget);
 
         // With a fence, so that either this thread sees the stop, or the stopping thread sees the channel.
         Interlocked.Exchange(ref _channel, channel);
