@@ -41,7 +41,8 @@ internal sealed class WriteLane : IDisposable
     private bool _isJobsTurn;
 
     public WriteLane(
-        int number, IScheduler scheduler, Func<FlushPlanner> newPlanner, LaneServices services, ReplicaHostOptions options)
+        int number, IScheduler scheduler, Func<FlushPlanner> newPlanner, LaneServices services,
+        ReplicaHostOptions options)
     {
         _services = services;
         _bulkBytes = options.BulkWriteBytes;
