@@ -53,7 +53,7 @@ public sealed class RunFlagsTests
         Assert.Equal(seconds, (Read("--long-faults") with { Settings = settings }).LongFault.TotalSeconds);
     }
 
-    // SettingsTests compares this page with the brokers' definitions.
+    // This page is generated from the brokers' definitions.
     [Fact]
     public void The_default_timers_are_those_of_the_brokers()
     {

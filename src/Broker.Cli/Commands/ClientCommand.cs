@@ -7,7 +7,7 @@ namespace Broker.Cli.Commands;
 /// <summary>A command that speaks to a cluster: it has the address to ask first, and gets a client.</summary>
 internal abstract class ClientCommand : Command
 {
-    private const string DefaultBootstrap = "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
+    public const string DefaultBootstrap = "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
     private const string BootstrapVariable = "BROKER_BOOTSTRAP";
 
     private readonly Option<string> _bootstrap = new("--bootstrap-server", "-b")

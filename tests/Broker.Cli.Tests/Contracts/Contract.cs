@@ -9,6 +9,8 @@ internal sealed class Contract(string file)
 
     private readonly string _path = Path.Combine(Checkout.Root, "tests", "Broker.Cli.Tests", "Contracts", file);
 
+    public static bool IsRecording => Environment.GetEnvironmentVariable(RecordVariable) == "1";
+
     public static string? Difference(string file, IEnumerable<string> recorded, IEnumerable<string> actual)
     {
         string removed = string.Concat(recorded.Except(actual).Select(line => $"- {line}\n"));
@@ -29,7 +31,7 @@ internal sealed class Contract(string file)
     public void Verify(IEnumerable<string> lines)
     {
         string[] actual = [.. lines.Distinct().Order(StringComparer.Ordinal)];
-        if (Environment.GetEnvironmentVariable(RecordVariable) == "1")
+        if (IsRecording)
             File.WriteAllLines(_path, [.. File.ReadAllLines(_path).Union(actual).Order(StringComparer.Ordinal)]);
         if (Difference(file, File.ReadAllLines(_path), actual) is { } difference)
             Assert.Fail(difference);

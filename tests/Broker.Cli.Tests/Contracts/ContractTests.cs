@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Broker.HttpApi;
 using Broker.Model;
 using Broker.Server.Http;
@@ -62,13 +61,6 @@ public sealed class ContractTests(CliFixture cli)
 
     [Fact]
     public void Metrics_and_labels_stay() => new Contract("metrics.txt").Verify(MetricList.Lines());
-
-    [Fact]
-    public void Every_instrument_of_the_broker_is_in_the_metrics_page() => Assert.Empty(
-        from instrument in MetricList.Instruments
-        let pattern = $"^{instrument.Name.Replace('.', '_')}(_bytes|_seconds|_milliseconds)?(_total)?$"
-        where instrument.IsOfBroker && !MetricList.Series.Any(series => Regex.IsMatch(series.Name, pattern))
-        select instrument.Name);
 
     [Fact]
     public async Task The_OpenAPI_document_stays()

@@ -6,10 +6,26 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Broker.Cli.Tests.Contracts;
 
 /// <param name="Name">As OTLP exports it.</param>
-internal sealed record Instrument(string Project, string Name, string Kind, string? Unit)
+internal sealed record Instrument(
+    string Project, string Name, string Kind, string? Unit, string? Description, string[] Labels)
 {
     /// <summary>False for the instruments of the SDK and the chaos canary.</summary>
     public bool IsOfBroker => !Regex.IsMatch(Project, @"^Broker\.(Client|Chaos)");
+
+    /// <summary>The name in Prometheus.</summary>
+    public string SeriesName =>
+        Regex.Replace(Name.Replace('.', '_'), $"{UnitSuffix}$", "") + UnitSuffix + (Kind == "counter" ? "_total" : "");
+
+    public string SeriesType => Kind == "updowncounter" ? "gauge" : Kind;
+
+    private string UnitSuffix => Unit switch
+    {
+        null or ['{', ..] => "",
+        "By" => "_bytes",
+        "s" => "_seconds",
+        "ms" => "_milliseconds",
+        _ => throw new InvalidOperationException($"{Name}: add the Prometheus suffix of the unit '{Unit}' here."),
+    };
 }
 
 /// <summary>Every instrument that the source creates, and the Prometheus series of the brokers.</summary>
@@ -36,25 +52,20 @@ internal static class MetricList
            where call.Expression is MemberAccessExpressionSyntax
            let method = Factory.Match($".{((MemberAccessExpressionSyntax)call.Expression).Name.Identifier}")
            where method.Success
-           let unit = method.Value == ".Counter" ? null : Argument(call, method.Groups["observable"].Success ? 2 : 1)
-           from each in Resolve("", Argument(call, 0)!, unit)
-           select new Instrument(file.Project, each.Name, method.Groups["kind"].Value.ToLowerInvariant(), each.Unit),
+           let at = method.Value == ".Counter" ? 0 : method.Groups["observable"].Success ? 2 : 1
+           let kind = method.Groups["kind"].Value.ToLowerInvariant()
+           let labels = MetricLabels.Of(call)
+           from each in Resolve("", Argument(call, 0)!, at == 0 ? null : Argument(call, at), Argument(call, at + 1))
+           select new Instrument(file.Project, each.Name, kind, each.Unit, each.Description, labels),
     ];
 
-    /// <summary>The reference page, which MonitoringTests compares with what real brokers serve.</summary>
-    public static IReadOnlyList<(string Name, string Type, string[] Labels)> Series { get; } =
-    [
-        .. from row in Regex.Matches(
-               Checkout.Read("docs/reference/metrics.md"), @"(?m)^\| `(broker_\w+)` \| (\w+) \|(.*?)\|")
-           let labels = Regex.Matches(row.Groups[3].Value, @"\w+").Select(label => label.Value)
-           select (row.Groups[1].Value, row.Groups[2].Value, labels.ToArray()),
-    ];
+    public static IEnumerable<Instrument> OfBrokers => Instruments.Where(each => each.IsOfBroker);
 
     public static IEnumerable<string> Lines() =>
     [
         .. Instruments.Select(each => $"instrument {each.Name} {each.Kind} {each.Unit}".TrimEnd()),
-        .. Series.Select(each => $"prometheus {each.Name} {each.Type}"),
-        .. Series.SelectMany(each => each.Labels, (each, label) => $"prometheus {each.Name} label {label}"),
+        .. OfBrokers.Select(each => $"prometheus {each.SeriesName} {each.SeriesType}"),
+        .. OfBrokers.SelectMany(each => each.Labels, (each, label) => $"prometheus {each.SeriesName} label {label}"),
         .. from file in Files
            where Instruments.Any(each => each.Project == file.Project && !each.IsOfBroker)
            from label in Regex.Matches(file.Text, @"(?:\bnew\(|object\?>\(|\.Add\(|\{ )""([a-z_.]+)"", ")
@@ -67,14 +78,18 @@ internal static class MetricList
     private static ExpressionSyntax? Argument(InvocationExpressionSyntax call, int index) =>
         call.ArgumentList.Arguments.ElementAtOrDefault(index) is { NameColon: null } given ? given.Expression : null;
 
+    private static string? TextOf(ExpressionSyntax? text) => text is BinaryExpressionSyntax sum
+        ? TextOf(sum.Left) + TextOf(sum.Right)
+        : (text as LiteralExpressionSyntax)?.Token.Value as string;
+
     // A name is a literal, or ends with a parameter of a method whose callers are in the same file.
-    private static IEnumerable<(string Name, string? Unit)> Resolve(
-        string prefix, ExpressionSyntax name, ExpressionSyntax? unit)
+    private static IEnumerable<(string Name, string? Unit, string? Description)> Resolve(
+        string prefix, ExpressionSyntax name, ExpressionSyntax? unit, ExpressionSyntax? description)
     {
         if (name is LiteralExpressionSyntax literal)
-            return [(prefix + literal.Token.ValueText, (unit as LiteralExpressionSyntax)?.Token.Value as string)];
+            return [(prefix + literal.Token.ValueText, TextOf(unit), TextOf(description))];
         if (name is InterpolatedStringExpressionSyntax { Contents: [var start, InterpolationSyntax end] })
-            return Resolve($"{prefix}{start}", end.Expression, unit);
+            return Resolve($"{prefix}{start}", end.Expression, unit, description);
 
         ParameterListSyntax parameters = name.Ancestors().SelectMany(each => each.ChildNodes())
             .OfType<ParameterListSyntax>().First();
@@ -83,8 +98,11 @@ internal static class MetricList
             [.. Calls(name.SyntaxTree.GetRoot()).Where(call => $"{call.Expression}" == method)];
         if (callers.Length == 0 || IndexOf(name) < 0)
             throw new InvalidOperationException($"Give this instrument a literal name: {name.Parent?.Parent?.Parent}");
-        return callers.SelectMany(call => Resolve(
-            prefix, Argument(call, IndexOf(name))!, IndexOf(unit) < 0 ? unit : Argument(call, IndexOf(unit))));
+        return callers.SelectMany(
+            call => Resolve(prefix, Passed(call, name)!, Passed(call, unit), Passed(call, description)));
+
+        ExpressionSyntax? Passed(InvocationExpressionSyntax call, ExpressionSyntax? use) =>
+            IndexOf(use) < 0 ? use : Argument(call, IndexOf(use));
 
         int IndexOf(ExpressionSyntax? use) => parameters.Parameters.IndexOf(each => each.Identifier.Text == $"{use}");
     }

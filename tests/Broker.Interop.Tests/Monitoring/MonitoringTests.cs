@@ -223,7 +223,7 @@ public sealed class MonitoringTests : IDisposable
     {
         string page = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "docs", "reference", "metrics.md"), Token);
         string[] documented = [.. Regex.Matches(page, @"(?m)^\| `(broker_\w+?)(?:_total)?` \| (\w+) \|.*\| (.*) \|$")
-            .Select(row => $"{row.Groups[1]} {row.Groups[2]} {row.Groups[3]}")];
+            .Select(row => $"{row.Groups[1]} {row.Groups[2]} {row.Groups[3]}".Replace("\\", ""))];
         string[] served = [.. (await prometheus.GetAsync("metadata")).AsObject()
             .Where(each => each.Key.StartsWith("broker_", StringComparison.Ordinal))
             .Select(each => $"{each.Key.Replace("_total", "")} {each.Value![0]!["type"]} {each.Value[0]!["help"]}")];

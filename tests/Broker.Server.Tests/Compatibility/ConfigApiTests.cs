@@ -17,7 +17,7 @@ public sealed class ConfigApiTests(WireCluster cluster) : IClassFixture<WireClus
     {
         using KafkaClient client = await cluster.CreateAsync("copied");
         Dictionary<string, (string? Value, int Source)> all = await client.DescribeAsync(OfTopic, "copied");
-        string page = RepositoryFiles.Read("docs", "reference", "compatibility.md");
+        string page = RepositoryFiles.Read("docs", "reference", "topic-configs.md");
         Assert.Contains("segment.index.bytes", all.Keys);
         Assert.All(all.Keys, key => Assert.Contains($"`{key}`", page, StringComparison.Ordinal));
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Tests.Network;
@@ -8,17 +7,6 @@ namespace Broker.Server.Tests.Configuration.Live;
 
 public sealed class DynamicSettingsTests
 {
-    [Fact]
-    public void The_documentation_lists_every_one()
-    {
-        string page = RepositoryFiles.Read("docs", "reference", "settings.md");
-        string section = page[page.IndexOf("## While brokers run", StringComparison.Ordinal)..];
-        Assert.Equal(
-            DynamicSettings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal),
-            Regex.Matches(section, "^- `([^`]+)`", RegexOptions.Multiline).Select(match => match.Groups[1].Value)
-                .Order(StringComparer.Ordinal));
-    }
-
     [Theory]
     [InlineData(96)]
     [InlineData(384)]

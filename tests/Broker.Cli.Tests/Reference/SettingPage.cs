@@ -1,0 +1,72 @@
+using System.Text.RegularExpressions;
+using Broker.Metadata;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Authentication;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Services.Configs;
+using static Broker.Cli.Tests.Reference.Markdown;
+
+namespace Broker.Cli.Tests.Reference;
+
+/// <summary>Every broker setting, by subject.</summary>
+internal static class SettingPage
+{
+    /// <summary>A setting belongs to the last subject whose pattern matches the start of its key.</summary>
+    private static readonly (string Title, string Keys)[] Subjects =
+    [
+        ("Broker", ""),
+        ("Listeners and requests", "listener|peer|socket|request|queued|connection|fetch|max"),
+        ("Topics and logs", @"log\.|compression|message|topic|num.partitions|auto.create|default|unreplicated|min"),
+        ("Replication", "raft|replica|reassignment|metadata.election|broker.session|slow|(auto|broker).replica"),
+        ("Balancing", "balancer|leader|auto.leader"),
+        ("Groups and queues", "group|offset"),
+        ("Producers and transactions", "producer|transaction"),
+        ("Tiered storage", "remote"),
+        ("Backup", "backup"),
+        ("Budgets", "budget"),
+        ("Security", @"ssl|sasl|security|authorizer|super|allow|principal|listener\.|peer.secret"),
+        ("Monitoring", "metrics|logging"),
+        ("HTTP, AMQP and the schema registry", "http|amqp|schema"),
+    ];
+
+    public static string Render() => Blocks(
+    [
+        $"""
+        # Broker settings
+
+        [Configuration](../operate/configuration.md) explains how to set these. Times are in milliseconds, and sizes in
+        bytes, unless the key names another unit. On a small heap or a low `ulimit -n`, some defaults are
+        [lower](limits.md) than listed here. [Topic configs](topic-configs.md) and [group configs](group-configs.md)
+        override the settings that are their defaults.
+
+        A *dynamic* setting can change [while brokers run](../operate/configuration.md#while-brokers-run), for one
+        broker or for all; a *cluster-wide* one only for all. That needs
+        [feature level](../operate/upgrading.md#feature-levels) {FeatureLevel.BrokerConfigs}, or the level shown. Other
+        settings need a restart. 1.0.0 brokers ignore a dynamic `producer.id.expiration.ms`.
+        """,
+        .. from setting in Settings.All.Concat(ListenerSettings.Patterns)
+           group setting by Array.FindLastIndex(Subjects, each => Regex.IsMatch(setting.Key, $"^({each.Keys})"))
+           into subject
+           orderby subject.Key
+           select Blocks($"## {Subjects[subject.Key].Title}", TableOf(subject)),
+        "## Only at run time",
+        "These cannot be set in a file. `broker.maintenance` and `broker.draining` are set for one broker.",
+        TableOf(DynamicSettings.MetadataOnly.Append(BalancerSettings.Maintenance).Select(each => each.Definition)),
+        $"{Code(DrainingConfig.Name)}: {DrainingConfig.Documentation}",
+        "## Dynamic values without effect",
+        "For Kafka's tools, dynamic values of these keys are validated, stored and described, but not applied:",
+        string.Join('\n', IgnoredSetting.All.Where(each => DynamicSettings.Find(each.Key) is { HasEffect: false })
+            .Select(each => $"- {Code(each.Key)}").Order(StringComparer.Ordinal)),
+    ]);
+
+    private static string TableOf(IEnumerable<SettingDefinition> settings) => Table(
+        ["key", "default", "allowed", "meaning"],
+        from setting in settings
+        let fallback = setting.Default is null ? "required" : Code(setting.Default)
+        select new[] { Code(setting.Key), fallback, setting.Allowed, setting.Meaning + UpdateMode(setting.Key) });
+
+    private static string UpdateMode(string key) => DynamicSettings.Find(key) is { HasEffect: true } setting
+        ? $"\nDynamic{(setting.IsOfCluster ? ", cluster-wide" : "")}"
+            + (setting.RequiredLevel > FeatureLevel.BrokerConfigs ? $" (level {setting.RequiredLevel})." : ".")
+        : "";
+}
