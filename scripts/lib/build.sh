@@ -96,10 +96,10 @@ build_chaos() {
 }
 
 build_all() {
-    local folders=(src tests jepsen-style-tests scripts/lib/package)
+    local folders=(src tests jepsen-style-tests scripts/lib/{docs,package})
     [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
     build_once all Broker.sln "${folders[@]}"
-    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,invoicing,orders,simulation}.built
+    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,docs,invoicing,orders,simulation}.built
 }
 
 # build_projects PROJECT...: builds part of the solution. Paths are relative to the root.
@@ -109,5 +109,5 @@ build_projects() {
     list=$(printf '"%s",' "$@")
     mkdir -p "$STATE"
     echo "{\"solution\": {\"path\": \"../Broker.sln\", \"projects\": [${list%,}]}}" >"$STATE/$name.slnf"
-    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests scripts/lib/package
+    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests scripts/lib/{docs,package}
 }

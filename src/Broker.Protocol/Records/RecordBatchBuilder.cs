@@ -7,7 +7,7 @@ using Broker.Protocol.Compression;
 namespace Broker.Protocol.Records;
 
 /// <summary>
-/// Writes one record batch: records are appended one by one, and <see cref="Build"/> puts the header before them. Has
+/// Writes one record batch: records are appended one by one, and <c>Build</c> puts the header before them. Has
 /// one owner; <see cref="Reset"/> makes it ready for the next batch and keeps its memory.
 /// </summary>
 public sealed class RecordBatchBuilder(CompressionType compression = CompressionType.None) : IDisposable
