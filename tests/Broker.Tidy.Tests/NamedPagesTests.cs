@@ -17,7 +17,8 @@ public sealed class NamedPagesTests
 
     [Fact]
     public void Pages_that_the_source_names_exist() => Report.None(
-        from file in Repository.Sources.Select(file => file.Path).Concat(Repository.FilesBelow("cluster-configs", "*"))
+        from file in Repository.Sources.Where(file => file.IsInSource).Select(file => file.Path)
+            .Concat(Repository.FilesBelow("cluster-configs", "*"))
         let text = Repository.Read(file)
         where text.Contains("docs/", StringComparison.Ordinal)
         from mention in Regex.Matches(text, $@"(See (?<term>\w+)( and (?<term>\w+))? in )?{Address}")
