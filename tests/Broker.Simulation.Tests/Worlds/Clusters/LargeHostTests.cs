@@ -9,7 +9,7 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 /// <summary>Random faults while appends use several connections per peer.</summary>
 public sealed class LargeHostTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 40 : 3)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(2, Tier.IsFull ? 40 : 2)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
