@@ -7,18 +7,19 @@ namespace Broker.Server.Tests.Configuration;
 public sealed class ThreadSettingsTests
 {
     [Theory]
-    [InlineData(1, 16_384, 1, 1, 1, 4, 1)]
-    [InlineData(2, 16_384, 1, 1, 1, 4, 1)]
-    [InlineData(4, 96, 2, 2, 2, 4, 1)]
-    [InlineData(16, 65_536, 8, 8, 4, 8, 4)]
-    [InlineData(64, 262_144, 32, 32, 16, 32, 16)]
-    [InlineData(64, 8192, 32, 32, 16, 8, 4)]
-    [InlineData(64, 384, 6, 6, 3, 4, 1)]
-    [InlineData(512, 1_048_576, 32, 64, 16, 64, 16)]
+    [InlineData(1, 16_384, 1, 1, 1, 4, 1, 1, 1)]
+    [InlineData(2, 16_384, 1, 1, 1, 4, 1, 1, 1)]
+    [InlineData(4, 96, 2, 2, 2, 4, 1, 1, 1)]
+    [InlineData(16, 65_536, 8, 8, 4, 8, 4, 4, 16)]
+    [InlineData(64, 262_144, 32, 32, 16, 32, 16, 16, 64)]
+    [InlineData(64, 8192, 32, 32, 16, 8, 4, 2, 32)]
+    [InlineData(64, 384, 6, 6, 3, 4, 1, 1, 1)]
+    [InlineData(512, 1_048_576, 32, 64, 16, 64, 16, 16, 64)]
     public void Defaults_follow_the_cores_as_far_as_the_heap_allows(
-        int cores, long heapMiB, int network, int groups, int disks, int reads, int decompression) =>
+        int cores, long heapMiB, int network, int groups, int disks, int reads, int decompression, int compaction,
+        int writers) =>
         Assert.Equal(
-            new ThreadCounts(network, groups, disks, reads, decompression),
+            new ThreadCounts(network, groups, disks, reads, decompression, compaction, writers),
             ThreadSettings.DefaultsFor(cores, heapMiB << 20));
 
     [Fact]
@@ -33,10 +34,10 @@ public sealed class ThreadSettingsTests
 
         BrokerOptions options = ThreadSettings.Apply(TestOptions.With(counts), host);
 
-        Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2), options.Threads);
+        Assert.Equal(new ThreadCounts(3, 5, 8, 7, 2, 1, 8), options.Threads);
         Assert.Equal(256L << 20, options.JournalBytes);
         options = ThreadSettings.Apply(TestOptions.With([.. counts, "--log.journal.bytes=1048576"]), host);
         Assert.Equal(1 << 20, options.JournalBytes);
-        Assert.Equal(host, ThreadSettings.Apply(TestOptions.With(), host).Threads);
+        Assert.Equal(host with { Compaction = 1 }, ThreadSettings.Apply(TestOptions.With(), host).Threads);
     }
 }
