@@ -99,7 +99,8 @@ def deploy(options: argparse.Namespace, tls: bool) -> Iterator[tuple[Rig, Cluste
     with tempfile.TemporaryDirectory(prefix="bench-serial-") as folder:
         rig = Rig(Path(folder), scale=1, paced_seconds=0, replicas=0, kills=0, driver="", timeout=120 + options.seconds)
         rig.require_space(8)
-        cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides={"group.initial.rebalance.delay.ms": 0})
+        overrides = {"group.initial.rebalance.delay.ms": 0, "host.scaling.enable": True}
+        cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides=overrides)
         cluster.launcher = [
             "env", f"DOTNET_PROCESSOR_COUNT={options.cores}", "BROKER_LOOP_CLOCK=cpu", options.executable]
         configs = [broker.config for broker in cluster.brokers.values()]

@@ -44,8 +44,8 @@ public static class Settings
 
     internal static readonly Setting<int> PeerAppendConnections = SettingKind.Integer(
         "peer.append.connections", 0, 0, 32,
-        "Connections to each other broker for large appends, and as many for frequent small ones; 0: derived from "
-        + "the group loops, the heap and the limit on open files.");
+        "Connections to each other broker for large appends, and above 1 as many for frequent small ones; 0: one, "
+        + "unless `host.scaling.enable` is set.");
 
     public static readonly Setting<HostAndPort?> HttpBind = SettingKind.Address(
         "http.bind", "",

@@ -106,8 +106,11 @@ internal sealed class NodePeers : IAsyncDisposable
     }
 
     /// <summary>Each connection can hold a few MiB outside the budgets, and a descriptor at both ends.</summary>
-    internal static int AppendConnectionsFor(int groupLoops, ResourceLimits limits) =>
-        (int)Math.Clamp(Math.Min(groupLoops / 4, Math.Min(limits.HeapBytes >> 29, limits.Descriptors / 4096)), 1, 8);
+    internal static int AppendConnectionsFor(ThreadCounts threads, ResourceLimits limits)
+    {
+        long affordable = Math.Min(limits.HeapBytes / (512 << 20), limits.Descriptors / 4096);
+        return threads.ScalesWithHost ? (int)Math.Clamp(Math.Min(threads.GroupLoops / 4, affordable), 1, 8) : 1;
+    }
 
     private static PeerMeshOptions MeshOptionsOf(PeerMeshOptions nominal, BrokerOptions options) => nominal with
     {
@@ -117,7 +120,7 @@ internal sealed class NodePeers : IAsyncDisposable
         DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
         AppendConnections = options.PeerAppendConnections > 0
             ? options.PeerAppendConnections
-            : Math.Max(nominal.AppendConnections, AppendConnectionsFor(options.Threads.GroupLoops, options.Resources)),
+            : Math.Max(nominal.AppendConnections, AppendConnectionsFor(options.Threads, options.Resources)),
         ConnectTimeout = options.PeerConnectTimeout,
         HandshakeTimeout = options.PeerConnectTimeout,
         PendingHandshakes = options.Resources.PeerHandshakes,

@@ -12,6 +12,12 @@ public sealed class NodePeersTests
     [InlineData(64, 16_384, 65_536, 8)]
     [InlineData(16, 384, 65_536, 1)]
     [InlineData(16, 16_384, 1024, 1)]
-    public void Append_connections_follow_the_scarcest_resource(int loops, long heapMib, int files, int expected) =>
-        Assert.Equal(expected, NodePeers.AppendConnectionsFor(loops, new ResourceLimits(heapMib << 20, files)));
+    public void Append_connections_follow_the_scarcest_resource(int loops, long heapMib, int files, int expected)
+    {
+        var threads = new ThreadCounts { GroupLoops = loops };
+        var limits = new ResourceLimits(heapMib << 20, files);
+
+        Assert.Equal(1, NodePeers.AppendConnectionsFor(threads, limits));
+        Assert.Equal(expected, NodePeers.AppendConnectionsFor(threads with { ScalesWithHost = true }, limits));
+    }
 }
