@@ -42,7 +42,7 @@ public static class Settings
         "peer.connect.timeout.ms", 4_000, 100, 120_000,
         "How long to wait for a name lookup and a TCP connection to another broker, and again for the handshake.");
 
-    internal static readonly Setting<int> PeerAppendConnections = SettingKind.Integer(
+    public static readonly Setting<int> PeerAppendConnections = SettingKind.Integer(
         "peer.append.connections", 0, 0, 32,
         "Connections to each other broker for large appends, and above 1 as many for frequent small ones; 0: one, "
         + "unless `host.scaling.enable` is set.");
