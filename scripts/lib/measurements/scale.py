@@ -1,160 +1,207 @@
-"""Measures the cost of many idle partitions: three "broker serve" processes, replication factor 3.
+"""Measures how the cost of a cluster grows with its partitions, which have three replicas each.
 
-  scripts/bench scale [PARTITIONS] [--idle SECONDS] [--data DIR]
+  scripts/bench scale 3000 30000 --no-roll --executable dist/broker
 
-Creates PARTITIONS (10,000) in topics of 1,000 each, so that each broker holds as many replicas, and prints a line for
-each figure: creation, memory, open files and CPU time of the idle brokers, the time until all partitions have
-leaders again after one broker was killed with SIGKILL, the time of its start, and a rolling restart of all. The data
-is deleted on exit.
+Starts a new cluster for each size, and prints the wall time and the CPU time of all brokers for each step:
+
+  creation   topics of 1,000 partitions, one after the other, until all have leaders
+  failover   from SIGKILL of a broker until all partitions have leaders, and those that it led have acknowledged a write
+  restart    from its start until it is ready and all replicas are in sync
+
+It also measures one more topic, health, a metrics scrape and idle brokers. "Until idle" includes the work that follows
+a step. A table then compares the last size with the first. The data is deleted on exit.
 """
 
 import argparse
-import json
 import os
-import shutil
+import statistics
 import subprocess
-import sys
 import tempfile
 import time
+import urllib.request
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from brokers import BROKER, Cluster, ClusterError, build, wait_for
+from comparison.usage import cpu_seconds, largest_resident_mib
+
+from . import kafka_requests
+from .kafka_requests import Leadership, Partition
 
 PER_TOPIC = 1000
-PATIENCE = 600
-QUIET = 0.10
-REST = 30
-TICKS = os.sysconf("SC_CLK_TCK")
-MIB = 1 << 20
-
-
-def cpu_seconds(pid):
-    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
-
-
-def memory(pid):
-    """Of the process alone, in bytes: without what it shares, and without pages of files."""
-    with open(f"/proc/{pid}/status", encoding="utf-8") as file:
-        return 1024 * next(int(line.split()[1]) for line in file if line.startswith("RssAnon:"))
-
-
-def open_files(pid):
-    return len(os.listdir(f"/proc/{pid}/fd"))
+TIMEOUT = 600
+IDLE_CORES = 0.06
+SCRAPE_CACHE_SECONDS = 0.35
+# The first scrub and the throttled return of leaderships would overlap different steps at each size.
+SETTINGS = {"leader.rebalance.delay.ms": 3_600_000, "log.scrub.interval.ms": 0}
 
 
 class Scale:
-    def __init__(self, cluster, partitions):
+    def __init__(self, cluster: Cluster, partitions: int) -> None:
         self.cluster = cluster
         self.partitions = partitions
+        self.figures: dict[str, float] = {}
+        self._victim, self._survivor = cluster[1], cluster[2]
+        self._cpu: dict[int, float] = {}
+        self._topics = 0
 
-    def say(self, what):
-        print(f"{self.partitions} partitions: {what}", flush=True)
+    def record(self, name: str, value: float) -> None:
+        self.figures[name] = value
+        print(f"{self.partitions} partitions: {name}: {value:.2f}", flush=True)
 
-    def timed(self, what, act):
-        spent = {broker.number: cpu_seconds(broker.pid) for broker in self.cluster.brokers.values() if broker.pid}
-        begun = time.monotonic()
-        act()
-        seconds = time.monotonic() - begun
-        alive = [broker for broker in self.cluster.brokers.values() if broker.pid]
-        cpu = sum(cpu_seconds(broker.pid) - spent.get(broker.number, 0) for broker in alive)
-        self.say(f"{what}: {seconds:.1f} s, {cpu:.1f} s of CPU time of all brokers")
+    def cpu(self) -> float:
+        """Includes what killed brokers had used at the previous call."""
+        self._cpu.update({pid: cpu_seconds([pid]) for pid in self.cluster.pids})
+        return sum(self._cpu.values())
 
-    def ask(self, *arguments):
-        """The executable's answer; None when it has none."""
-        done = subprocess.run([BROKER, *arguments, "-b", self.cluster.bootstrap], capture_output=True, text=True,
-                              check=False)
-        return done.stdout if done.returncode == 0 else None
+    def cost(self, action: Callable[[], object]) -> tuple[float, float]:
+        began, before = time.monotonic(), self.cpu()
+        action()
+        return time.monotonic() - began, self.cpu() - before
 
-    def are_led(self):
-        status = self.ask("cluster", "status", "--format", "json")
-        found = json.loads(status) if status else {}
-        return found.get("partitions", 0) >= self.partitions and found.get("leaderless") == 0
+    def step(self, name: str, action: Callable[[], object]) -> None:
+        seconds, cpu = self.cost(action)
+        self.record(f"{name}, s", seconds)
+        self.record(f"{name}, CPU s", cpu)
+        self.record(f"{name} until idle, CPU s", cpu + self.cost(self.wait_idle)[1])
 
-    def wait_led(self):
-        wait_for("leaders of all partitions", PATIENCE, self.are_led, pause=0.1)
+    def sample(self, name: str, count: int, action: Callable[[], object], pause: float = 0) -> None:
+        costs = []
+        for _ in range(count):
+            time.sleep(pause)
+            costs.append(self.cost(action))
+        self.record(f"{name}, median ms", 1000 * statistics.median(seconds for seconds, _ in costs))
+        self.record(f"{name}, median CPU ms", 1000 * statistics.median(cpu for _, cpu in costs))
 
-    def create(self):
+    def cores_per_broker(self, seconds: float) -> float:
+        elapsed, cpu = self.cost(lambda: time.sleep(seconds))
+        return cpu / elapsed / len(self.cluster.pids)
+
+    def wait_idle(self) -> None:
+        wait_for("idle brokers", TIMEOUT, lambda: self.cores_per_broker(2) < IDLE_CORES)
+
+    def idle(self, seconds: float) -> None:
+        self.record("idle, % of a core per broker", 100 * self.cores_per_broker(seconds))
+        self.record("idle, MiB of the largest broker", largest_resident_mib(self.cluster.pids))
+        self.record("idle, open files", max(len(os.listdir(f"/proc/{pid}/fd")) for pid in self.cluster.pids))
+
+    def leaderships(self) -> dict[Partition, Leadership]:
+        return kafka_requests.leaderships(self._survivor.address)
+
+    def poll(self, what: str, check: Callable[[], bool]) -> None:
+        # A check costs more with more partitions, and must not take a growing share of the machine.
+        wait_for(what, TIMEOUT, check, pause=max(0.02, self.partitions / 100_000))
+
+    def wait_in_sync(self) -> None:
+        def are_in_sync() -> bool:
+            found = self.leaderships().values()
+            return len(found) >= self.partitions and all(each.leader >= 0 and each.is_in_sync for each in found)
+
+        self.poll("leaders and in-sync replicas of all partitions", are_in_sync)
+
+    def create_topic(self, partitions: int) -> bool:
+        self._topics += 1
+        return kafka_requests.create_topic(self._survivor.address, f"scale-{self._topics}", partitions)
+
+    def create(self) -> None:
+        timeouts, slowest = 0, 0.0
         for first in range(0, self.partitions, PER_TOPIC):
-            count = min(PER_TOPIC, self.partitions - first)
-            if self.ask("topic", "create", f"scale-{first // PER_TOPIC}", "-p", str(count), "-r", "3") is None:
-                raise ClusterError(f"topic {first // PER_TOPIC} was not created")
-        self.wait_led()
+            began = time.monotonic()
+            timeouts += not self.create_topic(min(PER_TOPIC, self.partitions - first))
+            slowest = max(slowest, time.monotonic() - began)
+        self.wait_in_sync()
+        self.record("creations that timed out", timeouts)
+        self.record("slowest creation, s", slowest)
 
-    def look(self, what, empty):
-        for broker in self.cluster.brokers.values():
-            grown = memory(broker.pid) - empty[broker.number]
-            self.say(f"{what}, broker {broker.number}: {memory(broker.pid) / MIB:.0f} MiB, "
-                     f"{grown / self.partitions / 1024:.1f} KiB for each replica; {open_files(broker.pid)} open files")
+    def health(self) -> None:
+        done = subprocess.run([*self.cluster.launcher, "cluster", "health", "-b", self._survivor.address],
+                              capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        if done.returncode:
+            raise ClusterError(f"the cluster is not healthy:\n{done.stdout}{done.stderr}")
 
-    def settle(self):
-        """Waits until no broker has much to do."""
-        begun = time.monotonic()
-        wait_for("quiet brokers", PATIENCE, lambda: max(self.shares(3)) < QUIET)
-        self.say(f"quiet after {time.monotonic() - begun:.0f} s")
-        time.sleep(REST)  # what many elections leave behind takes some per cent of a core for so long
+    def scrape(self) -> None:
+        with urllib.request.urlopen(f"http://{self._survivor.config['http.bind']}/metrics", timeout=TIMEOUT) as page:
+            page.read()
 
-    def shares(self, seconds):
-        """Of a core, of each broker."""
-        before = {broker.number: cpu_seconds(broker.pid) for broker in self.cluster.brokers.values()}
-        time.sleep(seconds)
-        return [(cpu_seconds(broker.pid) - before[broker.number]) / seconds
-                for broker in self.cluster.brokers.values()]
+    def fail_over(self) -> None:
+        survivors = [number for number in self.cluster.brokers if number != self._victim.number]
+        unwritten = {partition for partition, each in self.leaderships().items() if each.leader not in survivors}
 
-    def idle(self, what, seconds):
-        for broker, share in zip(self.cluster.brokers.values(), self.shares(seconds)):
-            self.say(f"{what}, broker {broker.number}: {share:.2%} of a core")
+        def write(broker: int, found: dict[Partition, Leadership]) -> set[Partition]:
+            led = [partition for partition in unwritten if found[partition].leader == broker]
+            return kafka_requests.produce(self.cluster[broker].address, led) if led else set()
 
-    def kill(self):
-        self.cluster[1].kill()
-        self.wait_led()
+        def has_recovered() -> bool:
+            found = self.leaderships()
+            with ThreadPoolExecutor(len(survivors)) as pool:
+                unwritten.difference_update(*pool.map(lambda broker: write(broker, found), survivors))
+            return not unwritten and all(each.leader in survivors for each in found.values())
 
-    def restart(self):
-        self.cluster[1].start()
-        self.cluster[1].wait_ready()
+        def kill() -> None:
+            self._victim.kill()
+            self.poll("new leaders to accept writes", has_recovered)
 
-    def roll(self):
+        self.step("failover", kill)
+
+    def restart(self) -> None:
+        self._victim.start()
+        self.poll("the restarted broker to be ready", self._victim.is_ready)
+        self.wait_in_sync()
+
+    def roll(self) -> None:
         for line in self.cluster.restart_in_turn():
-            self.say(f"rolling restart, {line}")
+            print(f"{self.partitions} partitions: rolling restart, {line}", flush=True)
+        self.wait_idle()
+        self.record("controlled shutdown of all, s", self.cost(self.cluster.stop)[0])
 
 
-def run(folder, arguments):
-    build()
-    cluster = Cluster.configure(folder, 3, fresh_ports=True)
+def measure(folder: str, partitions: int, options: argparse.Namespace) -> dict[str, float]:
+    cluster = Cluster.configure(folder, options.brokers, fresh_ports=True, overrides=SETTINGS)
+    cluster.launcher = [os.path.abspath(options.executable or BROKER)]
     try:
         cluster.start()
-        scale = Scale(cluster, arguments.partitions)
-        scale.settle()
-        scale.idle("empty", arguments.idle)
-        empty = {broker.number: memory(broker.pid) for broker in cluster.brokers.values()}
-        scale.timed("created, all have leaders", scale.create)
-        scale.settle()
-        scale.look("idle", empty)
-        scale.idle("idle", arguments.idle)
-        scale.timed("leaders again after SIGKILL of broker 1", scale.kill)
-        scale.timed("broker 1 started again, ready", scale.restart)
-        scale.settle()
-        scale.look("idle again", empty)
-        scale.idle("idle again", arguments.idle)
-        scale.roll()
-        scale.settle()
-        begun = time.monotonic()
-        cluster.stop()
-        scale.say(f"controlled shutdown of all: {time.monotonic() - begun:.1f} s")
+        scale = Scale(cluster, partitions)
+        scale.wait_idle()
+        scale.step("creation", scale.create)
+        scale.idle(options.idle)
+        scale.sample("health", 3, scale.health)
+        scale.sample("metrics scrape", 5, scale.scrape, SCRAPE_CACHE_SECONDS)
+        scale.sample("one more topic", 21, lambda: scale.create_topic(1))
+        scale.fail_over()
+        scale.step("restart", scale.restart)
+        if not options.no_roll:
+            scale.roll()
+        return scale.figures
     finally:
         cluster.kill()
 
 
-def main():
+def compare(sizes: list[int], runs: list[dict[str, float]]) -> None:
+    print(f"\n| partitions | {' | '.join(f'{size:,}' for size in sizes)} | {sizes[-1] / sizes[0]:.1f}× |")
+    print("|---" * (len(sizes) + 2) + "|")
+    for name, first in runs[0].items():
+        growth = f"{runs[-1][name] / first:.1f}×" if first else ""
+        print(f"| {name} | {' | '.join(f'{round(run[name], 2):g}' for run in runs)} | {growth} |")
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("partitions", type=int, nargs="?", default=10_000)
-    parser.add_argument("--idle", type=float, default=10)
-    parser.add_argument("--data")
-    arguments = parser.parse_args()
-    folder = tempfile.mkdtemp(prefix="broker-scale-", dir=arguments.data)
-    try:
-        run(folder, arguments)
-    except ClusterError as error:
-        sys.exit(f"scale: {error}")
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
+    parser.add_argument("partitions", type=int, nargs="*", default=[10_000], help="one or more sizes (10000)")
+    parser.add_argument("--brokers", type=int, default=3, help="the number of brokers (3)")
+    parser.add_argument("--executable", default=os.environ.get("BROKER_EXECUTABLE"),
+                        help="such as a native build (BROKER_EXECUTABLE, or else a build of this checkout)")
+    parser.add_argument("--idle", type=float, default=10, help="seconds to measure idle brokers (10)")
+    parser.add_argument("--no-roll", action="store_true", help="skip the final rolling restart and shutdown")
+    parser.add_argument("--data", help="the directory for the temporary data")
+    options = parser.parse_args()
+    if min(*options.partitions, options.idle) <= 0 or options.brokers < 3:
+        parser.error("the partitions and --idle must be positive, and --brokers at least 3")
+    if not options.executable:
+        build()
+    elif not os.path.isfile(options.executable) or not os.access(options.executable, os.X_OK):
+        parser.error(f"{options.executable} is not an executable; build one with scripts/package --only native")
+    # Deleted only at the end: ext4 can be slow to create files after many were deleted.
+    with tempfile.TemporaryDirectory(prefix="broker-scale-", dir=options.data) as folder:
+        runs = [measure(f"{folder}/{run}", size, options) for run, size in enumerate(options.partitions)]
+    if len(runs) > 1:
+        compare(options.partitions, runs)
