@@ -12,6 +12,7 @@ public sealed class FlushPlanner
     private readonly IFileSystem _fileSystem;
     private readonly string _root;
     private readonly HashSet<IFile> _seen = [];
+    private readonly HashSet<string> _seenDirectories = new(StringComparer.Ordinal);
     private readonly List<IFile> _files = [];
     private readonly List<string> _directories = [];
     private JournalWriter? _journal;
@@ -35,7 +36,7 @@ public sealed class FlushPlanner
     /// <summary>A directory in which something was created, renamed or deleted.</summary>
     public void AddDirectory(string path)
     {
-        if (!_directories.Contains(path))
+        if (_seenDirectories.Add(path))
             _directories.Add(path);
     }
 
@@ -61,6 +62,7 @@ public sealed class FlushPlanner
         }
 
         _seen.Clear();
+        _seenDirectories.Clear();
         _files.Clear();
         _directories.Clear();
     }

@@ -72,7 +72,9 @@ internal sealed class LogRecovery
         Finish(segments);
 
         // The previous process may not have flushed the directory entries of segments and of the checkpoint.
-        if (!_isDurable || segments.Count == 0)
+        // A new log has none, and its first write flushes the directory together with those of other logs.
+        bool isNew = names.Count == 0 && _known == GroupState.Empty;
+        if (!isNew && (!_isDurable || segments.Count == 0))
             _files.FlushDirectory();
         if (damage is not null)
             Remember(damage, isNews: segments.Count > 0 || damage.At != _known.DamagedAt);

@@ -20,6 +20,23 @@ public sealed class StartupFlushTests : IDisposable
         _bench.Journal.RecordCommit(LogBench.Group, _bench.Log.LastIndex);
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void An_empty_directory_is_flushed_only_if_its_log_is_not_new(bool hasVoted, int expected)
+    {
+        PartitionId group = LogBench.Group with { Index = 9 };
+        if (hasVoted)
+            _bench.Journal.RecordVote(group, new Term(1), new BrokerId(1));
+        _disk.CreateDirectory("/data/new");
+        int flushes = 0;
+        _disk.BeforeOperation = (operation, _) => flushes += operation == DiskOperation.FlushDirectory ? 1 : 0;
+
+        using var log = PartitionLog.Open(_bench.Resources, "/data/new", group, LogBench.Life, _bench.Options);
+
+        Assert.Equal(expected, flushes);
+    }
+
     [Fact]
     public void An_intact_log_needs_no_flush_the_first_time_it_opens()
     {
