@@ -5,7 +5,7 @@ namespace Broker.Raft;
 // Inputs from the owner's transport and failure detector about the peers' processes and connections.
 public sealed partial class RaftCore
 {
-    /// <summary>Peers whose process ended, until their next session. Affects the timing of elections only.</summary>
+    /// <summary>Peers whose process ended, until their next session. Affects only timing.</summary>
     private readonly List<BrokerId> _gone = [];
 
     /// <summary>

@@ -23,6 +23,12 @@ public sealed partial class RaftCore
     /// <summary>Whether the replica hibernates: it needs no ticks and sends nothing until an input wakes it.</summary>
     public bool IsAsleep { get; private set; }
 
+    /// <summary>
+    /// Whether a leader offers sleep after an eighth of <see cref="RaftOptions.SleepTicks"/>. The owner sets it while
+    /// so many groups are awake that their ticks and heartbeats delay other work.
+    /// </summary>
+    public bool SleepsEarly { get; set; }
+
     private bool IsQuiescent => Options.SleepTicks > 0 && !Abstains && !AppendsRefused && HardStateIsDurable
         && CommitIndex == Log.LastIndex && PersistedIndex == Log.LastIndex
         && Configuration is { IsJoint: false, Learners.IsEmpty: true } && Configuration.IsVoter(Self);

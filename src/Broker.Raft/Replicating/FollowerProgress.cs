@@ -148,6 +148,12 @@ internal sealed class FollowerProgress
             HeardAt = AdvancedAt = at;
     }
 
+    public void BackdateIfOffline(long heardAt)
+    {
+        if (IsOffline)
+            HeardAt = Math.Min(HeardAt, heardAt);
+    }
+
     /// <summary>Records a sent append. In Probe, only one is in flight, and it may be empty.</summary>
     public void Sent(LogIndex last, long bytes)
     {

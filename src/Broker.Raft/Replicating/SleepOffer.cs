@@ -30,10 +30,16 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
         // Waiting for a follower counts as idle time, so that a restarted broker's groups sleep as they catch up.
         if (!isIdle || !AreAllCaughtUp())
             IsActive = false;
-        else if (!IsActive && core.Now - _idleSince >= core.Options.SleepTicks)
+        else if (!IsActive && core.Now - _idleSince >= core.Options.SleepTicks / (core.SleepsEarly ? 8 : 1))
             Make();
 
-        return IsActive && HaveAllAccepted();
+        if (!IsActive || !HaveAllAccepted())
+            return false;
+
+        // The clock stops now, and a follower whose process has just ended must keep counting as silent.
+        foreach (FollowerProgress follower in followers.All)
+            follower.BackdateIfOffline(core.Now - core.Options.ElectionTicks - 1);
+        return true;
     }
 
     /// <summary>Whether the message accepts the active offer. A duplicate need not wake a sleeping leader.</summary>
@@ -78,8 +84,8 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
         bool isAnyOffline = false;
         foreach (FollowerProgress follower in followers.All)
         {
-            follower.IsOffline =
-                core.Now - follower.HeardAt > core.Options.ElectionTicks && core.IsOffline(follower.Peer);
+            bool isSilent = core.Now - follower.HeardAt > core.Options.ElectionTicks || core.IsGone(follower.Peer);
+            follower.IsOffline = isSilent && core.IsOffline(follower.Peer);
             isAnyOffline |= follower.IsOffline;
             bool isCaughtUp = follower is { State: ProgressState.Replicate, Abstains: false }
                 && follower.Match == core.Log.LastIndex && core.Now - follower.HeardAt <= core.Options.ElectionTicks;

@@ -18,6 +18,9 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>A replica is held for at most this many election timeouts, however long other logs take.</summary>
     private const int MaxHeldTimeouts = 16;
 
+    /// <summary>With more groups awake than this, as after a creation or failover, idle ones hibernate early.</summary>
+    private const int ManyAwake = 256;
+
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
@@ -220,6 +223,7 @@ internal sealed class OwnerLoop : IDisposable
         {
             try
             {
+                group.Core.SleepsEarly = _ticked.Count > ManyAwake;
                 if (!group.HasFailed && group.Tick())
                     Touch(group);
             }

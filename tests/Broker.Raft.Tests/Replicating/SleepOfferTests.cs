@@ -204,6 +204,35 @@ public sealed class SleepOfferTests
     }
 
     [Fact]
+    public void A_group_sleeps_again_without_waiting_for_a_follower_whose_process_has_ended()
+    {
+        Group group = Asleep();
+        var ended = new BrokerId(3);
+        group.Isolate(3);
+        group[1].Core.IsOffline = peer => peer == ended;
+        group[1].Input(() => group[1].Core.PeerGone(ended));
+        Assert.False(group[1].Core.IsAsleep);
+
+        group.Tick(Election / 2);
+        Assert.True(group[1].Core.SleepsWithout(ended) && group[2].Core.IsAsleep);
+        Assert.True(group[1].Core.Now - group[1].Core.Progress(ended)!.Value.HeardAt > Election);
+    }
+
+    [Theory]
+    [InlineData(false, 40, 50)]
+    [InlineData(true, 1, 12)]
+    public void A_new_leader_among_many_awake_groups_sends_few_heartbeats(bool isEarly, int fewest, int most)
+    {
+        var group = new Group(3);
+        foreach (Node node in group.Nodes)
+            node.MaySleep = true;
+        group.Elect(1).Core.SleepsEarly = isEarly;
+
+        group.TickUntil(() => AllSleep(group));
+        Assert.InRange(group.Delivered.Count(message => message.Kind == MessageKind.Heartbeat), fewest, most);
+    }
+
+    [Fact]
     public void A_stranger_that_is_lost_wakes_nobody()
     {
         Group group = Asleep();
