@@ -14,7 +14,7 @@ internal sealed class ImageFeed(int keptBytes)
     private const int MaxKeptEntries = 10_000;
 
     private readonly Lock _gate = new();
-    private readonly Queue<FollowedEntry> _tail = new();
+    private readonly LinkedList<FollowedEntry> _tail = [];
     private IMetadataSubscriber[] _subscribers = [];
     private TaskCompletionSource _changed = NewSignal();
     private ClusterImage _image = ClusterImage.Empty;
@@ -131,7 +131,18 @@ internal sealed class ImageFeed(int keptBytes)
     public IReadOnlyList<FollowedEntry>? EntriesAfter(long index)
     {
         lock (_gate)
-            return index < _tailAfter || index > _image.Index ? null : [.. _tail.Where(entry => entry.Index > index)];
+        {
+            if (index < _tailAfter || index > _image.Index)
+                return null;
+
+            // From the end, because every observer fetches after every commit.
+            List<FollowedEntry> entries = [];
+            for (var node = _tail.Last; node is not null && node.Value.Index > index; node = node.Previous)
+                entries.Add(node.Value);
+
+            entries.Reverse();
+            return entries;
+        }
     }
 
     private bool TryApply(IReadOnlyList<MetadataRecord> records, long index, out ClusterImage image)
@@ -150,11 +161,12 @@ internal sealed class ImageFeed(int keptBytes)
 
     private void Keep(FollowedEntry entry)
     {
-        _tail.Enqueue(entry);
+        _tail.AddLast(entry);
         _tailBytes += entry.Bytes.Length;
         while (_tailBytes > keptBytes || _tail.Count > MaxKeptEntries)
         {
-            FollowedEntry oldest = _tail.Dequeue();
+            FollowedEntry oldest = _tail.First!.Value;
+            _tail.RemoveFirst();
             _tailBytes -= oldest.Bytes.Length;
             _tailAfter = oldest.Index;
         }

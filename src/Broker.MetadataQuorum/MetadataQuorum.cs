@@ -15,6 +15,7 @@ public sealed class MetadataQuorum
     private readonly QuorumOptions _options;
     private readonly QuorumEnvironment _environment;
     private readonly ImageFeed _feed;
+    private readonly ImageResponses _images;
     private readonly QuorumBootstrap _foundation;
     private readonly LocalVoter _seat;
     private readonly VoterSurvey _survey;
@@ -38,6 +39,7 @@ public sealed class MetadataQuorum
         _options = options;
         _environment = environment;
         _feed = new ImageFeed(options.FollowedBytes);
+        _images = new ImageResponses(_feed);
         _foundation = new QuorumBootstrap(options, environment, () => _seat!.Roll);
         _seat = new LocalVoter(options, environment, _feed, _foundation);
         _survey = new VoterSurvey(environment, _seat);
@@ -290,9 +292,10 @@ public sealed class MetadataQuorum
         }
 
         (MetadataLeadership leadership, int relays) = LeadershipFor(observer);
-        return (known.Index >= _feed.Image.Index ? [] : _feed.EntriesAfter(known.Index)) is { } entries
-            ? PeerCodec.FeedResponse(leadership, relays, entries)
-            : PeerCodec.FeedResponse(leadership, relays, _feed.Image);
+        if ((known.Index >= _feed.Image.Index ? [] : _feed.EntriesAfter(known.Index)) is { } entries)
+            return PeerCodec.FeedResponse(leadership, relays, entries);
+
+        return await _images.EncodeAsync(leadership, relays, cancellation);
     }
 
     // A broker names a leader only while it is receiving the log from that leader, directly or through others.

@@ -135,7 +135,7 @@ public sealed record ClusterImage
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
-    /// <summary>Cheap if <see cref="Apply(IReadOnlyList{MetadataRecord}, long)"/> made this image.</summary>
+    /// <summary>Cheap if <see cref="Apply(IReadOnlyList{MetadataRecord}, long)"/> or a snapshot made this image.</summary>
     public ImageTotals Totals =>
         Counted.Topics == (object)Topics && Counted.Groups == (object)GroupConfigs ? Counted.Sum : ImageTotals.Of(this);
 
@@ -242,6 +242,9 @@ public sealed record ClusterImage
 
         return image with { Index = index, Counted = (totals, image.Topics, image.GroupConfigs) };
     }
+
+    /// <summary>Counts the <see cref="Totals"/> once, instead of at each use.</summary>
+    internal ClusterImage WithTotals() => this with { Counted = (Totals, Topics, GroupConfigs) };
 
     /// <summary>Makes the image that a snapshot described.</summary>
     internal ClusterImage WithTopics(IEnumerable<TopicImage> topics)

@@ -51,7 +51,7 @@ public static class ImageCodec
         {
             var snapshot = MessagePackSerializer.Deserialize<ImageSnapshot>(bytes, MetadataEncoding.Options);
             return snapshot.Format == FormatVersion && snapshot.Level <= FeatureLevel.Newest
-                ? FromSnapshot(snapshot)
+                ? FromSnapshot(snapshot).WithTotals()
                 : throw new NewerVersionException(
                     $"A metadata snapshot of format {snapshot.Format} and feature level {snapshot.Level} was written "
                     + $"by a newer version: this one supports format {FormatVersion} and levels up to "

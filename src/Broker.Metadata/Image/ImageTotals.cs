@@ -15,11 +15,7 @@ public sealed record ImageTotals
     {
     }
 
-    /// <summary>The number of partitions with each replica list. For sums only: its order is a hash's.</summary>
-    public ImmutableDictionary<ImmutableArray<BrokerId>, int> Placements { get; private init; } =
-        ImmutableDictionary.Create<ImmutableArray<BrokerId>, int>(EqualityComparer<ImmutableArray<BrokerId>>.Create(
-            (left, right) => left.SequenceEqual(right),
-            list => list.Aggregate(0, (hash, broker) => unchecked((hash * 257) + broker.Value))));
+    public PlacementCounts Placements { get; private init; } = PlacementCounts.Empty;
 
     /// <summary>The partitions of all topics.</summary>
     public int Partitions { get; private init; }
@@ -50,7 +46,9 @@ public sealed record ImageTotals
     internal int PartitionsOf(Team team) => PartitionsByTeam.GetValueOrDefault(team.Prefix);
 
     internal static ImageTotals Of(ClusterImage image) => image.GroupConfigs.Aggregate(
-        image.Topics.Values.Aggregate(Zero, (totals, topic) => totals.Add(image, topic, 1)),
+        image.Topics.Values.Aggregate(
+            Zero.Add(image.Topics.Values.SelectMany(topic => topic.Partitions), 1),
+            (totals, topic) => totals.AddWithoutPartitions(image, topic, 1)),
         (totals, group) => totals.Configure(group.Key, group.Value.Clear(), group.Value));
 
     /// <summary>The totals after a record. These must be the totals of <paramref name="before"/>.</summary>
@@ -97,9 +95,12 @@ public sealed record ImageTotals
         };
     }
 
-    private ImageTotals Add(ClusterImage image, TopicImage topic, int sign)
+    private ImageTotals Add(ClusterImage image, TopicImage topic, int sign) =>
+        Add(topic.Partitions, sign).AddWithoutPartitions(image, topic, sign);
+
+    private ImageTotals AddWithoutPartitions(ClusterImage image, TopicImage topic, int sign)
     {
-        ImageTotals sum = Add(topic.Partitions, sign).AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs))
+        ImageTotals sum = AddBytes(sign * ImageSizes.OfTopic(topic.Name, topic.Configs))
             .AddTo(image.TeamsOf(topic.Name), sign * topic.Partitions.Count);
         return sum with { Names = sign > 0 ? Names.Add(topic.Name) : Names.Remove(topic.Name) };
     }
@@ -114,21 +115,13 @@ public sealed record ImageTotals
 
     private ImageTotals Add(IEnumerable<PartitionImage> partitions, int sign)
     {
-        var placements = Placements.ToBuilder();
-        (int reassignments, int added) = (Reassignments, 0);
-        foreach (PartitionImage partition in partitions)
-        {
-            if ((placements[partition.Replicas] = placements.GetValueOrDefault(partition.Replicas) + sign) == 0)
-                placements.Remove(partition.Replicas);
-            reassignments += partition.Reassignment is null ? 0 : sign;
-            added += sign;
-        }
-
+        PartitionImage[] all = [.. partitions];
+        int added = sign * all.Length;
         return this with
         {
-            Placements = placements.ToImmutable(),
+            Placements = Placements.Add(all, sign),
             Partitions = Partitions + added,
-            Reassignments = reassignments,
+            Reassignments = Reassignments + (sign * all.Count(partition => partition.Reassignment is not null)),
             Bytes = Bytes + ((long)added * ImageSizes.Entry),
         };
     }

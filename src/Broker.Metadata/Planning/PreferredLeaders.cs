@@ -55,6 +55,16 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
         return Take(due, now, most);
     }
 
+    /// <summary>Makes transfers of the last decision due again, because they were not attempted.</summary>
+    public void Retry(IEnumerable<Handover> skipped)
+    {
+        foreach (Handover transfer in skipped)
+        {
+            (Term term, TimeSpan since, int attempts) = _led[transfer.Partition];
+            _led[transfer.Partition] = (term, since - patience, attempts - 1);
+        }
+    }
+
     private static List<Handover> ListFor(SortedDictionary<BrokerId, List<Handover>> lists, BrokerId broker)
     {
         if (!lists.TryGetValue(broker, out List<Handover>? list))

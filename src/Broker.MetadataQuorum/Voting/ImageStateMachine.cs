@@ -11,6 +11,12 @@ namespace Broker.MetadataQuorum;
 /// </summary>
 internal sealed class ImageStateMachine : IStateMachine
 {
+    /// <summary>
+    /// Entries of this many bytes, or of the snapshot's size if that is more, also cause a snapshot. One entry can hold
+    /// thousands of partitions, so their number alone bounds neither the log nor its replay.
+    /// </summary>
+    private const int BytesPerSnapshot = 16 << 20;
+
     private readonly ImageFeed _feed;
     private readonly SnapshotStore _store;
     private readonly VoterStore _voters;
@@ -20,6 +26,7 @@ internal sealed class ImageStateMachine : IStateMachine
     private volatile SnapshotEntry? _snapshot;
     private (long Index, long Term) _last;
     private int _entriesSinceSnapshot;
+    private long _bytesSinceSnapshot;
 
     public ImageStateMachine(ImageFeed feed, SnapshotStore store, VoterStore voters, int entriesPerSnapshot)
     {
@@ -86,7 +93,9 @@ internal sealed class ImageStateMachine : IStateMachine
         EntryEffect effect = _feed.Apply(RecordCodec.Decode(new ReadOnlySequence<byte>(bytes)), bytes, entry.Index);
         (entry.Context as Proposal)?.Applied(entry.Index, entry.Term, effect);
         _last = (entry.Index, entry.Term);
-        if (++_entriesSinceSnapshot >= _entriesPerSnapshot)
+        _bytesSinceSnapshot += bytes.Length;
+        if (++_entriesSinceSnapshot >= _entriesPerSnapshot
+            || _bytesSinceSnapshot >= Math.Max(BytesPerSnapshot, _snapshot?.Image.Length ?? 0))
         {
             SaveIfLevel();
         }
@@ -120,6 +129,7 @@ internal sealed class ImageStateMachine : IStateMachine
         {
             // The log and the previous snapshot are still complete. The next attempt may find free space.
             _entriesSinceSnapshot = _entriesPerSnapshot / 2;
+            _bytesSinceSnapshot /= 2;
         }
     }
 
@@ -128,5 +138,6 @@ internal sealed class ImageStateMachine : IStateMachine
         _store.Save(snapshot);
         _snapshot = snapshot;
         _entriesSinceSnapshot = 0;
+        _bytesSinceSnapshot = 0;
     }
 }

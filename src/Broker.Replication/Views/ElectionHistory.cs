@@ -15,16 +15,23 @@ internal sealed class ElectionHistory(TimeProvider time)
     private readonly List<ElectionRecord> _ring = [];
     private int _oldest;
 
+    /// <summary>The records of each partition in the ring. A health check looks up every partition.</summary>
+    private readonly SortedDictionary<PartitionId, int> _counts = [];
+
     public DateTimeOffset Now => time.GetUtcNow();
 
     public void Add(PartitionId partition, Term term, BrokerId leader, CampaignReason reason)
     {
         var record = new ElectionRecord(partition, term, leader, Now, reason);
+        _counts[partition] = _counts.GetValueOrDefault(partition) + 1;
         if (_ring.Count < Capacity)
         {
             _ring.Add(record);
             return;
         }
+
+        if (--_counts[_ring[_oldest].Partition] == 0)
+            _counts.Remove(_ring[_oldest].Partition);
 
         _ring[_oldest] = record;
         _oldest = (_oldest + 1) % Capacity;
@@ -34,7 +41,8 @@ internal sealed class ElectionHistory(TimeProvider time)
     public ImmutableArray<ElectionRecord> Of(PartitionId partition, int atMost)
     {
         ImmutableArray<ElectionRecord>.Builder found = ImmutableArray.CreateBuilder<ElectionRecord>();
-        for (int i = _ring.Count - 1; i >= 0 && found.Count < atMost; i--)
+        int wanted = Math.Min(atMost, _counts.GetValueOrDefault(partition));
+        for (int i = _ring.Count - 1; found.Count < wanted; i--)
         {
             ElectionRecord record = _ring[(_oldest + i) % _ring.Count];
             if (record.Partition == partition)

@@ -22,7 +22,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     /// <summary>Updates the usage of this broker. One caller at a time.</summary>
     public void Measure(ClusterImage image, BrokerId self)
     {
-        budgets.Replicas.Add(null, ReplicasOf(image.Totals.Placements).GetValueOrDefault(self) - budgets.Replicas.Used);
+        budgets.Replicas.Add(null, ReplicaBytesOn(image, self) - budgets.Replicas.Used);
         budgets.Metadata.Add(null, BytesOf(image) - budgets.Metadata.Used);
         budgets.Access.Add(null, AccessOf(image.Access).Sum(entry => entry.Bytes) - budgets.Access.Used);
     }
@@ -97,18 +97,8 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     private static Dictionary<string, long> ByOwner(IEnumerable<(string Name, long Bytes)> entries) => entries
         .AggregateBy(entry => FairShare.OwnerOf(entry.Name), 0L, (sum, entry) => sum + entry.Bytes).ToDictionary();
 
-    private static Dictionary<BrokerId, long> ReplicasOf(
-        IEnumerable<KeyValuePair<ImmutableArray<BrokerId>, int>> placements)
-    {
-        Dictionary<BrokerId, long> bytes = [];
-        foreach ((ImmutableArray<BrokerId> replicas, int partitions) in placements)
-        {
-            foreach (BrokerId broker in replicas)
-                bytes[broker] = bytes.GetValueOrDefault(broker) + ((long)partitions * ReplicaBytes);
-        }
-
-        return bytes;
-    }
+    private static long ReplicaBytesOn(ClusterImage image, BrokerId broker) =>
+        (long)image.Totals.Placements.ReplicasOn(broker) * ReplicaBytes;
 
     private Holder HolderOf(ClusterImage image, TopicImage topic, string? caller = null) => new(
         topic.Name,
@@ -150,10 +140,9 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
     private string? AdmitReplicas(ClusterImage image, Holder holder, IEnumerable<BrokerId> added, bool isExisting)
     {
-        Dictionary<BrokerId, long> used = ReplicasOf(image.Totals.Placements);
         return added.CountBy(broker => broker)
             .Select(each => holder.Admit(
-                budgets.Replicas, (long)each.Value * ReplicaBytes, isExisting, used.GetValueOrDefault(each.Key),
+                budgets.Replicas, (long)each.Value * ReplicaBytes, isExisting, ReplicaBytesOn(image, each.Key),
                 image.Topics.Values.Select(topic => (HolderOf(image, topic), BytesOn(each.Key, topic)))))
             .FirstOrDefault(refusal => refusal is not null);
 

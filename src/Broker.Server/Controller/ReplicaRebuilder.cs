@@ -36,6 +36,9 @@ internal sealed class ReplicaRebuilder(
     private TimeSpan? _disksSeen;
     private long _term = -1;
 
+    /// <summary>The latest plans with and without disk reports. A plan takes time for each partition.</summary>
+    private Planned? _surveyed, _unsurveyed;
+
     private TimeSpan Now => time.GetElapsedTime(_epoch);
 
     public async Task RunAsync(CancellationToken cancellation)
@@ -45,6 +48,8 @@ internal sealed class ReplicaRebuilder(
         {
             if (options().IsOn && decisions.Leads)
                 await LookAsync(cancellation);
+            else
+                _surveyed = _unsurveyed = null;
         }
     }
 
@@ -104,15 +109,28 @@ internal sealed class ReplicaRebuilder(
     }
 
     // A broker that is alive again in this image no longer counts as overdue.
-    private Rebuild PlanOn(ClusterImage image, IReadOnlySet<BrokerId> overdue, DiskSurvey disks) =>
-        RebuildPlanner.Make(
-            image,
-            overdue.Where(broker => !image.IsAlive(broker)).ToImmutableSortedSet(),
-            image.Brokers.Keys
-                .Where(each => sight.Seen(each) is null || disks.Silent.Contains(each) || image.IsInMaintenance(each))
-                .ToImmutableSortedSet(),
-            disks.Reports,
-            options().ConcurrentPartitions);
+    private Rebuild PlanOn(ClusterImage image, IReadOnlySet<BrokerId> overdue, DiskSurvey disks)
+    {
+        ImmutableSortedSet<BrokerId> lost = [.. overdue.Where(broker => !image.IsAlive(broker))];
+        if (lost.IsEmpty)
+        {
+            _surveyed = _unsurveyed = null;
+            return Rebuild.Nothing;
+        }
+
+        ImmutableSortedSet<BrokerId> doubted = [.. image.Brokers.Keys.Where(
+            each => sight.Seen(each) is null || disks.Silent.Contains(each) || image.IsInMaintenance(each))];
+        int slots = options().ConcurrentPartitions;
+        ref Planned? last = ref ReferenceEquals(disks, DiskSurvey.Nothing) ? ref _unsurveyed : ref _surveyed;
+        if (last is null || (last.Index, last.Slots) != (image.Index, slots) || !ReferenceEquals(last.Disks, disks)
+            || !lost.SetEquals(last.Lost) || !doubted.SetEquals(last.Doubted))
+        {
+            Rebuild plan = RebuildPlanner.Make(image, lost, doubted, disks.Reports, slots);
+            last = new Planned(image.Index, slots, disks, lost, doubted, plan);
+        }
+
+        return last.Plan;
+    }
 
     // Logs each obstacle once per set of offline brokers, not on every check.
     private void Tell(ImmutableArray<StuckPartition> stuck, IReadOnlySet<BrokerId> overdue)
@@ -141,4 +159,12 @@ internal sealed class ReplicaRebuilder(
     }
 
     private string NameOf(PartitionTarget target) => $"{log.Image.FindTopic(target.Topic)?.Name}/{target.Partition}";
+
+    private sealed record Planned(
+        long Index,
+        int Slots,
+        DiskSurvey Disks,
+        IReadOnlySet<BrokerId> Lost,
+        IReadOnlySet<BrokerId> Doubted,
+        Rebuild Plan);
 }

@@ -24,6 +24,9 @@ internal sealed class ReplicaCatchUp(
     private static readonly TimeSpan WaitForBrokers = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WaitForElection = TimeSpan.FromSeconds(30);
 
+    /// <summary>Checks of many replicas would otherwise take the CPU time that these need to catch up.</summary>
+    private const int ReadsPerMillisecond = 20;
+
     private List<Tracked>? _tracked;
     private volatile HashSet<PartitionId> _pending = [];
 
@@ -32,6 +35,10 @@ internal sealed class ReplicaCatchUp(
 
     /// <summary>No further check is needed. An offline partition stays tracked although it is not pending.</summary>
     public bool IsComplete => _tracked is [];
+
+    /// <summary>The time until the next check. Two checks fit into <see cref="MaxLag"/>.</summary>
+    public TimeSpan Pause => TimeSpan.FromMilliseconds(
+        Math.Clamp((_tracked?.Count ?? 0) / ReadsPerMillisecond, Pending > 0 ? 100 : 500, 1000));
 
     /// <summary><see cref="Pending"/> without some distinct replicas. Any thread.</summary>
     public int PendingExcept(IEnumerable<PartitionId> excluded)

@@ -9,9 +9,6 @@ namespace Broker.Server.Node;
 /// <summary>Decides whether another broker can be stopped, once this one serves clients (decision 0035).</summary>
 internal sealed class NodeReadiness
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan OfflineCheckInterval = TimeSpan.FromMilliseconds(500);
-
     private readonly DiskMonitor _disk;
     private readonly NodeControl _control;
     private readonly ReplicaHost _host;
@@ -46,7 +43,7 @@ internal sealed class NodeReadiness
         while (!_catchUp.IsComplete)
         {
             await _catchUp.CheckAsync(_control.Watch.Leadership.Leader != BrokerId.None, cancellation);
-            await Task.Delay(_catchUp.Pending > 0 ? CheckInterval : OfflineCheckInterval, _time, cancellation);
+            await Task.Delay(_catchUp.Pause, _time, cancellation);
         }
 
         await Task.Delay(Timeout.InfiniteTimeSpan, _time, cancellation);

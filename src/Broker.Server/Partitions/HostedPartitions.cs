@@ -14,6 +14,8 @@ internal sealed class HostedPartitions(
     // Enumeration is in hash order, so sort wherever the order matters.
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, long> _retentionLoweredAt = new();
+    private readonly Lock _sorting = new();
+    private IReadOnlyList<Partition>? _sorted;
 
     IPartition? IPartitions.Find(in PartitionId id) => Find(id);
 
@@ -24,7 +26,11 @@ internal sealed class HostedPartitions(
     public IReadOnlySet<PartitionId> Ids() => new SortedSet<PartitionId>(_partitions.Keys);
 
     /// <summary>Sorted by partition id.</summary>
-    public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
+    public IReadOnlyList<Partition> All()
+    {
+        lock (_sorting)
+            return _sorted ??= [.. _partitions.Values.OrderBy(partition => partition.Id)];
+    }
 
     public Partition Make(PartitionId id, TopicSettings settings, string topic = "", bool isRestoring = false) =>
         new(id, settings, resources, leadershipChanged) { Topic = topic, IsRestoring = isRestoring };
@@ -34,6 +40,8 @@ internal sealed class HostedPartitions(
     public void Add(Partition partition)
     {
         _partitions[partition.Id] = partition;
+        lock (_sorting)
+            _sorted = null;
 
         // Its replica is already running, and may have been elected before it could be found here.
         leadershipChanged(partition.Id);
@@ -66,6 +74,9 @@ internal sealed class HostedPartitions(
         _retentionLoweredAt.TryRemove(id, out _);
         if (_partitions.TryRemove(id, out Partition? partition))
         {
+            lock (_sorting)
+                _sorted = null;
+
             partition.Budget.Close();
             leadershipChanged(id);
         }

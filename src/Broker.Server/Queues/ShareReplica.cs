@@ -86,6 +86,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         }
     }
 
+    /// <summary>False if <see cref="Led"/> is empty. Takes no lock, because every gauge reads all replicas.</summary>
+    public bool MayLeadGroups => Volatile.Read(ref _led) is not null || (_term.HasValue && partition.Settings.IsQueue);
+
     /// <summary>Includes a queue's own group, even before its first fetch.</summary>
     public SharePartition[] Led()
     {

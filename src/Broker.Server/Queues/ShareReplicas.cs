@@ -11,7 +11,8 @@ internal sealed class ShareReplicas
     public ShareReplica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
 
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
-    public IEnumerable<SharePartition> Led() => _replicas.SelectMany(replica => replica.Value.Led());
+    public IEnumerable<SharePartition> Led() =>
+        _replicas.Where(replica => replica.Value.MayLeadGroups).SelectMany(replica => replica.Value.Led());
 
     /// <summary>The led partitions that have share groups, sorted.</summary>
     public ShareReplica[] InUse() =>

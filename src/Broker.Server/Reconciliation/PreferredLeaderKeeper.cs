@@ -29,6 +29,7 @@ internal sealed class PreferredLeaderKeeper(
     private readonly PreferredLeaders _preferred = new(self, options.Own.Leadership.RebalanceDelay);
     private readonly long _epoch = time.GetTimestamp();
     private readonly ChangedPartitions _elected = new();
+    private readonly TransferSchedule _schedule = new();
     private long _preferences = -1;
 
     private int Rate => options.At(watch.Image).Leadership.RebalanceRate;
@@ -49,7 +50,10 @@ internal sealed class PreferredLeaderKeeper(
                 continue;
             }
 
-            foreach (Handover handover in Due())
+            if (watch.Preferences != _preferences)
+                _preferred.Retry(_schedule.Clear());
+
+            foreach (Handover handover in _schedule.NextRound(_preferred.Misplaced.Count(), Rate, Due))
             {
                 // Votes that take this long to flush would leave the partition without a leader for several elections.
                 if (diskLatency() > options.Own.Raft.ElectionMin)
@@ -84,7 +88,7 @@ internal sealed class PreferredLeaderKeeper(
     }
 
     // While the preferences are unchanged, only new leaderships and the misplaced ones need a look.
-    private IReadOnlyList<Handover> Due()
+    private IReadOnlyList<Handover> Due(int limit)
     {
         SortedSet<PartitionId> candidates = _elected.Take();
         long preferences = watch.Preferences;
@@ -104,7 +108,7 @@ internal sealed class PreferredLeaderKeeper(
                 _elected.Add(id);
         }
 
-        return _preferred.Decide(watch.Image, led, time.GetElapsedTime(_epoch), Rate);
+        return _preferred.Decide(watch.Image, led, time.GetElapsedTime(_epoch), limit);
     }
 
     private async Task GiveAsync(Handover handover, CancellationToken cancellation)

@@ -156,6 +156,7 @@ internal sealed class ReplicaReconciler(
     private async Task<bool> RemoveAsync(ReplicaPlan plan, IReadOnlySet<PartitionId> running)
     {
         bool done = true;
+        HashSet<PartitionId> unlisted = [.. plan.SetAside], moved = [.. plan.Remove];
         foreach (PartitionId id in plan.Delete.Concat(plan.Remove).Concat(plan.SetAside))
         {
             try
@@ -166,7 +167,7 @@ internal sealed class ReplicaReconciler(
                     await replicas.StopAsync(id);
                 }
 
-                await ClearAsync(plan, id);
+                await ClearAsync(id, unlisted.Contains(id), moved.Contains(id));
             }
             catch (Exception failure)
                 when (failure is IOException or Storage.StorageException and not Storage.FlushFailedException)
@@ -181,13 +182,13 @@ internal sealed class ReplicaReconciler(
         return done;
     }
 
-    private async Task ClearAsync(ReplicaPlan plan, PartitionId id)
+    private async Task ClearAsync(PartitionId id, bool isUnlisted, bool hasMoved)
     {
-        if (plan.SetAside.Contains(id))
+        if (isUnlisted)
         {
             ReconciliationLog.SetAside(logger, id, await replicas.SetAsideAsync(id));
         }
-        else if (plan.Remove.Contains(id))
+        else if (hasMoved)
         {
             await replicas.RemoveAsync(id);
             ReconciliationLog.MovedAway(logger, id);

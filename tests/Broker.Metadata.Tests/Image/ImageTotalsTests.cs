@@ -27,7 +27,7 @@ public sealed class ImageTotalsTests
         }
 
         Assert.Equal(1536 + (5 * 256), image.Totals.Bytes);
-        Assert.Empty((image with { Topics = image.Topics.Clear() }).Totals.Placements);
+        Assert.Empty((image with { Topics = image.Topics.Clear() }).Totals.Placements.Pairs);
     }
 
     private static void AssertRecounted(ClusterImage image)
@@ -36,8 +36,8 @@ public sealed class ImageTotalsTests
         Assert.Equal(Describe(ImageTotals.Of(image)), Describe(image.Totals));
     }
 
-    private static IEnumerable<string> Describe(ImageTotals totals) => totals.Placements
-        .Select(each => $"{string.Join(',', each.Key)}: {each.Value}").Concat(totals.Names)
+    private static IEnumerable<string> Describe(ImageTotals totals) => totals.Placements.Pairs
+        .Select(each => $"{each.Key}: {each.Value}").Concat(totals.Names)
         .Append($"{totals.Bytes} bytes, {totals.Partitions} partitions, {totals.Reassignments} moves")
         .Concat(totals.GroupsWithOtherDeadLetterTopic).Order(StringComparer.Ordinal);
 }

@@ -142,6 +142,23 @@ public sealed class ReplicaRebuilderTests
         Assert.Equal(0, Rebuilt);
     });
 
+    [Fact]
+    public void An_unchanged_cluster_is_not_planned_again() => Run(async () =>
+    {
+        await StartAsync();
+        Bench.Group.Commit(new PartitionsAdded(
+            Bench.Group.Image.FindTopic("orders")!.Id, 3, [.. Enumerable.Repeat(Partitions.First().Replicas, 2000)]));
+        Bench.Group.Commit(Fenced(Three));
+        long start = GC.GetAllocatedBytesForCurrentThread();
+        await PassAsync(7);
+        Assert.True(Bench.Logger.Contains(NoRoomTold));
+        long planned = GC.GetAllocatedBytesForCurrentThread();
+
+        await PassAsync(4);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - planned, 0, (planned - start) / 2);
+    });
+
     private void Run(Func<Task> test) => OneThread.Run(async () =>
     {
         using var stop = new CancellationTokenSource();

@@ -77,6 +77,14 @@ public sealed class ReplicaCatchUpTests
         Assert.Equal(1, await PendingAsync(new(Following, null), seconds: 3600, hasMetadataLeader: false));
     }
 
+    [Fact]
+    public async Task Many_pending_replicas_are_checked_less_often()
+    {
+        _cluster.AddTopic("wide", 3999);
+        Assert.Equal(4000, await PendingAsync(null));
+        Assert.Equal(TimeSpan.FromMilliseconds(200), _catchUp.Pause);
+    }
+
     private static ReplicaCatchUp.Reading At(long persisted, long leaderCommit) =>
         new(Following, new CatchUpProgress(new LogIndex(persisted), new LogIndex(leaderCommit)));
 

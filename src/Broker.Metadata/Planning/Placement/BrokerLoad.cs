@@ -37,11 +37,11 @@ internal sealed class BrokerLoad(BrokerRegistration broker, RackLoad rack, bool 
     /// <summary>The same over all topics.</summary>
     public int LeadsInAll { get; set; }
 
-    public void CountFollowers(IEnumerable<BrokerLoad> replicas, int partitions = 1)
+    public void CountFollowers(IEnumerable<BrokerLoad> replicas)
     {
         foreach (BrokerLoad follower in replicas.Where(replica => replica != this))
         {
-            Followers[follower.Index] += partitions;
+            Followers[follower.Index]++;
         }
     }
 }

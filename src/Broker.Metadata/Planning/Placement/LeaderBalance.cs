@@ -16,9 +16,15 @@ internal static class LeaderBalance
             replicas[0].CountFollowers(replicas);
         }
 
-        while (brokers.Any(broker => TryRelieve(broker, partitions)))
+        while (TryRelieveAny(brokers, partitions.ToLookup(replicas => replicas[0])))
         {
         }
+    }
+
+    private static bool TryRelieveAny(IReadOnlyList<BrokerLoad> brokers, ILookup<BrokerLoad, BrokerLoad[]> led)
+    {
+        int fewest = brokers.Min(broker => broker.LeadsInTopic);
+        return brokers.Any(broker => broker.LeadsInTopic >= fewest + 2 && TryRelieve(broker, led));
     }
 
     private static int Compare(BrokerLoad left, BrokerLoad right, BrokerLoad[] replicas)
@@ -32,13 +38,13 @@ internal static class LeaderBalance
     }
 
     // Breadth first from the broker over "leads a partition that the next one has a replica of".
-    private static bool TryRelieve(BrokerLoad from, List<BrokerLoad[]> partitions)
+    private static bool TryRelieve(BrokerLoad from, ILookup<BrokerLoad, BrokerLoad[]> led)
     {
         var cameBy = new SortedDictionary<Model.BrokerId, BrokerLoad[]>();
         var queue = new Queue<BrokerLoad>([from]);
         while (queue.TryDequeue(out BrokerLoad? leader))
         {
-            foreach (BrokerLoad[] replicas in partitions.Where(replicas => replicas[0] == leader))
+            foreach (BrokerLoad[] replicas in led[leader])
             {
                 foreach (BrokerLoad next in replicas)
                 {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Broker.Model;
 
 namespace Broker.Metadata;
@@ -28,9 +27,9 @@ internal sealed class PlacementLoads
         }
 
         _brokers = [.. _byId.Values];
-        foreach ((ImmutableArray<BrokerId> replicas, int partitions) in image.Totals.Placements)
+        foreach ((PlacementCounts.Pair pair, PlacementCounts.Counts counts) in image.Totals.Placements.Pairs)
         {
-            Count(replicas, partitions);
+            Count(pair, counts);
         }
 
         if (topic is not null)
@@ -67,12 +66,12 @@ internal sealed class PlacementLoads
         return [.. taken];
     }
 
-    private static void Share(BrokerLoad next, List<BrokerLoad> replicas, int partitions = 1)
+    private static void Share(BrokerLoad next, List<BrokerLoad> replicas)
     {
         foreach (BrokerLoad other in replicas)
         {
-            next.Shared[other.Index] += partitions;
-            other.Shared[next.Index] += partitions;
+            next.Shared[other.Index]++;
+            other.Shared[next.Index]++;
         }
 
         replicas.Add(next);
@@ -94,24 +93,15 @@ internal sealed class PlacementLoads
     // Fractions compared without division: a/b < c/d as a*d < c*b.
     private static long PerBroker(BrokerLoad mine, BrokerLoad other) => (long)mine.Rack.InTopic * other.Rack.Brokers;
 
-    private void Count(ImmutableArray<BrokerId> placement, int partitions)
+    private void Count(PlacementCounts.Pair pair, PlacementCounts.Counts counts)
     {
-        List<BrokerLoad> replicas = [];
-        foreach (BrokerId id in placement)
-        {
-            if (_byId.TryGetValue(id, out BrokerLoad? broker))
-            {
-                broker.InAll += partitions;
-                broker.LeadsInAll += id == placement[0] ? partitions : 0;
-                Share(broker, replicas, partitions);
-            }
-        }
+        if (!_byId.TryGetValue(pair.Broker, out BrokerLoad? own) || !_byId.TryGetValue(pair.Other, out var other))
+            return;
 
-        if (replicas is [var first, var second, ..])
-        {
-            first.Seconds[second.Index] += partitions;
-            first.CountFollowers(replicas, partitions);
-        }
+        if (own == other)
+            (own.InAll, own.LeadsInAll) = (counts.Shared, counts.Led);
+        else
+            (own.Shared[other.Index], own.Followers[other.Index], own.Seconds[other.Index]) = counts;
     }
 
     private void CountOwn(TopicImage topic)

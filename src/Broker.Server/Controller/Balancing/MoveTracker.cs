@@ -89,7 +89,7 @@ internal sealed class MoveTracker(LoadSurvey survey)
     private void Follow(ClusterImage image, TimeSpan now)
     {
         SortedDictionary<PartitionId, Entry> running = [];
-        foreach (TopicImage topic in image.Topics.Values)
+        foreach (TopicImage topic in image.Totals.Reassignments == 0 ? [] : image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Count; i++)
             {

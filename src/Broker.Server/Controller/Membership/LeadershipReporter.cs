@@ -18,10 +18,14 @@ internal sealed class LeadershipReporter
     private const int WeightOfIdleBeat = 10;
 
     // A burst, as when a broker returns with thousands of partitions, is spread over several heartbeats.
-    private const int MostPerBeat = 2_000;
+    internal const int MostPerBeat = 2_000;
 
     private readonly Lock _gate = new();
     private readonly SortedSet<PartitionId> _unsaid = [];
+
+    /// <summary>The same partitions. A reported one moves to the end, so that repeats delay no first report.</summary>
+    private readonly LinkedList<PartitionId> _order = [];
+
     private readonly Func<PartitionId, LeadershipReport?> _current;
     private int _beats;
 
@@ -46,10 +50,7 @@ internal sealed class LeadershipReporter
     /// <summary>The partition's leadership or in-sync replicas have changed on this broker. Thread-safe.</summary>
     public void Changed(PartitionId partition)
     {
-        bool added;
-        lock (_gate)
-            added = _unsaid.Add(partition);
-        if (added)
+        if (TryAdd(partition))
             Due.Fire();
     }
 
@@ -63,35 +64,57 @@ internal sealed class LeadershipReporter
             Changed(partition);
     }
 
+    /// <summary>One caller at a time.</summary>
     public ImmutableArray<LeadershipReport> Take(ClusterImage image)
     {
         _beats += HasUnsaid ? 1 : WeightOfIdleBeat;
         if (_beats >= BeatsPerSweep * WeightOfIdleBeat)
         {
             _beats = 0;
-            foreach (PartitionId id in Led().Where(id => Unreported(id, image) is not null))
+            foreach (PartitionId id in Led().Where(id => Unreported(id, image) is not null).Order())
                 Changed(id);
         }
 
-        PartitionId[] unsaid;
+        int left;
         lock (_gate)
-            unsaid = [.. _unsaid.Take(MostPerBeat)];
+            left = _unsaid.Count;
 
         ImmutableArray<LeadershipReport>.Builder reports = ImmutableArray.CreateBuilder<LeadershipReport>();
-        foreach (PartitionId id in unsaid)
+        for (; left > 0 && reports.Count < MostPerBeat; left--)
         {
             // Removed first, so that a concurrent change adds it again.
-            lock (_gate)
-                _unsaid.Remove(id);
+            PartitionId id = RemoveFirst();
             if (Unreported(id, image) is not { } report)
                 continue;
 
             reports.Add(report);
-            lock (_gate)
-                _unsaid.Add(id);
+            _ = TryAdd(id);
         }
 
         return reports.ToImmutable();
+    }
+
+    private bool TryAdd(PartitionId id)
+    {
+        lock (_gate)
+        {
+            if (!_unsaid.Add(id))
+                return false;
+
+            _order.AddLast(id);
+            return true;
+        }
+    }
+
+    private PartitionId RemoveFirst()
+    {
+        lock (_gate)
+        {
+            PartitionId id = _order.First!.Value;
+            _order.RemoveFirst();
+            _unsaid.Remove(id);
+            return id;
+        }
     }
 
     private LeadershipReport? Unreported(PartitionId id, ClusterImage image) =>

@@ -15,15 +15,21 @@ internal sealed class LocalInspection(
 
     public async Task<ReplicaReport[]> DescribeReplicasAsync(ReplicaQuery query, CancellationToken token)
     {
+        // All at once: each waits for a round of its group's loop, and those are long on a busy broker.
+        (TopicPartition Name, Task<GroupView?> View)[] views =
+        [
+            .. from name in query.Partitions
+               let topic = cluster.Image.FindTopic(name.Topic)
+               let partition = topic is null ? null : partitions.Find(new PartitionId(topic.Id, name.Partition))
+               where partition is not null
+               select (name, partition.ViewAsync(token).AsTask()),
+        ];
+        await Waiting.AllAsync(views.Select(each => each.View));
         List<ReplicaReport> reports = [];
-        foreach (TopicPartition name in query.Partitions)
+        foreach ((TopicPartition name, Task<GroupView?> pending) in views)
         {
-            if (cluster.Image.FindTopic(name.Topic) is { } topic
-                && partitions.Find(new PartitionId(topic.Id, name.Partition)) is { } partition
-                && await partition.ViewAsync(token) is { } view)
-            {
+            if (await pending is { } view)
                 reports.Add(ReplicaReports.Of(name, cluster.Self, view));
-            }
         }
 
         return [.. reports.Where(query.Selects)];

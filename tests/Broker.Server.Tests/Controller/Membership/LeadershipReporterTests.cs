@@ -70,15 +70,30 @@ public sealed class LeadershipReporterTests
         Assert.Empty(Sweep());
     });
 
+    [Fact]
+    public void A_burst_is_reported_in_full_heartbeats_before_any_report_is_repeated() => OneThread.Run(async () =>
+    {
+        const int Led = 2 * LeadershipReporter.MostPerBeat;
+        TopicImage topic = await CreateTopicAsync(2 * Led);
+        var reporter = new LeadershipReporter(
+            id => id.Index % 2 == 0 ? Report(topic, 1) with { Partition = id.Index } : null);
+        for (int i = 0; i < topic.Partitions.Count; i++)
+            reporter.Changed(new PartitionId(topic.Id, i));
+
+        LeadershipReport[] sent = [.. reporter.Take(Bench.Group.Image), .. reporter.Take(Bench.Group.Image)];
+
+        Assert.Equal(Led, sent.DistinctBy(report => report.Partition).Count());
+    });
+
     private static LeadershipReport Report(TopicImage topic, params int[] inSync) => new(
         topic.Id, 0, new Term(1), topic.Partitions[0].Replicas[0], [.. inSync.Select(id => new BrokerId(id))]);
 
-    private async Task<TopicImage> CreateTopicAsync()
+    private async Task<TopicImage> CreateTopicAsync(int partitions = 1)
     {
         Bench.Group.Lead(new BrokerId(1));
         await Bench.RegisterAllAsync();
         await Bench.RunAsync(Bench.ClientOf(new BrokerId(1)).CreateTopicsAsync(
-            [ControllerBench.Wish("orders", partitions: 1)],
+            [ControllerBench.Wish("orders", partitions)],
             false,
             TimeSpan.Zero,
             TestContext.Current.CancellationToken));

@@ -28,7 +28,7 @@ public sealed class LeakTests : IDisposable
     private static readonly string[] Bounded =
     [
         "Interval.Latencies", "TrafficHistory._ring", "TopicTraffic._topics", "ElectionHistory._ring",
-        "EarlyMessages._order",
+        "ElectionHistory._counts", "EarlyMessages._order",
 
         // The names and ids of the latest deleted topics.
         "PartitionNames._deleted", "ClusterImage.DeletedTopics", "ReplicaReconciler._forgotten", "BackupPoint.Metadata",
