@@ -24,8 +24,8 @@ public sealed partial class RaftCore
     public bool IsAsleep { get; private set; }
 
     /// <summary>
-    /// Whether a leader offers sleep after an eighth of <see cref="RaftOptions.SleepTicks"/>. The owner sets it while
-    /// so many groups are awake that their ticks and heartbeats delay other work.
+    /// Whether a leader without a proposal in its term offers sleep after an eighth of
+    /// <see cref="RaftOptions.SleepTicks"/>. The owner sets it while the ticks of many groups delay other work.
     /// </summary>
     public bool SleepsEarly { get; set; }
 

@@ -86,10 +86,20 @@ def create_topic(address: str, name: str, partitions: int) -> bool:
     return error == 0
 
 
-def leaderships(address: str) -> dict[Partition, Leadership]:
-    response = send(address, METADATA, struct.pack(">i", -1))
+def metadata(address: str, has_topics: bool) -> Response:
+    """The response from the controller id on."""
+    response = send(address, METADATA, struct.pack(">i", -1 if has_topics else 0))
     for _ in response.items():
         _broker = response.number(), response.text(), response.number(), response.text()
+    return response
+
+
+def controller(address: str) -> int:
+    return metadata(address, has_topics=False).number()
+
+
+def leaderships(address: str) -> dict[Partition, Leadership]:
+    response = metadata(address, has_topics=True)
     _controller = response.number()
     found = {}
     for _ in response.items():

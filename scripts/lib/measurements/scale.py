@@ -5,11 +5,13 @@
 Starts a new cluster for each size, and prints the wall time and the CPU time of all brokers for each step:
 
   creation   topics of 1,000 partitions, one after the other, until all have leaders
-  failover   from SIGKILL of a broker until all partitions have leaders, and those that it led have acknowledged a write
+  failover   from SIGKILL of the metadata leader until all partitions have leaders, and those that it led have
+             acknowledged a write
   restart    from its start until it is ready and all replicas are in sync
 
 It also measures one more topic, health, a metrics scrape and idle brokers. "Until idle" includes the work that follows
-a step. A table then compares the last size with the first. The data is deleted on exit.
+a step. A table then compares the last size with the first. The scrub and the return of leaderships to preferred
+replicas are off. The data is deleted on exit.
 """
 
 import argparse
@@ -28,8 +30,8 @@ from comparison.usage import cpu_seconds, largest_resident_mib
 from . import kafka_requests
 from .kafka_requests import Leadership, Partition
 
-PER_TOPIC = 1000
 TIMEOUT = 600
+IDLE_TIMEOUT = 40
 IDLE_CORES = 0.06
 SCRAPE_CACHE_SECONDS = 0.35
 # The first scrub and the throttled return of leaderships would overlap different steps at each size.
@@ -41,9 +43,14 @@ class Scale:
         self.cluster = cluster
         self.partitions = partitions
         self.figures: dict[str, float] = {}
-        self._victim, self._survivor = cluster[1], cluster[2]
+        self.choose_victim()
         self._cpu: dict[int, float] = {}
         self._topics = 0
+        self.timeouts = 0
+
+    def choose_victim(self) -> None:
+        self._victim = self.cluster[kafka_requests.controller(self.cluster[1].address)]
+        self._survivor = self.cluster[2 if self._victim.number == 1 else 1]
 
     def record(self, name: str, value: float) -> None:
         self.figures[name] = value
@@ -78,7 +85,8 @@ class Scale:
         return cpu / elapsed / len(self.cluster.pids)
 
     def wait_idle(self) -> None:
-        wait_for("idle brokers", TIMEOUT, lambda: self.cores_per_broker(2) < IDLE_CORES)
+        if not any(self.cores_per_broker(2) < IDLE_CORES for _ in range(IDLE_TIMEOUT // 2)):
+            print(f"{self.partitions} partitions: the brokers are still busy after {IDLE_TIMEOUT} s", flush=True)
 
     def idle(self, seconds: float) -> None:
         self.record("idle, % of a core per broker", 100 * self.cores_per_broker(seconds))
@@ -99,18 +107,17 @@ class Scale:
 
         self.poll("leaders and in-sync replicas of all partitions", are_in_sync)
 
-    def create_topic(self, partitions: int) -> bool:
+    def create_topic(self, partitions: int) -> None:
         self._topics += 1
-        return kafka_requests.create_topic(self._survivor.address, f"scale-{self._topics}", partitions)
+        self.timeouts += not kafka_requests.create_topic(self._survivor.address, f"scale-{self._topics}", partitions)
 
-    def create(self) -> None:
-        timeouts, slowest = 0, 0.0
-        for first in range(0, self.partitions, PER_TOPIC):
+    def create(self, per_topic: int) -> None:
+        slowest = 0.0
+        for first in range(0, self.partitions, per_topic):
             began = time.monotonic()
-            timeouts += not self.create_topic(min(PER_TOPIC, self.partitions - first))
+            self.create_topic(min(per_topic, self.partitions - first))
             slowest = max(slowest, time.monotonic() - began)
         self.wait_in_sync()
-        self.record("creations that timed out", timeouts)
         self.record("slowest creation, s", slowest)
 
     def health(self) -> None:
@@ -124,6 +131,7 @@ class Scale:
             page.read()
 
     def fail_over(self) -> None:
+        self.choose_victim()
         survivors = [number for number in self.cluster.brokers if number != self._victim.number]
         unwritten = {partition for partition, each in self.leaderships().items() if each.leader not in survivors}
 
@@ -162,11 +170,12 @@ def measure(folder: str, partitions: int, options: argparse.Namespace) -> dict[s
         cluster.start()
         scale = Scale(cluster, partitions)
         scale.wait_idle()
-        scale.step("creation", scale.create)
+        scale.step("creation", lambda: scale.create(options.per_topic))
         scale.idle(options.idle)
         scale.sample("health", 3, scale.health)
         scale.sample("metrics scrape", 5, scale.scrape, SCRAPE_CACHE_SECONDS)
         scale.sample("one more topic", 21, lambda: scale.create_topic(1))
+        scale.record("creations that timed out", scale.timeouts)
         scale.fail_over()
         scale.step("restart", scale.restart)
         if not options.no_roll:
@@ -188,14 +197,15 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("partitions", type=int, nargs="*", default=[10_000], help="one or more sizes (10000)")
     parser.add_argument("--brokers", type=int, default=3, help="the number of brokers (3)")
+    parser.add_argument("--per-topic", type=int, default=1000, help="the partitions of each topic (1000)")
     parser.add_argument("--executable", default=os.environ.get("BROKER_EXECUTABLE"),
                         help="such as a native build (BROKER_EXECUTABLE, or else a build of this checkout)")
     parser.add_argument("--idle", type=float, default=10, help="seconds to measure idle brokers (10)")
     parser.add_argument("--no-roll", action="store_true", help="skip the final rolling restart and shutdown")
     parser.add_argument("--data", help="the directory for the temporary data")
     options = parser.parse_args()
-    if min(*options.partitions, options.idle) <= 0 or options.brokers < 3:
-        parser.error("the partitions and --idle must be positive, and --brokers at least 3")
+    if min(*options.partitions, options.per_topic, options.idle) <= 0 or options.brokers < 3:
+        parser.error("the partitions, --per-topic and --idle must be positive, and --brokers at least 3")
     if not options.executable:
         build()
     elif not os.path.isfile(options.executable) or not os.access(options.executable, os.X_OK):

@@ -135,7 +135,7 @@ public sealed record ClusterImage
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
 
-    /// <summary>Cheap if <see cref="Apply(IReadOnlyList{MetadataRecord}, long)"/> or a snapshot made this image.</summary>
+    /// <summary>Cheap if this image comes from a log entry or a snapshot.</summary>
     public ImageTotals Totals =>
         Counted.Topics == (object)Topics && Counted.Groups == (object)GroupConfigs ? Counted.Sum : ImageTotals.Of(this);
 

@@ -55,6 +55,10 @@ public sealed class PreferredLeaders(BrokerId self, TimeSpan patience)
         return Take(due, now, most);
     }
 
+    /// <summary>Whether a transfer of the last decision still applies to the partition's current report.</summary>
+    public bool IsDue(Handover transfer, LeadershipReport? current) =>
+        current is not null && current.Term == _led[transfer.Partition].Term && current.InSync.Contains(transfer.To);
+
     /// <summary>Makes transfers of the last decision due again, because they were not attempted.</summary>
     public void Retry(IEnumerable<Handover> skipped)
     {

@@ -11,6 +11,7 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
 {
     private long _idleSince = core.Now;
     private readonly Term _term = core.CurrentTerm;
+    private readonly LogIndex _termStart = core.Log.LastIndex + 1;
 
     /// <summary>The round number of the latest offer.</summary>
     private ulong _round;
@@ -19,6 +20,8 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
     private bool _wasMade;
 
     public bool IsActive { get; private set; }
+
+    private int IdleTicks => core.Options.SleepTicks / (core.SleepsEarly && core.Log.LastIndex == _termStart ? 8 : 1);
 
     public void Withdraw() => IsActive = false;
 
@@ -30,7 +33,7 @@ internal sealed class SleepOffer(RaftCore core, Followers followers, ReadRounds 
         // Waiting for a follower counts as idle time, so that a restarted broker's groups sleep as they catch up.
         if (!isIdle || !AreAllCaughtUp())
             IsActive = false;
-        else if (!IsActive && core.Now - _idleSince >= core.Options.SleepTicks / (core.SleepsEarly ? 8 : 1))
+        else if (!IsActive && core.Now - _idleSince >= IdleTicks)
             Make();
 
         if (!IsActive || !HaveAllAccepted())

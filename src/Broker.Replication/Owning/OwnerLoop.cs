@@ -18,7 +18,7 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>A replica is held for at most this many election timeouts, however long other logs take.</summary>
     private const int MaxHeldTimeouts = 16;
 
-    /// <summary>With more groups awake than this, as after a creation or failover, idle ones hibernate early.</summary>
+    /// <summary>With more groups awake than this, new leaders without writes hibernate early.</summary>
     private const int ManyAwake = 256;
 
     private readonly Lock _gate = new();

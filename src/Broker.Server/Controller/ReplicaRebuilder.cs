@@ -29,6 +29,8 @@ internal sealed class ReplicaRebuilder(
     /// </summary>
     private static readonly TimeSpan DiskPause = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan MaxBacklogAge = TimeSpan.FromMinutes(1);
+
     private readonly BrokerAbsence _absence = new(options().Delay);
     private readonly long _epoch = time.GetTimestamp();
     private readonly SortedDictionary<RebuildObstacle, string> _told = [];
@@ -38,6 +40,8 @@ internal sealed class ReplicaRebuilder(
 
     /// <summary>The latest plans with and without disk reports. A plan takes time for each partition.</summary>
     private Planned? _surveyed, _unsurveyed;
+    private RebuildBacklog? _backlog;
+    private TimeSpan _backlogAt;
 
     private TimeSpan Now => time.GetElapsedTime(_epoch);
 
@@ -49,7 +53,7 @@ internal sealed class ReplicaRebuilder(
             if (options().IsOn && decisions.Leads)
                 await LookAsync(cancellation);
             else
-                _surveyed = _unsurveyed = null;
+                ForgetPlans();
         }
     }
 
@@ -87,6 +91,8 @@ internal sealed class ReplicaRebuilder(
             ControllerLog.MoveReverted(logger, NameOf(target), brokers, string.Join(',', target.Replicas));
     }
 
+    private void ForgetPlans() => (_surveyed, _unsurveyed, _backlog) = (null, null, null);
+
     private void Follow(long term)
     {
         if (term == _term)
@@ -114,19 +120,29 @@ internal sealed class ReplicaRebuilder(
         ImmutableSortedSet<BrokerId> lost = [.. overdue.Where(broker => !image.IsAlive(broker))];
         if (lost.IsEmpty)
         {
-            _surveyed = _unsurveyed = null;
+            ForgetPlans();
             return Rebuild.Nothing;
         }
 
         ImmutableSortedSet<BrokerId> doubted = [.. image.Brokers.Keys.Where(
             each => sight.Seen(each) is null || disks.Silent.Contains(each) || image.IsInMaintenance(each))];
         int slots = options().ConcurrentPartitions;
-        ref Planned? last = ref ReferenceEquals(disks, DiskSurvey.Nothing) ? ref _unsurveyed : ref _surveyed;
+        if (Now - _backlogAt < MaxBacklogAge && _backlog?.Next(image, lost, doubted, disks.Reports, slots) is { } next)
+            return next;
+
+        _backlog = null;
+        bool isSurveyed = !ReferenceEquals(disks, DiskSurvey.Nothing);
+        ref Planned? last = ref isSurveyed ? ref _surveyed : ref _unsurveyed;
         if (last is null || (last.Index, last.Slots) != (image.Index, slots) || !ReferenceEquals(last.Disks, disks)
             || !lost.SetEquals(last.Lost) || !doubted.SetEquals(last.Doubted))
         {
             Rebuild plan = RebuildPlanner.Make(image, lost, doubted, disks.Reports, slots);
             last = new Planned(image.Index, slots, disks, lost, doubted, plan);
+            if (isSurveyed && plan.HasQueued && plan.Reverted.IsEmpty && RebuildBacklog.SizeFor(image) is > 0 and var n)
+            {
+                Rebuild ahead = RebuildPlanner.Make(image, lost, doubted, disks.Reports, slots + n);
+                (_backlog, _backlogAt) = (ahead.Reverted.IsEmpty ? new RebuildBacklog(image, lost, ahead) : null, Now);
+            }
         }
 
         return last.Plan;

@@ -36,7 +36,7 @@ internal sealed class ReplicaCatchUp(
     /// <summary>No further check is needed. An offline partition stays tracked although it is not pending.</summary>
     public bool IsComplete => _tracked is [];
 
-    /// <summary>The time until the next check. Two checks fit into <see cref="MaxLag"/>.</summary>
+    /// <summary>The time until the next check. It does not count towards <see cref="MaxLag"/>.</summary>
     public TimeSpan Pause => TimeSpan.FromMilliseconds(
         Math.Clamp((_tracked?.Count ?? 0) / ReadsPerMillisecond, Pending > 0 ? 100 : 500, 1000));
 
@@ -96,7 +96,7 @@ internal sealed class ReplicaCatchUp(
         if (reading.Value.Progress is not { } progress)
             return status.IsLeaderReady;
 
-        if (replica.Target is not { } target || time.GetElapsedTime(target.SetAt) > MaxLag)
+        if (replica.Target is not { } target || time.GetElapsedTime(target.SetAt) > MaxLag + Pause)
             replica.Target = target = (progress.LeaderCommit, time.GetTimestamp());
         return progress.Persisted >= target.Index && partition.InSync.Contains(cluster.Self);
     }

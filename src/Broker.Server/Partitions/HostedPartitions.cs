@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Partitions.Reading;
@@ -14,8 +15,9 @@ internal sealed class HostedPartitions(
     // Enumeration is in hash order, so sort wherever the order matters.
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, long> _retentionLoweredAt = new();
-    private readonly Lock _sorting = new();
-    private IReadOnlyList<Partition>? _sorted;
+
+    /// <summary>Replaced after each change, so that a concurrent sort stores its result in the old box.</summary>
+    private volatile StrongBox<IReadOnlyList<Partition>?> _sorted = new();
 
     IPartition? IPartitions.Find(in PartitionId id) => Find(id);
 
@@ -26,11 +28,7 @@ internal sealed class HostedPartitions(
     public IReadOnlySet<PartitionId> Ids() => new SortedSet<PartitionId>(_partitions.Keys);
 
     /// <summary>Sorted by partition id.</summary>
-    public IReadOnlyList<Partition> All()
-    {
-        lock (_sorting)
-            return _sorted ??= [.. _partitions.Values.OrderBy(partition => partition.Id)];
-    }
+    public IReadOnlyList<Partition> All() => _sorted.Value ??= [.. _partitions.Values.OrderBy(each => each.Id)];
 
     public Partition Make(PartitionId id, TopicSettings settings, string topic = "", bool isRestoring = false) =>
         new(id, settings, resources, leadershipChanged) { Topic = topic, IsRestoring = isRestoring };
@@ -40,8 +38,7 @@ internal sealed class HostedPartitions(
     public void Add(Partition partition)
     {
         _partitions[partition.Id] = partition;
-        lock (_sorting)
-            _sorted = null;
+        _sorted = new();
 
         // Its replica is already running, and may have been elected before it could be found here.
         leadershipChanged(partition.Id);
@@ -74,9 +71,7 @@ internal sealed class HostedPartitions(
         _retentionLoweredAt.TryRemove(id, out _);
         if (_partitions.TryRemove(id, out Partition? partition))
         {
-            lock (_sorting)
-                _sorted = null;
-
+            _sorted = new();
             partition.Budget.Close();
             leadershipChanged(id);
         }

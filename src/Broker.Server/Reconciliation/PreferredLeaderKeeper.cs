@@ -114,6 +114,7 @@ internal sealed class PreferredLeaderKeeper(
     private async Task GiveAsync(Handover handover, CancellationToken cancellation)
     {
         if (host.Find(handover.Partition) is { Status.IsLeader: true } replica
+            && _preferred.IsDue(handover, reportOf(handover.Partition))
             && !isWorseConnected(handover.To, handover.Partition)
             && await replica.TransferLeadershipAsync(handover.To, cancellation))
             ReconciliationLog.GivenBack(logger, handover.Partition, handover.To);

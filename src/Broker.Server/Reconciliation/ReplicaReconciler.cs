@@ -28,6 +28,9 @@ internal sealed class ReplicaReconciler(
     // At startup no client waits for the disk loops, and a long queue keeps them busy while other threads are starved.
     private const int StartedAtOnceAtStartup = 512;
 
+    // A pass removes at least this many replicas before it lets other changes go first.
+    private const int MinRemovedPerPass = 64;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -39,6 +42,12 @@ internal sealed class ReplicaReconciler(
 
     /// <summary>The image whose replicas are exactly those that run and are on disk; null after a failure.</summary>
     private ClusterImage? _matched;
+
+    /// <summary>The <see cref="MetadataWatch.Topology"/> at the start of this pass.</summary>
+    private long _seen;
+
+    /// <summary>Whether this pass has left removals to the next one, which then starts without a pause.</summary>
+    private bool _hasPostponed;
 
     /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
@@ -69,7 +78,7 @@ internal sealed class ReplicaReconciler(
     {
         while (true)
         {
-            long seen = watch.Topology;
+            (_seen, _hasPostponed) = (watch.Topology, false);
             (ClusterImage image, IReadOnlySet<TopicId>? changed) = watch.TakeChanges();
             bool needsFullPass = _matched is null || HasDamaged || Quarantine.Current().Length > 0;
             bool done = await ReconcileAsync(image, needsFullPass ? null : changed, cancellation);
@@ -80,9 +89,9 @@ internal sealed class ReplicaReconciler(
             if (done)
             {
                 await watch.UntilAsync(
-                    _ => watch.Topology != seen || HasDamaged, Quarantine.NextAttempt, cancellation);
+                    _ => watch.Topology != _seen || HasDamaged, Quarantine.NextAttempt, cancellation);
             }
-            else
+            else if (!_hasPostponed)
                 await Task.Delay(RetryPause, time, cancellation);
         }
     }
@@ -157,8 +166,17 @@ internal sealed class ReplicaReconciler(
     {
         bool done = true;
         HashSet<PartitionId> unlisted = [.. plan.SetAside], moved = [.. plan.Remove];
+
+        // The next pass reads all replicas, so a large broker removes more before it.
+        int minimum = Math.Max(MinRemovedPerPass, watch.Image.Totals.Placements.ReplicasOn(self) / 100);
+        int removed = 0;
         foreach (PartitionId id in plan.Delete.Concat(plan.Remove).Concat(plan.SetAside))
         {
+            _hasPostponed = done && removed >= minimum && (plan.Start.Count > 0 || watch.Topology != _seen);
+            if (_hasPostponed)
+                break;
+
+            removed++;
             try
             {
                 if (running.Contains(id))
@@ -178,8 +196,8 @@ internal sealed class ReplicaReconciler(
         }
 
         if (plan.Delete.Count > 0)
-            ReconciliationLog.Deleted(logger, plan.Delete.Count);
-        return done;
+            ReconciliationLog.Deleted(logger, Math.Min(removed, plan.Delete.Count));
+        return done && !_hasPostponed;
     }
 
     private async Task ClearAsync(PartitionId id, bool isUnlisted, bool hasMoved)

@@ -9,6 +9,7 @@ namespace Broker.Server.Reconciliation;
 internal sealed class TransferSchedule
 {
     internal const int ExaminedPerRound = 250;
+    internal const int MaxIdleRounds = 4;
 
     private Handover[][] _rounds = [];
     private int _next;
@@ -30,6 +31,7 @@ internal sealed class TransferSchedule
         {
             (_next, _length) = (0, 1 + (misplaced / ExaminedPerRound));
             _rounds = [.. decide(_length * rate).Chunk(rate)];
+            _length = Math.Min(_length, Math.Max(_rounds.Length, MaxIdleRounds));
         }
 
         return _rounds.ElementAtOrDefault(_next++) ?? [];

@@ -219,14 +219,17 @@ public sealed class SleepOfferTests
     }
 
     [Theory]
-    [InlineData(false, 40, 50)]
-    [InlineData(true, 1, 12)]
-    public void A_new_leader_among_many_awake_groups_sends_few_heartbeats(bool isEarly, int fewest, int most)
+    [InlineData(false, false, 40, 50)]
+    [InlineData(true, true, 40, 50)]
+    [InlineData(true, false, 1, 12)]
+    public void A_new_leader_sleeps_early_only_without_writes(bool isEarly, bool writes, int fewest, int most)
     {
         var group = new Group(3);
         foreach (Node node in group.Nodes)
             node.MaySleep = true;
         group.Elect(1).Core.SleepsEarly = isEarly;
+        if (writes)
+            group.Propose(1);
 
         group.TickUntil(() => AllSleep(group));
         Assert.InRange(group.Delivered.Count(message => message.Kind == MessageKind.Heartbeat), fewest, most);

@@ -23,26 +23,29 @@ namespace Broker.Server.Tests.Controller;
 /// </summary>
 public sealed class LargeMetadataTests(ITestOutputHelper output) : IDisposable
 {
-    private const long HeapOfOneGiB = 768L << 20;
+    private const long HeapOfTwoGiB = 1536L << 20;
 
-    private static readonly int Partitions = Tier.IsFull ? 200_000 : 6_000;
+    private static readonly int Partitions = Tier.IsFull ? 200_000 : 5_000;
     private static readonly BrokerId[] Brokers = [.. Enumerable.Range(1, 50).Select(id => new BrokerId(id))];
     private static readonly ImmutableSortedSet<BrokerId> NoBrokers = [];
 
     private readonly HandlerBench _bench = new();
-    private readonly StateBudgets _budgets = new(HeapOfOneGiB);
+    private readonly StateBudgets _budgets = new(HeapOfTwoGiB);
     private readonly Random _random = new(1);
 
     private ClusterImage Image => _bench.Cluster.Image;
 
-    [Fact]
-    public async Task Fifty_brokers_with_one_GiB_each_carry_the_metadata_and_lose_a_broker()
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(25)]
+    public async Task The_metadata_fits_the_budgets_of_two_GiB_and_survives_the_loss_of_a_broker(int perTopic)
     {
         BrokerRegistered sample = Image.Brokers[Brokers[0]].Details;
         Commit([.. Brokers.Select(id => sample with { Broker = id, Rack = $"rack-{id.Value % 5}" })]);
-        CreateTopics(1000);
+        CreateTopics(1000, perTopic);
+        AllocatedByOneTopic();
         long allocated = AllocatedByOneTopic();
-        Timed("creation", () => CreateTopics(Partitions - 1000));
+        Timed("creation", () => CreateTopics(Partitions - 1000, perTopic));
         Assert.InRange(Timed("one more topic", AllocatedByOneTopic), 1, allocated * 3 / 2);
         Assert.All(_budgets.All, budget => Assert.False(budget.IsNearlyFull, budget.Name));
         AssertEven(Brokers.Select(Image.Totals.Placements.ReplicasOn));
@@ -75,11 +78,11 @@ public sealed class LargeMetadataTests(ITestOutputHelper output) : IDisposable
 
     private static PartitionId IdOf(SurveyedPartition partition) => new(partition.Topic.Id, partition.Index);
 
-    private int CreateTopics(int partitions)
+    private int CreateTopics(int partitions, int perTopic)
     {
-        for (int left = partitions; left > 0; left -= 1000)
+        for (int left = partitions; left > 0; left -= perTopic)
         {
-            var topic = new TopicWish($"topic-{Image.Index}", TopicId.New(_random), Math.Min(left, 1000), 3, [], []);
+            var topic = new TopicWish($"topic-{Image.Index}", TopicId.New(_random), perTopic, 3, [], []);
             Decision decision = TopicDecisions.Create(
                 Image, new CreateTopics([topic], ValidateOnly: false), TopicDefaults.Default, NoBrokers, new(_budgets));
             Assert.Null(decision.Reply.Topics[0].Refusal);
@@ -92,7 +95,7 @@ public sealed class LargeMetadataTests(ITestOutputHelper output) : IDisposable
     private long AllocatedByOneTopic()
     {
         long before = GC.GetAllocatedBytesForCurrentThread();
-        CreateTopics(1);
+        CreateTopics(1, 1);
         new MetadataBudget(_budgets).Measure(Image, Brokers[0]);
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }

@@ -143,6 +143,32 @@ public sealed class ReplicaRebuilderTests
     });
 
     [Fact]
+    public void One_plan_of_a_large_cluster_fills_the_slots_until_its_destination_is_unreachable() => Run(async () =>
+    {
+        await StartAsync(Four);
+        Bench.Group.Commit(new PartitionsAdded(
+            Bench.Group.Image.FindTopic("orders")!.Id, 3, [.. Enumerable.Repeat(Partitions.First().Replicas, 5000)]));
+        Bench.LeadAll("orders");
+        Bench.Group.Commit(Fenced(Three));
+        long start = GC.GetAllocatedBytesForCurrentThread();
+        await PassAsync(6);
+        long planned = GC.GetAllocatedBytesForCurrentThread();
+
+        for (int round = 2; round <= 4; round++)
+        {
+            FinishAll();
+            await PassAsync(1);
+            Assert.Equal(round * ControllerBench.Rebuilds.ConcurrentPartitions, Rebuilt);
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - planned, 0, (planned - start) / 3);
+        Bench.Unreachable.Add(Four);
+        FinishAll();
+        await PassAsync(1);
+        Assert.Equal(0, Bench.Group.Image.Totals.Reassignments);
+    });
+
+    [Fact]
     public void An_unchanged_cluster_is_not_planned_again() => Run(async () =>
     {
         await StartAsync();

@@ -81,8 +81,11 @@ public sealed class ReplicaCatchUpTests
     public async Task Many_pending_replicas_are_checked_less_often()
     {
         _cluster.AddTopic("wide", 3999);
-        Assert.Equal(4000, await PendingAsync(null));
+        Assert.Equal(4000, await PendingAsync(At(10, 1000)));
         Assert.Equal(TimeSpan.FromMilliseconds(200), _catchUp.Pause);
+
+        _time.Advance(_catchUp.Pause);
+        Assert.Equal(0, await PendingAsync(At(1000, 2000), seconds: 2));
     }
 
     private static ReplicaCatchUp.Reading At(long persisted, long leaderCommit) =>

@@ -38,6 +38,14 @@ public sealed class TransferScheduleTests
         Assert.Empty(_schedule.NextRound(10_000, Rate, _ => []));
     }
 
+    [Fact]
+    public void An_empty_decision_delays_the_next_one_only_briefly()
+    {
+        for (int i = 0; i < TransferSchedule.MaxIdleRounds; i++)
+            Assert.Empty(_schedule.NextRound(10_000, Rate, _ => []));
+        Assert.NotEmpty(_schedule.NextRound(10_000, Rate, Transfers));
+    }
+
     private static Handover[] Transfers(int count) =>
         [.. Enumerable.Range(0, count).Select(index => new Handover(new(TopicId.Empty, index), new BrokerId(2)))];
 }

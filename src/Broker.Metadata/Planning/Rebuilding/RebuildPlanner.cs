@@ -31,7 +31,7 @@ public static class RebuildPlanner
             return Rebuild.Nothing;
         }
 
-        (List<Loss> losses, int underWay) = Find(image, overdue, disks);
+        List<Loss> losses = Find(image, overdue);
         if (losses.Count == 0)
         {
             return Rebuild.Nothing;
@@ -42,6 +42,7 @@ public static class RebuildPlanner
         PlannedBroker[] reachable = [.. layout.Active.Where(broker => !doubted.Contains(broker.Id))];
         List<PartitionTarget> rebuilt = [], reverted = [];
         List<StuckPartition> stuck = [];
+        int underWay = CountRunning(image, overdue, disks);
         bool hasQueued = false;
         foreach (Loss loss in losses.OrderBy(each => each.Spare))
         {
@@ -75,12 +76,18 @@ public static class RebuildPlanner
         };
     }
 
-    // In the order of topics and indexes, and how many partitions are being rebuilt that nothing holds up.
-    private static (List<Loss> Losses, int UnderWay) Find(
-        ClusterImage image, IReadOnlySet<BrokerId> overdue, IReadOnlyDictionary<BrokerId, RoomReport> disks)
+    /// <summary>The partitions that are being rebuilt, and are not blocked.</summary>
+    internal static int CountRunning(
+        ClusterImage image, IReadOnlySet<BrokerId> overdue, IReadOnlyDictionary<BrokerId, RoomReport> disks) =>
+        image.Topics.Values.Sum(topic => topic.Partitions.Where((partition, i) =>
+            partition.Reassignment is not null && !partition.Adding.IsEmpty && !partition.Target.Any(overdue.Contains)
+            && partition.Removing.Any(overdue.Contains)
+            && !MoveOutlook.IsBlocked(image, new PartitionId(topic.Id, i), disks)).Count());
+
+    // In the order of topics and indexes.
+    private static List<Loss> Find(ClusterImage image, IReadOnlySet<BrokerId> overdue)
     {
         List<Loss> losses = [];
-        int underWay = 0;
         foreach (TopicImage topic in image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Count; i++)
@@ -91,15 +98,10 @@ public static class RebuildPlanner
                     int spare = partition.Original.Count(image.IsAlive) - (partition.Original.Length / 2);
                     losses.Add(new Loss(topic, i, partition, spare));
                 }
-                else if (partition.Reassignment is not null && !partition.Adding.IsEmpty
-                    && !MoveOutlook.IsBlocked(image, new PartitionId(topic.Id, i), disks))
-                {
-                    underWay += partition.Removing.Any(overdue.Contains) ? 1 : 0;
-                }
             }
         }
 
-        return (losses, underWay);
+        return losses;
     }
 
     private static RebuildObstacle? ObstacleTo(

@@ -23,7 +23,7 @@ internal sealed class LeadershipReporter
     private readonly Lock _gate = new();
     private readonly SortedSet<PartitionId> _unsaid = [];
 
-    /// <summary>The same partitions. A reported one moves to the end, so that repeats delay no first report.</summary>
+    /// <summary>The same partitions. A reported one moves to the end, so that all get their turn.</summary>
     private readonly LinkedList<PartitionId> _order = [];
 
     private readonly Func<PartitionId, LeadershipReport?> _current;
