@@ -21,6 +21,8 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>With more groups awake than this, new leaders without writes hibernate early.</summary>
     private const int ManyAwake = 256;
 
+    private const int IdleMailboxCapacity = 8;
+
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
@@ -240,6 +242,11 @@ internal sealed class OwnerLoop : IDisposable
         }
 
         _ticked.RemoveRange(kept, _ticked.Count - kept);
+
+        // A failover grows the mailbox to several events for each group.
+        if (kept == 0 && _taken.Capacity > IdleMailboxCapacity)
+            _taken.Capacity = IdleMailboxCapacity;
+
         _returning.RemoveAll(static peer => peer.IsComplete);
         foreach (ReturningPeer peer in _returning)
             peer.WakeNext(Touch);
