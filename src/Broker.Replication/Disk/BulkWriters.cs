@@ -11,6 +11,7 @@ namespace Broker.Replication;
 internal sealed class BulkWriters(
     int count, Action<int> signal, Action<int, int> write, Action<int> flush, Action finish)
 {
+    private readonly int[] _isDue = new int[count];
     private int _items;
     private int _taken;
     private int _running;
@@ -21,11 +22,18 @@ internal sealed class BulkWriters(
         int writers = Math.Clamp(items, 1, count);
         (_items, _taken, _running) = (items, writers, writers);
         for (int i = 0; i < writers; i++)
+        {
+            Volatile.Write(ref _isDue[i], 1);
             signal(i);
+        }
     }
 
     public void Run(int writer)
     {
+        // A loop may run more often than it is signalled.
+        if (Interlocked.Exchange(ref _isDue[writer], 0) == 0)
+            return;
+
         for (int item = writer; item < _items; item = Interlocked.Increment(ref _taken) - 1)
             write(writer, item);
         flush(writer);

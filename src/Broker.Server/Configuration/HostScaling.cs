@@ -13,6 +13,8 @@ internal static class HostScaling
     /// <summary>Keeps the budget for responses below 2 GiB.</summary>
     private const int MaxCacheFactor = 7;
 
+    private const long KeyTableBytes = 128 << 20;
+
     /// <summary>Call after <see cref="DerivedDefaults.Apply"/>. A default that it has lowered stays low.</summary>
     public static BrokerOptions Apply(BrokerOptions options, ThreadCounts host)
     {
@@ -22,11 +24,11 @@ internal static class HostScaling
         var derived = new SortedDictionary<string, string>(
             options.Derived?.ToDictionary() ?? [], StringComparer.Ordinal);
 
-        // A configured key table is sized for one pass, so only a configured thread count divides it.
-        int threads = options.Threads.Compaction > 0 ? options.Threads.Compaction
-            : IsDefault(Settings.CompactionTableBytes, options.Compaction.TableBytes) ? host.Compaction
-            : 1;
-        int cleaners = Math.Min(threads, host.Compaction);
+        // A configured buffer size limits the threads, but not the rate.
+        int set = options.Threads.Compaction;
+        int cleaners = set > 0 ? Math.Min(set, host.Compaction) : host.Compaction;
+        long tableBytes = Raise(Settings.CompactionTableBytes, options.Compaction.TableBytes, cleaners);
+        int threads = set > 0 ? set : (int)Math.Clamp(tableBytes / KeyTableBytes, 1, cleaners);
         int caches = Math.Clamp(host.Network / 2, 1, MaxCacheFactor);
         long heap = options.Resources.HeapBytes;
         return options with
@@ -35,7 +37,7 @@ internal static class HostScaling
             Threads = options.Threads with { Compaction = threads },
             Compaction = options.Compaction with
             {
-                TableBytes = Raise(Settings.CompactionTableBytes, options.Compaction.TableBytes, cleaners),
+                TableBytes = tableBytes,
                 BytesPerSecond = Raise(Settings.CompactionBytes, options.Compaction.BytesPerSecond, cleaners),
             },
             TailCacheBytes = Raise(Settings.TailCacheBytes, options.TailCacheBytes, caches, heap / 16),

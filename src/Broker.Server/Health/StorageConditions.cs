@@ -32,8 +32,8 @@ internal static class StorageConditions
     private static string? DescribeBacklog(TimeSpan age) => age < MaxCompactionDelay
         ? null
         : $"A partition has been due for compaction for {(long)age.TotalMinutes} minutes. Check for lagging replicas "
-            + "and for compaction errors in the broker's log, or raise log.cleaner.io.max.bytes.per.second, "
-            + "log.cleaner.threads or log.cleaner.dedupe.buffer.size.";
+            + "and for compaction errors in the broker's log, or raise log.cleaner.io.max.bytes.per.second. "
+            + "Raising log.cleaner.threads or log.cleaner.dedupe.buffer.size needs the config file and a restart.";
 
     private static bool IsWaiting(Replica replica) =>
         replica.Status is { LacksState: true } status && status.Leader == BrokerId.None;

@@ -15,9 +15,9 @@ public sealed class PosixFileSystem : IFileSystem, IDisposable
 
     private const int LongestPauseMs = 1024;
 
-    // Disk loops and their bulk threads flush at the same time.
+    // Each disk loop and its four bulk threads flush at the same time. A set starts its threads on first use.
     private readonly FlushThreads[] _threads =
-        [.. Enumerable.Range(0, Math.Max(2, Stripes.Count)).Select(_ => new FlushThreads(count: 3))];
+        [.. Enumerable.Range(0, 5 * Stripes.Count).Select(_ => new FlushThreads(count: 3))];
 
     private readonly PortableFlusher? _portable =
         HostPlatform.UsesPortableIo ? new(file => ((PosixFile)file).FlushPortably()) : null;

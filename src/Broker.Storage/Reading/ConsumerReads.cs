@@ -72,6 +72,7 @@ internal sealed class ConsumerReads(
         while (true)
         {
             CachedRange? range;
+            bool isFirstRead = false;
             lock (state.Gate)
             {
                 // This also refuses an offset that was deleted after it was cached.
@@ -84,12 +85,14 @@ internal sealed class ConsumerReads(
                     return ReadOutcome.Ok;
                 }
 
-                // A small first read of a log's only consumer is not cached: it may be the last. A large one is,
-                // because it would otherwise fill the page cache, and make the kernel read ahead.
-                if (range is null && !request.MemoryOnly
-                    && (_ranges.IsPaged(request.MaxBytes) || !trim.Consumers.Current().IsEmpty))
+                // The first read of a log's only consumer does not stay cached: it may be the last. A large one still
+                // uses a range, because it would otherwise fill the page cache, and make the kernel read ahead.
+                if (range is null && !request.MemoryOnly)
                 {
-                    range = _ranges.TryAdd(request.NextOffset, request.MaxBytes, trim.Consumers.IsExpected(from));
+                    isFirstRead = trim.Consumers.Current().IsEmpty;
+                    long bytes = isFirstRead ? request.MaxBytes - into.Bytes : request.MaxBytes;
+                    if (!isFirstRead || _ranges.IsPaged(bytes))
+                        range = _ranges.TryAdd(request.NextOffset, bytes, trim.Consumers.IsExpected(from));
                 }
             }
 
@@ -99,6 +102,8 @@ internal sealed class ConsumerReads(
                 return ReadOutcome.NotInMemory;
             if (range is null || !_ranges.TryLoad(range) || !TryRead(range, request, into))
                 return reader.Continue(request, into);
+            if (isFirstRead)
+                resources.ReadAhead.Complete(range, buffer: null);
         }
     }
 

@@ -19,7 +19,8 @@ public sealed class BulkThreadTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var options = new ClusterOptions { Brokers = 1, Voters = 1 };
-        _cluster = await TestCluster.StartAsync(options with { Host = options.Host with { DiskLoops = 1 } }, 2);
+        ReplicaHostOptions host = options.Host with { DiskLoops = 1, BulkWriters = 2 };
+        _cluster = await TestCluster.StartAsync(options with { Host = host }, 2);
         await Eventually.BecomesTrue(() => Node.Host.Replicas.All(replica => replica.Status.IsLeaderReady));
     }
 
@@ -71,6 +72,28 @@ public sealed class BulkThreadTests : IAsyncLifetime
         await Within(sawFlushed);
         Assert.True(await sawFlushed);
         await CommittedAsync(large);
+    }
+
+    [Fact]
+    public async Task The_large_appends_of_one_round_overlap_and_each_waits_for_its_own_flush()
+    {
+        using var appended = new ManualResetEventSlim();
+        var paused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        WriteLane lane = Node.ReplicaOf(TestCluster.Group()).Owner.Lane;
+        _ = lane.RunAsync(() => paused.TrySetResult() && appended.Wait(Eventually.Deadline, CancellationToken.None));
+        await Within(paused.Task);
+        BlockFlushOf(".log");
+        (Task<TestOutcome> slow, Task<TestOutcome> fast) = (Propose(group: 0, Large), Propose(group: 1, Large));
+        await Eventually.BecomesTrue(
+            () => Node.Host.Replicas.All(each => each.Log.UnwrittenBytes >= Large && each.Owner.IsQueuedForDisk));
+        appended.Set();
+
+        await CommittedAsync(fast);
+        Task<bool> job = lane.RunAsync(() => _resumed.IsSet);
+        Assert.False(slow.IsCompleted);
+        _resumed.Set();
+        await CommittedAsync(slow);
+        Assert.True(await job);
     }
 
     [Fact]

@@ -15,7 +15,8 @@ public sealed class HostScalingTests
     [InlineData(32, On, 8, 1024, 512)]
     [InlineData(32, $"{On} --log.cleaner.threads=2", 2, 256, 128)]
     [InlineData(32, $"{On} --log.cleaner.io.max.bytes.per.second=67108864", 8, 1024, 64)]
-    [InlineData(32, $"{On} --log.cleaner.dedupe.buffer.size=134217728", 1, 128, 64)]
+    [InlineData(32, $"{On} --log.cleaner.dedupe.buffer.size=134217728", 1, 128, 512)]
+    [InlineData(32, $"{On} --log.cleaner.dedupe.buffer.size=2147483648", 8, 2048, 512)]
     public void Compaction_follows_the_host_and_a_configured_limit_covers_all_threads(
         int cores, string settings, int threads, long tableMiB, long rateMiB)
     {

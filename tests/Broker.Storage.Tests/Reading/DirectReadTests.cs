@@ -42,9 +42,9 @@ public sealed class DirectReadTests : IDisposable
         using IFile file = _files.Open(_path, FileMode.Open);
         Assert.SkipUnless(_files.SupportsDirectReads && !file.IsCached(0, file.Length), "needs huge pages and a disk");
 
-        // The first read goes through the page cache, and the kernel may read far ahead of it.
         (_, int next) = ReadFrom(0, 1);
-        file.DropCacheBehind(0, 1 << 30);
+        Assert.False(file.IsCached(BatchBytes, 2 * BatchBytes));
+        Assert.Equal(0, _bench.Resources.ReadAhead.Budget.Used);
         Assert.Equal((ReadOutcome.Ok, Batches), ReadFrom(next, Batches));
         Assert.Equal(1, _bench.Resources.ReadAhead.Pages.Slabs);
 
