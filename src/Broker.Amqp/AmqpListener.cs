@@ -60,7 +60,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             IsInMinority = () => host.Cluster.IsInMinority,
-            Transit = new MemoryBudget(budget),
+            Transit = new MemoryBudget(budget) { MaxDivisor = 4 },
             State = new MemoryBudget(budget),
         };
     }

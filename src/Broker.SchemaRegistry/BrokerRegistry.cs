@@ -12,6 +12,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
+using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.SchemaRegistry;
@@ -19,6 +20,8 @@ namespace Broker.SchemaRegistry;
 /// <summary>Composes the registry of one run of a broker. It has no thread or state until it is first used.</summary>
 internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchemaSource<ParsedSchema>
 {
+    private static readonly TimeSpan LoadCheckInterval = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly BrokerOptions _options;
     private readonly TimeProvider _time;
@@ -53,8 +56,14 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
     /// <summary>Until this call, the REST API responds with 503.</summary>
     public void Start(ExtensionHost host)
     {
-        Func<long> maxBytes = () => SchemaRegistrySettings.MaxBytesOf(host.Options);
-        var view = new RegistryView(host.SchemaLog, _time, _logger, _stop.Token);
+        Func<long> maxBytes = () =>
+            Math.Min(SchemaRegistrySettings.MaxBytesOf(host.Options), host.StoredState.SchemaLimit);
+        var view = new RegistryView(host.SchemaLog, _time, _logger, _stop.Token)
+        {
+            Resized = host.StoredState.SetSchemaBytes,
+        };
+        if (_listener is not null)
+            host.Run(stop => LoadWhenStateIsLargeAsync(host, view, stop));
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
         _worker = new Worker(host.Context.Scheduler);
@@ -84,6 +93,21 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         _listener?.Dispose();
         _stop.Cancel();
         _worker?.Dispose();
+    }
+
+    // The registry counts only once it is loaded. Client state must not take the memory that its first use will need.
+    private async Task LoadWhenStateIsLargeAsync(ExtensionHost host, RegistryView view, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(LoadCheckInterval, _time);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (view.State.Offset == 0 && host.StoredState.SchemaLimit < SchemaRegistrySettings.MaxBytesOf(host.Options)
+                && HeapPressure.OfProcess.Level == 0
+                && (await host.SchemaLog.FindEndAsync().WaitAsync(stop)) is { Error: null, End: > 0 })
+            {
+                view.StartFollowing();
+            }
+        }
     }
 
     private void Observe(BrokerMeter meter, RegistryView view, SchemaValidator validator, Func<long> maxBytes)

@@ -60,7 +60,7 @@ public sealed class BrokerNode
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
         _options = ThreadSettings.Apply(
-            DerivedDefaults.Apply(options, environment.Limits),
+            DerivedDefaults.Apply(options, environment.Limits, environment.Threads),
             environment.Threads with
             {
                 GroupLoops = environment.Replicas.OwnerLoops,
@@ -313,6 +313,7 @@ public sealed class BrokerNode
         control.Watch.Changed += Security.Sessions.Review;
 
         using var work = new NodeWork();
+        MonitorHeap(parts, control, work);
         await JoinClusterAsync(parts, control, stop);
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
@@ -354,6 +355,14 @@ public sealed class BrokerNode
             return await _fatal.Task;
         await done;
         return null;
+    }
+
+    private void MonitorHeap(NodeParts parts, NodeControl control, NodeWork work)
+    {
+        var monitor = new HeapMonitor(HeapPressure.OfProcess, control.Budgets.Stored, _environment.Time, _logger);
+        monitor.Register(parts.Metrics.Meter, parts.Health);
+        if (HeapPressure.OfProcess.Limit > 0)
+            work.Add(monitor.RunAsync);
     }
 
     private async Task JoinClusterAsync(NodeParts parts, NodeControl control, CancellationToken stop)

@@ -3,6 +3,7 @@ using Broker.Server.Messaging;
 using Broker.Server.Messaging.Channels;
 using Broker.Server.Messaging.Messages;
 using Broker.Server.Services.Exchanges;
+using Broker.Storage;
 
 namespace Broker.Amqp.Rabbit;
 
@@ -156,7 +157,8 @@ internal sealed class BasicMethods
         for (int i = 0; i < MemoryAttempts && !isAllocated && !(_host.IsClosing && _channel.Waiting.IsEmpty);)
         {
             // Without confirms a refusal loses the message, so it waits as long as the blocked ones before it.
-            if (_hasConfirms || _host.IsClosing || !_host.Services.Flow.Monitor.HasBlocked)
+            bool isDelayed = _host.Services.Flow.Monitor.HasBlocked || HeapPressure.OfProcess.Level > 0;
+            if (_hasConfirms || _host.IsClosing || !isDelayed)
                 i++;
             await SettleIfBlockedAsync();
             await Task.Delay(MemoryPause, _host.Services.Time);

@@ -1,3 +1,5 @@
+using Broker.Storage;
+
 namespace Broker.Replication;
 
 /// <summary>
@@ -16,7 +18,7 @@ internal sealed class PeerMemory(long limit)
     {
         // An empty budget accepts any size, so that even the largest entry makes progress.
         long used = Interlocked.Add(ref _used, bytes);
-        if (used <= limit || used == bytes)
+        if (used <= HeapPressure.OfProcess.Scale(limit, maxDivisor: 2) || used == bytes)
             return true;
 
         Interlocked.Add(ref _used, -bytes);

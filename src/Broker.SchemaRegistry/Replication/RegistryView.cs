@@ -22,6 +22,9 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
     private TaskCompletionSource _published = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isFollowing;
 
+    /// <summary>Receives the estimated memory of each new state.</summary>
+    public Action<long>? Resized { get; init; }
+
     /// <summary>Consistent, but possibly outdated.</summary>
     public RegistryState State => _state;
 
@@ -135,6 +138,7 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
             if (next.Offset > _state.Offset)
             {
                 _state = next;
+                Resized?.Invoke(next.Bytes);
                 Interlocked.Exchange(ref _published, new(TaskCreationOptions.RunContinuationsAsynchronously))
                     .SetResult();
             }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Broker.SchemaRegistry.State;
 using Broker.Schemas;
+using Broker.Storage;
 
 namespace Broker.SchemaRegistry.Rules;
 
@@ -32,11 +33,12 @@ internal sealed class SchemaParser(long maxBytes)
         lock (_gate)
         {
             Evict(schema.Id);
-            if (_bytes + parsed.EstimatedBytes > maxBytes)
+            long limit = HeapPressure.OfProcess.Scale(maxBytes, maxDivisor: 4);
+            if (_bytes + parsed.EstimatedBytes > limit)
             {
                 foreach ((int id, _) in _cache.ToArray().OrderBy(each => each.Value.UsedAt))
                 {
-                    if (_bytes + parsed.EstimatedBytes > maxBytes * 3 / 4)
+                    if (_bytes + parsed.EstimatedBytes > limit * 3 / 4)
                         Evict(id);
                 }
             }

@@ -12,6 +12,7 @@ internal sealed class StateBudgets
     {
         var total = new StateBudget(BudgetSettings.Budgets[0], heapBytes, null);
         All = [total, .. BudgetSettings.Budgets.Skip(1).Select(each => new StateBudget(each, heapBytes, total))];
+        Stored = new StoredState(heapBytes, total);
         NewProducers = new NewEntries(Named("producers"));
         NewGroups = new NewNames(Named("groups"), Named("members"));
         NewTransactionalIds = new NewNames(Named("transactional_ids"));
@@ -19,6 +20,8 @@ internal sealed class StateBudgets
     }
 
     public IReadOnlyList<StateBudget> All { get; }
+
+    public StoredState Stored { get; }
 
     public StateBudget Groups => field ??= Named("groups");
 

@@ -1,3 +1,4 @@
+using Broker.Server.Budgets;
 using Broker.Server.Messaging;
 using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
@@ -27,6 +28,8 @@ internal sealed class ExtensionHost : ClusterHost
 
     /// <summary>Publishes through exchanges, and consumes on channels.</summary>
     public required MessageFlow Flow { get; init; }
+
+    public required StoredState StoredState { get; init; }
 
     public required AdminService Admin { get; init; }
 

@@ -12,10 +12,10 @@ internal sealed class Lease(MemoryBudget budget)
 
     public long BudgetCapacity => budget.Capacity;
 
-    public bool IsBudgetFull => budget.Used >= budget.Capacity;
+    public bool IsBudgetFull => budget.IsFull;
 
     /// <summary>The bytes that it can add before the whole lease is larger than the budget's free part.</summary>
-    public long FairGrowth => Math.Max(0, budget.Capacity - budget.Used - (_whole ?? this).Bytes) / 2;
+    public long FairGrowth => Math.Max(0, budget.Limit - budget.Used - (_whole ?? this).Bytes) / 2;
 
     /// <summary>A lease that counts as a part of this one.</summary>
     public Lease NewPart() => new(budget) { _whole = this };
@@ -35,7 +35,7 @@ internal sealed class Lease(MemoryBudget budget)
     /// <summary>False if the budget is full, and the whole lease has used its share.</summary>
     public bool TryTake(long bytes)
     {
-        if (!FairShare.Allows(budget.Capacity, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))
+        if (!FairShare.Allows(budget.Limit, budget.Used, (_whole ?? this).Bytes, bytes, isExisting: false))
             return false;
         Add(bytes);
         return true;

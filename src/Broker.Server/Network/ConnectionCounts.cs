@@ -1,13 +1,20 @@
 using Broker.Server.Configuration;
+using Broker.Storage;
 
 namespace Broker.Server.Network;
 
 /// <summary>The number of client connections, in total and per address.</summary>
 internal sealed class ConnectionCounts
 {
+    /// <summary>An exhausted heap admits so many more, for the operators and consumers that can free memory.</summary>
+    private const int Reserve = 32;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, int> _byAddress = new(StringComparer.Ordinal);
     private int _total;
+    private int? _ceiling;
+
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     public int Total => Volatile.Read(ref _total);
 
@@ -17,7 +24,10 @@ internal sealed class ConnectionCounts
         lock (_gate)
         {
             int ofAddress = _byAddress.GetValueOrDefault(address);
-            if (_total >= limits.MaxConnections)
+
+            // Few connections cannot be the cause, and a restarted broker must let its clients return.
+            _ceiling = Pressure.IsExhausted ? _ceiling ?? Math.Max(_total + Reserve, limits.MaxConnections / 4) : null;
+            if (_total >= limits.MaxConnections || _total >= _ceiling)
                 return Settings.Connections;
 
             if (ofAddress >= limits.MaxConnectionsPerAddress)

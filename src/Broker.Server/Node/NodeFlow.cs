@@ -34,7 +34,7 @@ internal static class NodeFlow
         TransientQueues transient = router.Transient;
         var watch = new QueueWatch(services.Cluster, queues.Exists, services.Time);
         var deadLetters = new DeadLetterRouter(router, topology, queues, monitor);
-        var unwritten = new MemoryBudget(services.Options.Resources.Share(24, 256 << 20));
+        var unwritten = new MemoryBudget(services.Options.Resources.Share(24, 256 << 20)) { MaxDivisor = 4 };
         shares.DeadLetters.Republish = deadLetters.SendAsync;
         transient.Delete = topology.RemoveQueueAsync;
         metadata.Changed += transient.OnMetadataChanged;

@@ -48,6 +48,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Consumers = consumers,
             Topology = topology,
             Flow = flow,
+            StoredState = control.Budgets.Stored,
             Admin = services.Admin,
             Authorizer = services.Authorizer,
             Audit = services.Audit,

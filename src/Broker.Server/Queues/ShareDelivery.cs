@@ -25,7 +25,7 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
     /// <summary>Why the last attempt could not read from remote storage, or null.</summary>
     public string? RemoteError { get; set; }
 
-    public bool HasSpareMemory => budget.Used < budget.Capacity / 4;
+    public bool HasSpareMemory => budget.Used < budget.Limit / 4;
 
     public LogSlices NewRead() => new() { Budget = budget };
 

@@ -40,7 +40,9 @@ internal static class BufferPool
 
     public static void Give(byte[] bytes)
     {
-        if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes && bytes.Length <= LargestPooled)
+        // A smaller pool means more garbage, and so more collections.
+        long limit = HeapPressure.OfProcess.Scale(MaxKeptBytes, maxDivisor: 2);
+        if (Interlocked.Add(ref _kept, bytes.Length) <= limit && bytes.Length <= LargestPooled)
             Shelves[ClassOf(bytes.Length)].Kept.TryAdd(bytes);
         else
             Discard(bytes);

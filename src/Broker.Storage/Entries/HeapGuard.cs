@@ -17,13 +17,24 @@ public static class HeapGuard
     /// <summary>The limit of the managed heap in bytes. The guard does nothing until it is set.</summary>
     public static long Limit { get; set; } = long.MaxValue;
 
+    /// <summary>The bytes that survived the last full collection; 0 before the first.</summary>
+    public static long LiveBytes
+    {
+        get
+        {
+            GCMemoryInfo blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
+            GCMemoryInfo background = GC.GetGCMemoryInfo(GCKind.Background);
+            return (blocking.Index > background.Index ? blocking : background).PromotedBytes;
+        }
+    }
+
     /// <summary>Whether a third of the heap would stay free after allocating a buffer of this size.</summary>
     public static bool HasHeadroom(int bytes)
     {
         long limit = Limit;
         if (limit > MaxGuardedBytes || bytes < limit / 12 || Fits(bytes, limit / 3 * 2))
             return true;
-        GC.Collect();
+        Collect();
         return Fits(bytes, limit / 3 * 2);
     }
 
@@ -41,7 +52,14 @@ public static class HeapGuard
         if (limit > MaxGuardedBytes || Interlocked.Add(ref _allocated, bytes) < limit / 12)
             return;
         if (Interlocked.Exchange(ref _allocated, 0) >= limit / 12 && !Fits(bytes, limit / 2))
-            GC.Collect();
+            Collect();
+    }
+
+    // A burst can fill a small heap between two samples.
+    private static void Collect()
+    {
+        GC.Collect();
+        HeapPressure.OfProcess.Raise(LiveBytes);
     }
 
     private static bool Fits(int bytes, long limit) => GC.GetTotalMemory(forceFullCollection: false) + bytes <= limit;

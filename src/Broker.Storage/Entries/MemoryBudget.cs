@@ -7,7 +7,17 @@ public sealed class MemoryBudget(long capacity)
 
     public long Capacity => capacity;
 
+    /// <summary>The most by which memory pressure divides the capacity. By default the budget never shrinks.</summary>
+    public int MaxDivisor { get; init; } = 1;
+
+    /// <summary>The part of the capacity that may be used now. It can fall below <see cref="Used"/>.</summary>
+    public long Limit => Pressure.Scale(capacity, MaxDivisor);
+
+    public bool IsFull => Used >= Limit;
+
     public long Used => Volatile.Read(ref _used);
+
+    internal HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     /// <summary>
     /// Succeeds while any capacity is left, so that small reservations cannot starve a large one. The capacity is
@@ -15,7 +25,7 @@ public sealed class MemoryBudget(long capacity)
     /// </summary>
     public bool TryReserve(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) - bytes < capacity)
+        if (Interlocked.Add(ref _used, bytes) - bytes < Limit)
             return true;
         Release(bytes);
         return false;

@@ -44,7 +44,7 @@ internal sealed class IndexBudget(long bytes)
         long used = loaded.Sum(each => each.Bytes);
         foreach (Loaded each in loaded.Where(each => each.Age > 0).OrderByDescending(each => each.Age))
         {
-            if (used <= bytes)
+            if (used <= HeapPressure.OfProcess.Scale(bytes))
                 break;
 
             lock (each.Log.Gate)

@@ -31,12 +31,14 @@ public sealed class TailCacheBudget(long bytes = TailCacheBudget.Default)
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>Written entries with a stamp up to this one are to be released.</summary>
-    internal long Horizon => Math.Max(Volatile.Read(ref _appended) - bytes, Volatile.Read(ref _expired));
+    internal long Horizon => Math.Max(Volatile.Read(ref _appended) - Size, Volatile.Read(ref _expired));
 
     /// <summary>The horizon of a follower without consumers.</summary>
-    internal long StandbyHorizon => Volatile.Read(ref _appended) - (bytes / CacheTrim.StandbyDivisor);
+    internal long StandbyHorizon => Volatile.Read(ref _appended) - (Size / CacheTrim.StandbyDivisor);
 
-    internal bool IsExceeded => Used > bytes;
+    internal bool IsExceeded => Used > Size;
+
+    private long Size => HeapPressure.OfProcess.Scale(bytes);
 
     /// <summary>Releases the written entries that were appended before the previous call.</summary>
     public void Expire()

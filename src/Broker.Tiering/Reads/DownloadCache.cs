@@ -40,7 +40,9 @@ internal sealed class DownloadCache(
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>Read-ahead leaves the last quarter to readers that are waiting.</summary>
-    public long ReadAheadBytes => capacity - (capacity / 4);
+    public long ReadAheadBytes => Limit - (Limit / 4);
+
+    private long Limit => HeapPressure.OfProcess.Scale(capacity, maxDivisor: 4);
 
     /// <summary>
     /// Returns the value, or starts its download. A fault stays until a retry succeeds. The caller must release a value
@@ -222,7 +224,7 @@ internal sealed class DownloadCache(
 
     private bool TryMakeRoom(Slot slot, long now)
     {
-        while (_used + slot.Charge > capacity && _resident.Count >= minEntries)
+        while (_used + slot.Charge > Limit && _resident.Count >= minEntries)
         {
             // A waiting reader goes before read-ahead, which may be its own and depend on what it is waiting for.
             (Slot? spare, Slot? ahead, Slot? slow) = (null, null, null);

@@ -26,6 +26,7 @@ internal sealed partial class BrokerService(
         if (HostPlatform.UsesPortableIo)
             LogPortableIo(loggers.CreateLogger<BrokerService>());
         using var trimmer = new MemoryTrimmer();
+        using var sampler = new HeapSampler();
         try
         {
             using IDisposable? otlp = OtlpExport.Start(options, loggers);

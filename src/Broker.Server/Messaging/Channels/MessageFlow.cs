@@ -23,7 +23,8 @@ internal sealed record MessageFlow(
     /// Admits large messages, and counts them until they are written. A window lets each connection publish one message
     /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
     /// </summary>
-    public MemoryBudget LargeMessages { get; init; } = new(Unwritten.Capacity * 3 / 2);
+    /// <remarks>A third of it still holds the largest message.</remarks>
+    public MemoryBudget LargeMessages { get; init; } = new(Unwritten.Capacity * 3 / 2) { MaxDivisor = 3 };
 
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
     public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>

@@ -18,7 +18,7 @@ internal sealed class TransientSource(TransientClient queue, TransientAction rec
 
     public override async Task<Page> FetchAsync(FetchOptions options, CancellationToken stop)
     {
-        while (options.Memory is { } memory && memory.Used >= memory.Capacity && !stop.IsCancellationRequested)
+        while (options.Memory is { IsFull: true } && !stop.IsCancellationRequested)
             await Task.Delay(MemoryPause, time, CancellationToken.None);
         PollLimits limits = new(options.MaxRecords, options.MaxBytes, options.Wait);
         (QueueResult result, List<IncomingRecord> records) =

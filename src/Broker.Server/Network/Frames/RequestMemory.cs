@@ -1,4 +1,5 @@
 using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Network.Frames;
 
@@ -13,6 +14,9 @@ internal sealed class RequestMemory : Deadline
 {
     /// <summary>The bytes that an incomplete frame must gain between two checks while connections wait.</summary>
     private const int LeastReceived = 16 * 1024;
+
+    /// <summary>Memory pressure spares requests of this size, such as heartbeats, commits and deletions.</summary>
+    private const int SmallBytes = 4 * 1024;
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
 
@@ -33,6 +37,8 @@ internal sealed class RequestMemory : Deadline
         _capacity = capacity;
         _deadlines = deadlines;
     }
+
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     /// <summary>Bytes in use; for metrics.</summary>
     public long Used => Volatile.Read(ref _used);
@@ -104,6 +110,9 @@ internal sealed class RequestMemory : Deadline
         lock (_gate)
         {
             _isWatching = false;
+
+            // Memory pressure ends without a release.
+            Serve();
             if (_newcomers.Count + _holders.Count == 0)
                 return;
 
@@ -135,6 +144,10 @@ internal sealed class RequestMemory : Deadline
     {
         bool isNewcomer = account.Held == 0;
         long limit = isNewcomer ? _capacity : _capacity / 4 * 3;
+
+        // Under pressure a request of any size fits beside those that wait for long, such as joins.
+        if (bytes > SmallBytes)
+            limit = Math.Min(limit - bytes, Pressure.Scale(limit)) + bytes;
         long used;
         do
         {

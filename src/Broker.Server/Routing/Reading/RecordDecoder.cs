@@ -23,7 +23,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
     public bool IsFull => Records.Count >= options.MaxRecords || Bytes >= options.MaxBytes;
 
     /// <summary>Whether the memory budget forbids starting the page.</summary>
-    public bool LacksMemory => Records.Count == 0 && options.Memory is { } memory && memory.Used >= memory.Capacity;
+    public bool LacksMemory => Records.Count == 0 && options.Memory is { IsFull: true };
 
     /// <summary>Whether a part was left undecoded for lack of memory since the last call.</summary>
     public bool TakeThrottled() => Interlocked.Exchange(ref _wasThrottled, false);

@@ -9,12 +9,12 @@ namespace Broker.Server.Services.Fetching;
 internal sealed class ResponseMemory(long capacity)
 {
     /// <summary>Reads charge each buffer as they take it, so concurrent fetches cannot overcommit.</summary>
-    public MemoryBudget Budget { get; } = new(capacity);
+    public MemoryBudget Budget { get; } = new(capacity) { MaxDivisor = HeapPressure.MaxDivisor };
 
     public long Used => Budget.Used;
 
-    public bool IsLow => capacity - Used < capacity / 8;
+    public bool IsLow => Budget.Limit - Used < Budget.Limit / 8;
 
     /// <summary>How many of the requested bytes a fetch may read now.</summary>
-    public int Room(int wanted) => (int)Math.Min(wanted, Math.Max(0, (capacity - Used) / 4));
+    public int Room(int wanted) => (int)Math.Min(wanted, Math.Max(0, (Budget.Limit - Used) / 4));
 }

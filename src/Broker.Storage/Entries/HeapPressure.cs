@@ -1,0 +1,87 @@
+namespace Broker.Storage;
+
+/// <summary>
+/// How close the heap is to its limit. Budgets add up to more than the heap, so those for caches and traffic halve with
+/// each level. The level rises at once, and falls one step at a time. Thread-safe.
+/// </summary>
+public sealed class HeapPressure
+{
+    /// <summary>The most by which a budget is divided.</summary>
+    public const int MaxDivisor = 1 << MaxLevel;
+
+    private const int MaxLevel = 3;
+
+    /// <summary>Level 1 starts at 10/16 of the limit, and each further one a sixteenth higher.</summary>
+    private const int SixteenthsWithoutPressure = 9;
+
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _gate = new();
+    private long _limit;
+    private int _level;
+    private bool _isExhausted;
+    private TimeSpan _lowerFor;
+    private TimeSpan _beyondFor;
+
+    /// <summary>Stays at level 0 unless the process samples its heap, as <c>broker serve</c> does.</summary>
+    public static HeapPressure OfProcess { get; } = new();
+
+    /// <summary>The bytes that the heap can grow to; 0 before the first sample.</summary>
+    public long Limit => Volatile.Read(ref _limit);
+
+    /// <summary>From 0 to 3.</summary>
+    public int Level => Volatile.Read(ref _level);
+
+    /// <summary>Whether the heap has stayed nearly full at the last level, so that nothing lasting may grow.</summary>
+    public bool IsExhausted => Volatile.Read(ref _isExhausted);
+
+    /// <summary>The part of a budget that may be used now.</summary>
+    public long Scale(long bytes, int maxDivisor = MaxDivisor) =>
+        Level is > 0 and int level ? bytes / Math.Min(1 << level, maxDivisor) : bytes;
+
+    /// <summary>The level for a heap of this size, or 4 if it would become exhausted.</summary>
+    public int LevelOf(long bytes) => Limit / 16 is > 0 and long step
+        ? (int)Math.Clamp((bytes / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1)
+        : 0;
+
+    /// <summary>Takes a measurement of the live heap between samples, which can only raise the level.</summary>
+    public void Raise(long bytes)
+    {
+        lock (_gate)
+        {
+            int level = Math.Min(LevelOf(bytes), MaxLevel);
+            if (level < Level)
+                return;
+            _lowerFor = TimeSpan.Zero;
+            Volatile.Write(ref _level, level);
+        }
+    }
+
+    /// <summary>Takes a periodic measurement.</summary>
+    /// <param name="limit">The new <see cref="Limit"/>.</param>
+    /// <param name="used">The heap now, including garbage.</param>
+    /// <param name="live">The heap after the last full collection.</param>
+    /// <param name="elapsed">The time since the previous sample.</param>
+    public void Sample(long limit, long used, long live, TimeSpan elapsed)
+    {
+        lock (_gate)
+        {
+            Volatile.Write(ref _limit, limit);
+            live = Math.Min(live, used);
+            _lowerFor += elapsed;
+
+            // A burst can fill a large heap before a background collection has measured it.
+            Raise(Math.Max(live, used - (limit / 8)));
+            if (_lowerFor >= SettleTime)
+            {
+                _lowerFor = TimeSpan.Zero;
+                Volatile.Write(ref _level, Level - 1);
+            }
+
+            // The margin keeps a heap at the threshold from admitting a little more each time that it crosses it.
+            bool isBeyond = LevelOf(live + (IsExhausted ? limit / 32 : 0)) > MaxLevel;
+            _beyondFor = isBeyond ? _beyondFor + elapsed : TimeSpan.Zero;
+            Volatile.Write(ref _isExhausted, _beyondFor >= SettleTime);
+        }
+    }
+}
