@@ -1,8 +1,8 @@
 using Broker.Client;
 using Broker.Interop.Tests.Cluster;
 using Broker.Model;
-using Broker.Protocol;
 using Xunit;
+using static Broker.Interop.Tests.Cluster.SmallHeaps;
 
 namespace Broker.Interop.Tests;
 
@@ -10,74 +10,34 @@ namespace Broker.Interop.Tests;
 [Trait("Tier", "Full")]
 public sealed class HeapLimitTests
 {
-    private const long HeapBytes = 128 << 20;
-    private const int Partitions = 30;
-
-    private static readonly StateKind[] Stored = [StateKind.TransactionalIds, StateKind.Producers, StateKind.Offsets];
-
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Brokers_with_full_budgets_take_over_and_restart_in_the_same_heap()
     {
-        await using ProcessCluster cluster = await ProcessCluster.StartAsync(count: 0, more: 3, configure: settings =>
-        {
-            settings["group.initial.rebalance.delay.ms"] = 0;
-            settings["group.consumer.session.timeout.ms"] = 1_800_000;
-            settings["group.share.session.timeout.ms"] = 1_800_000;
-        });
-        foreach (BrokerProcess broker in cluster.Brokers)
-            broker.Launcher = ["env", $"DOTNET_GCHeapHardLimit=0x{HeapBytes:X}"];
-        await StartAsync();
+        await using ProcessCluster cluster = await CreateAsync();
+        await StartAsync(cluster);
         await cluster.RunAsync("topic", "create", StateFlood.Topic, "-p", $"{Partitions}", "-r", "3");
         await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(cluster.Bootstrap), Token);
         TopicId topic = (await client.Admin.DescribeTopicAsync(StateFlood.Topic, Token)).Id;
 
-        StateFlood flood = FloodOf(cluster.Brokers);
+        StateFlood flood = FloodOf(cluster.Brokers, topic);
         await flood.CreateCoordinatorsAsync();
         await UseAsync(flood, 0);
         Assert.NotEqual(0, await flood.FillAsync(5, StateKind.SharePartitions));
-        Assert.NotEqual(0, await flood.FillAsync(
-            100, StateKind.PendingMembers, StateKind.ClassicMembers, StateKind.ConsumerMembers,
-            StateKind.ShareMembers));
+        Assert.NotEqual(0, await flood.FillAsync(100, Members));
         foreach (StateKind kind in Stored)
             Assert.NotEqual(0, await flood.FillAsync(100, kind));
         await UseAsync(flood, 1);
 
         await cluster.Broker(1).KillAsync();
-        await UseAsync(FloodOf(cluster.Brokers.Skip(1)), 2);
+        await UseAsync(FloodOf(cluster.Brokers.Skip(1), topic), 2);
         foreach (BrokerProcess broker in cluster.Brokers)
             await broker.KillAsync();
-        await StartAsync();
+        await StartAsync(cluster);
         await UseAsync(flood, 3);
 
         Assert.Contains("budget_nearly_used", await cluster.RunAsync("cluster", "health", "--watch"));
         Assert.All(cluster.Brokers, broker => Assert.DoesNotMatch("(?i)out ?of ?memory", broker.Printed));
-
-        StateFlood FloodOf(IEnumerable<BrokerProcess> brokers) => new(
-            [.. brokers.Select(broker => HostAndPort.TryParse(broker.Client, out HostAndPort at) ? at : default)],
-            topic,
-            Partitions);
-
-        async Task StartAsync()
-        {
-            foreach (BrokerProcess broker in cluster.Brokers)
-                broker.Start();
-            await cluster.WaitUntilReadyAsync();
-
-            // Without the limit in effect, this test would show nothing.
-            using var http = new HttpClient();
-            foreach (BrokerProcess broker in cluster.Brokers)
-            {
-                string metrics = await http.GetStringAsync($"http://{broker.Http}/metrics", Token);
-                Assert.Matches($"(?m)^broker_memory_limit_bytes{{.*\"heap\".*}} {HeapBytes}\\b", metrics);
-            }
-        }
-    }
-
-    private static async Task UseAsync(StateFlood flood, int use)
-    {
-        foreach (StateKind kind in Stored)
-            Assert.Equal((kind, ErrorCode.None), (kind, await flood.UseAsync(kind, use)));
     }
 }

@@ -4,6 +4,7 @@ using Broker.Chaos.Commands;
 using Broker.Chaos.Faults;
 using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Harness.Soak;
+using Broker.Chaos.Harness.Soak.Resources;
 using Broker.Chaos.Network;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Runs;
@@ -37,10 +38,15 @@ internal sealed class SoakCommand : Command
         Description = "Start on this release or executable, and upgrade under load",
     }.AcceptExistingOnly();
 
+    private readonly Option<bool> _cgroup = new("--cgroup")
+    {
+        Description = $"Limit each broker to {ProductionCluster.MemoryLimit >> 20} MiB with a cgroup; needs root",
+    };
+
     public SoakCommand()
         : base("soak", "Run all features at once under mixed faults, and check that resource use stays flat")
     {
-        foreach (Option option in new Option[] { _time, _faults, _release, _rate, _seed, _report })
+        foreach (Option option in new Option[] { _time, _faults, _release, _rate, _cgroup, _seed, _report })
             Options.Add(option);
         SetAction(RunAsync);
     }
@@ -76,7 +82,8 @@ internal sealed class SoakCommand : Command
         await Requirements.CheckAsync(options.AllFaults, options.Network);
 
         Progress progress = new(Console.Out, !Console.IsOutputRedirected) { LogInterval = TimeSpan.FromSeconds(30) };
-        SoakRun run = new(options, parsed.GetValue(_release)?.FullName, folder, progress);
+        using MemoryCgroups? cgroups = parsed.GetValue(_cgroup) ? MemoryCgroups.Find() : null;
+        SoakRun run = new(options, parsed.GetValue(_release)?.FullName, cgroups, folder, progress);
         Report report = await run.PlayAsync(token);
         Console.WriteLine(await File.ReadAllTextAsync(Path.Combine(folder, SoakReport.SummaryName), token));
         Console.WriteLine($"report: {Path.Combine(folder, ReportFolder.PageName)}");

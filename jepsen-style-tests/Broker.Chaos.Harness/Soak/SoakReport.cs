@@ -19,8 +19,6 @@ internal sealed class SoakReport(
 {
     public const string SummaryName = "summary.txt";
 
-    private const string SamplesName = "resources.csv";
-
     public Report Write(string folder, RunFacts facts, History cluster)
     {
         using StringWriter summary = new(CultureInfo.InvariantCulture);
@@ -44,7 +42,6 @@ internal sealed class SoakReport(
             summary.WriteLine("{0,-40}{1,14:N0}", meaning, count);
         summary.WriteLine("\n== resources (medians)");
         resources.WriteTable(summary);
-        resources.WriteCsv(Path.Combine(folder, SamplesName));
 
         RunCheck[] checks = [.. Checks(anomalies), demotions.Check(FaultWindows.Of(cluster))];
         Report report = Report.Of(facts with { Keys = workloads.Keys.Names, Checks = checks }, cluster);

@@ -16,8 +16,12 @@ namespace Broker.Chaos.Harness.Soak;
 /// After the upgrade, if there is one, the other features and workloads follow, and then the faults.
 /// </summary>
 /// <param name="release">The executable to start on; null for no upgrade.</param>
-internal sealed class SoakRun(RunOptions options, string? release, string folder, Progress progress)
+/// <param name="cgroups">Null to limit only the heap.</param>
+internal sealed class SoakRun(
+    RunOptions options, string? release, MemoryCgroups? cgroups, string folder, Progress progress)
 {
+    private const string SamplesName = "resources.csv";
+
     private static readonly TimeSpan LongestFault = TimeSpan.FromSeconds(8);
 
     private readonly RunMonitor _monitor = new(progress);
@@ -34,6 +38,8 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         await using (INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes))
         {
             await using ProductionCluster profile = new(_brokers, network);
+            foreach (Node node in profile.Cluster.Nodes)
+                node.Wrap(cgroups?.Create(node.Id, ProductionCluster.MemoryLimit) ?? []);
             SoakWorkloads workloads = new(profile.Cluster, _monitor, options);
             Rig rig = new(profile.Cluster, network, workloads.Killable) { Store = profile.Store };
             try
@@ -73,7 +79,7 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         Demotions demotions = new(() => _clock.Elapsed);
         BrokerCounters counters = new(cluster, demotions);
         Evidence evidence = new(cluster, workloads, features.Guards, activities, drains, counters);
-        ResourceSampler sampler = new(cluster);
+        ResourceSampler sampler = new(cluster, counters.HeapOf);
         FinalChecks final = new(cluster, _monitor, progress);
         TaskCompletionSource enabled = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (TimeSpan From, TimeSpan To) steady = default;
@@ -97,10 +103,16 @@ internal sealed class SoakRun(RunOptions options, string? release, string folder
         {
             await over.CancelAsync();
             await sampling;
+
+            // Written first, so that a run that cannot be completed keeps its measurements.
+            ResourceUse.WriteCsv(Path.Combine(folder, SamplesName), sampler.Samples);
         }
 
         await final.CompareReplicasAsync();
-        ResourceUse resources = new(sampler.Samples, steady, ProductionCluster.MemoryLimit);
+        ResourceUse resources = new(sampler.Samples, steady, ProductionCluster.MemoryLimit)
+        {
+            Killed = cgroups?.ReadKills() ?? [],
+        };
         return new SoakReport(workloads, features.Guards, activities, evidence.Counts(), resources, demotions);
 
         IEnumerable<Func<CancellationToken, Task>> Clients()

@@ -84,7 +84,7 @@ internal sealed class ConnectionHost
 
     // Senders that wait for a quota or a leader leave half of the budget to deliveries.
     private bool IsBacklogged => Stream.Backlog + Inbound.Bytes > MaxBacklogBytes
-        || (Inbound.Bytes > 0 && _inboundBudget.Used >= _inboundBudget.Capacity / 2);
+        || (Inbound.Bytes > 0 && _inboundBudget.Used >= _inboundBudget.Limit / 2);
 
     private bool KeepsReading => !IsClosing && (IsDraining || !_sending.IsCompleted);
 
@@ -258,7 +258,7 @@ internal sealed class ConnectionHost
     private void Watch()
     {
         TimeProvider time = Services.Time;
-        bool isTransitFull = Services.Transit.Used >= Services.Transit.Capacity;
+        bool isTransitFull = Services.Transit.IsFull;
         if (Stream.SendingSince is { } sending
             && time.GetElapsedTime(sending) >= (isTransitFull ? Tick : Services.StallTimeout))
         {

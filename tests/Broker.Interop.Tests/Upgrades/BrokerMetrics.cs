@@ -17,10 +17,21 @@ internal static class BrokerMetrics
         return value.Length == 0 ? 0 : double.Parse(value, CultureInfo.InvariantCulture);
     }
 
-    private static async Task<string> FindAsync(BrokerProcess broker, string pattern, CancellationToken token)
+    /// <summary>The sums by name, without <c>broker_</c>, and by budget: <c>memory_used_bytes heap</c>.</summary>
+    public static async Task<Dictionary<string, long>> ByBudgetAsync(BrokerProcess broker, CancellationToken token) =>
+        Regex.Matches(await ReadAsync(broker, token), """(?m)^broker_(\w+)\{(?:.*budget="(\w+)")?.*\} (\d\S*)""")
+            .AggregateBy(
+                line => $"{line.Groups[1]} {line.Groups[2]}".TrimEnd(),
+                0L,
+                (sum, line) => sum + (long)double.Parse(line.Groups[3].Value, CultureInfo.InvariantCulture))
+            .ToDictionary();
+
+    private static async Task<string> FindAsync(BrokerProcess broker, string pattern, CancellationToken token) =>
+        Regex.Match(await ReadAsync(broker, token), pattern, RegexOptions.Multiline).Groups[1].Value;
+
+    private static async Task<string> ReadAsync(BrokerProcess broker, CancellationToken token)
     {
         using var http = new HttpClient();
-        string metrics = await http.GetStringAsync($"http://{broker.Http}/metrics", token);
-        return Regex.Match(metrics, pattern, RegexOptions.Multiline).Groups[1].Value;
+        return await http.GetStringAsync($"http://{broker.Http}/metrics", token);
     }
 }

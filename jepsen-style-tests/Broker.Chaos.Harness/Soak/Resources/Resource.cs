@@ -12,11 +12,15 @@ internal sealed record Resource(string Name, Func<ResourceSample, long> Of, long
 
     public static Resource Memory { get; } = new("memory", sample => sample.Memory, 16 * MiB, false);
 
+    public static Resource LiveHeap { get; } = new("live heap", sample => sample.Heap.Live, 4 * MiB, false);
+
     public static Resource Descriptors { get; } = new("descriptors", sample => sample.Descriptors, 20, false);
 
     public static Resource Disk { get; } = new("disk", sample => sample.Disk, 4 * MiB, true);
 
-    public static ImmutableArray<Resource> All { get; } = [Memory, Descriptors, Disk];
+    public static ImmutableArray<Resource> All { get; } = [Memory, LiveHeap, Descriptors, Disk];
+
+    public bool IsIn(ResourceSample sample) => this != LiveHeap || Of(sample) > 0;
 
     public string Format(long amount) => this == Descriptors
         ? amount.ToString(CultureInfo.InvariantCulture)

@@ -5,7 +5,8 @@ using Broker.Chaos.Clusters;
 namespace Broker.Chaos.Harness.Soak.Resources;
 
 /// <summary>Measures the brokers from outside, so that it works while they are paused.</summary>
-internal sealed class ResourceSampler(NodeCluster cluster)
+/// <param name="heapOf">The latest report of a process.</param>
+internal sealed class ResourceSampler(NodeCluster cluster, Func<int, HeapSample> heapOf)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -45,7 +46,7 @@ internal sealed class ResourceSampler(NodeCluster cluster)
             long disk = new DirectoryInfo(node.Data).EnumerateFiles("*", SearchOption.AllDirectories).Sum(LengthOf);
             string[] status = File.ReadAllLines($"/proc/{process}/status");
             return (BytesOf(status, "VmRSS:"), BytesOf(status, "VmHWM:")) is ({ } memory, { } peak)
-                ? new ResourceSample(Now, node.Id, process, memory, peak, descriptors, disk)
+                ? new ResourceSample(Now, node.Id, process, memory, peak, descriptors, disk) { Heap = heapOf(process) }
                 : null;
         }
         catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)

@@ -11,6 +11,9 @@ internal sealed class ResourceUse(
     private readonly Trend[] _trends =
         [.. Trend.Of([.. samples.Where(sample => sample.Time >= steady.From && sample.Time <= steady.To)])];
 
+    /// <summary>The brokers that the kernel killed at the limit of their cgroup.</summary>
+    public IReadOnlyList<int> Killed { get; init; } = [];
+
     public IEnumerable<RunCheck> Checks()
     {
         string[] exceeded =
@@ -19,6 +22,7 @@ internal sealed class ResourceUse(
                let peak = broker.Max(sample => sample.PeakMemory)
                where peak > memoryLimit
                select $"broker {broker.Key} used {Resource.Memory.Format(peak)}",
+            .. Killed.Select(broker => $"broker {broker} was killed for lack of memory"),
         ];
         string[] growing = [.. _trends.Where(trend => trend.Grows).Select(Describe)];
         string[] unmeasured =
@@ -56,12 +60,16 @@ internal sealed class ResourceUse(
         }
     }
 
-    public void WriteCsv(string path) => File.WriteAllLines(path,
+    public static void WriteCsv(string path, IEnumerable<ResourceSample> rows) => File.WriteAllLines(path,
     [
-        "seconds,broker,process,memory_bytes,peak_memory_bytes,descriptors,disk_bytes",
-        .. samples.Select(at => string.Join<long>(
+        "seconds,broker,process,memory_bytes,peak_memory_bytes,descriptors,disk_bytes,"
+            + "live_heap_bytes,heap_bytes,client_state_bytes",
+        .. rows.Select(at => string.Join<long>(
             ',',
-            [(long)at.Time.TotalSeconds, at.Broker, at.Process, at.Memory, at.PeakMemory, at.Descriptors, at.Disk])),
+            [
+                (long)at.Time.TotalSeconds, at.Broker, at.Process, at.Memory, at.PeakMemory, at.Descriptors, at.Disk,
+                at.Heap.Live, at.Heap.Used, at.Heap.ClientState,
+            ])),
     ]);
 
     private static string Describe(Trend trend) =>

@@ -18,7 +18,8 @@ internal sealed record Trend(Resource Resource, int Broker, TimeSpan Length, Tre
     /// <param name="samples">In the order of their times.</param>
     public static IEnumerable<Trend> Of(IReadOnlyList<ResourceSample> samples) =>
         from resource in Resource.All
-        from series in samples.GroupBy(sample => (sample.Broker, resource.SurvivesRestarts ? 0 : sample.Process))
+        from series in samples.Where(resource.IsIn)
+            .GroupBy(sample => (sample.Broker, resource.SurvivesRestarts ? 0 : sample.Process))
         let start = series.First().Time
         let length = series.Last().Time - start
         let first = Part.Of(series, resource, start + (length / 4), start + (length / 2))

@@ -67,7 +67,7 @@ public sealed class ResourceUseTests
     {
         RunCheck check = Assert.Single(Failures(Healthy(HalfHour).Select(at => at with { Process = Second(at) / 60 })));
 
-        Assert.Equal(("growth-unchecked", 2), (check.Name, check.Count));
+        Assert.Equal(("growth-unchecked", 3), (check.Name, check.Count));
     }
 
     [Fact]
@@ -78,6 +78,24 @@ public sealed class ResourceUseTests
         Assert.Equal("growth-unchecked", check.Name);
         Assert.NotNull(check.Allowed);
     }
+
+    [Fact]
+    public void A_leak_in_the_heap_is_rejected_while_resident_memory_is_flat()
+    {
+        RunCheck check = Assert.Single(Failures(Healthy(HalfHour).Select(
+            at => at with { Heap = at.Heap with { Live = at.Heap.Live + (Second(at) * MiB / 60) } })));
+
+        Assert.StartsWith("broker 1: live heap grew", Assert.Single(check.Details), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_live_heap_that_was_never_reported_fails() => Assert.Equal(
+        "growth-unchecked", Assert.Single(Failures(Healthy(HalfHour).Select(at => at with { Heap = default }))).Name);
+
+    [Fact]
+    public void A_broker_that_the_kernel_killed_fails_the_run() => Assert.Contains(
+        new ResourceUse([], default, 512 * MiB) { Killed = [2] }.Checks(),
+        check => check is { Name: "memory-limit", Count: 1, Allowed: null });
 
     [Fact]
     public void The_memory_limit_applies_to_peaks_after_the_load()
@@ -102,5 +120,8 @@ public sealed class ResourceUseTests
         from second in Enumerable.Range(0, seconds)
         let level = Math.Min(second, 300) + (second % 60) + (second > HalfHour - 120 ? 400 : 0)
         let memory = (40 * MiB) + (level * MiB / 3)
-        select new ResourceSample(TimeSpan.FromSeconds(second), 1, 7, memory, memory, 50 + level, level * MiB / 10);
+        select new ResourceSample(TimeSpan.FromSeconds(second), 1, 7, memory, memory, 50 + level, level * MiB / 10)
+        {
+            Heap = new(memory / 4, memory / 2, 0),
+        };
 }

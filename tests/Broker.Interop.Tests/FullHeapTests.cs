@@ -1,0 +1,184 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Broker.Client;
+using Broker.Interop.Tests.Cluster;
+using Broker.Interop.Tests.Upgrades;
+using Broker.Model;
+using Broker.Protocol;
+using Xunit;
+
+namespace Broker.Interop.Tests;
+
+/// <summary>Adds schemas, connections and traffic to the client state of <see cref="HeapLimitTests"/>.</summary>
+[Trait("Tier", "Full")]
+public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
+{
+    private const int IdleConnections = 800;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    /// <summary>The metrics of use and size, and the most by which pressure divides the size.</summary>
+    private static readonly (string Used, string Size, int MaxDivisor)[] Budgets =
+    [
+        ("state_used_bytes total", "state_limit_bytes total", 1),
+        ("schema_registry_used_bytes", "schema_registry_limit_bytes", 1),
+        ("connections", "connections_limit", 1),
+        ("memory_used_bytes requests", "memory_limit_bytes requests", 8),
+        ("memory_used_bytes responses", "memory_limit_bytes responses", 8),
+        ("memory_used_bytes messages", "memory_limit_bytes messages", 4),
+        ("memory_used_bytes tail_cache", "memory_limit_bytes tail_cache", 8),
+        ("amqp_memory_used_bytes state", "amqp_memory_limit_bytes state", 1),
+
+        // These two have the size of the AMQP budgets.
+        ("transient_memory_bytes", "amqp_memory_limit_bytes state", 1),
+        ("exchange_unwritten_bytes", "amqp_memory_limit_bytes state", 4),
+    ];
+
+    private readonly int[] _amqp = FreePorts.Take(3);
+    private readonly int[] _registry = FreePorts.Take(3);
+    private readonly HttpClient _http = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task Brokers_push_back_when_state_and_traffic_fill_their_budgets_at_once()
+    {
+        await using ProcessCluster cluster = await SmallHeaps.CreateAsync(settings =>
+        {
+            int index = (int)settings["broker.id"]! - 1;
+            settings["amqp.bind"] = $"127.0.0.1:{_amqp[index]}";
+            settings["schema.registry.bind"] = $"127.0.0.1:{_registry[index]}";
+            settings["http.api.enable"] = true;
+        });
+        await SmallHeaps.StartAsync(cluster);
+        await cluster.RunAsync("topic", "create", StateFlood.Topic, "-p", $"{SmallHeaps.Partitions}", "-r", "3");
+        await cluster.RunAsync("topic", "create", TrafficFlood.Topic, "-p", $"{TrafficFlood.Partitions}", "-r", "3");
+        await using BrokerClient client = await BrokerClient.ConnectAsync(ClientOptions.For(cluster.Bootstrap), Token);
+        TopicId topic = (await client.Admin.DescribeTopicAsync(StateFlood.Topic, Token)).Id;
+        StateFlood state = SmallHeaps.FloodOf(cluster.Brokers, topic);
+        await state.CreateCoordinatorsAsync();
+        await SmallHeaps.UseAsync(state, 0);
+
+        BrokerProcess target = cluster.Broker(1);
+        int schemas;
+        await using (var traffic = new TrafficFlood(target, _amqp[0]))
+        {
+            await traffic.PrepareAsync();
+            schemas = await FillRegistryAsync();
+            await state.FillAsync(5, StateKind.SharePartitions);
+            foreach (StateKind kind in SmallHeaps.Stored)
+                await state.FillAsync(100, kind);
+            await state.FillAsync(100, SmallHeaps.Members);
+            await state.FillAsync(1, StateKind.Topics);
+            await traffic.OpenIdleConnectionsAsync(IdleConnections);
+            output.WriteLine($"{DateTime.Now:T} stored state is full");
+
+            traffic.Start();
+            await UntilFilledAsync(target);
+            await cluster.Broker(3).KillAsync();
+            await UntilFilledAsync(target);
+            await UseDespiteOverloadAsync(SmallHeaps.FloodOf(cluster.Brokers.Take(2), topic));
+            Assert.True(await IsUnderPressureAsync(target));
+        }
+
+        foreach (BrokerProcess broker in cluster.Brokers)
+            await broker.KillAsync();
+        await SmallHeaps.StartAsync(cluster);
+        await LoadRegistryAsync(schemas);
+        await SmallHeaps.UseAsync(state, 2);
+
+        // After the restart, pressure returns with the connections, and ends once memory is freed.
+        await using (var idle = new TrafficFlood(target, _amqp[0]))
+        {
+            await idle.OpenIdleConnectionsAsync(IdleConnections);
+            await Deadline.UntilAsync("memory pressure", Limit, () => IsUnderPressureAsync(target));
+            for (int i = 0; i < schemas; i++)
+            {
+                (await _http.DeleteAsync(SubjectUrl(i), Token)).EnsureSuccessStatusCode();
+                (await _http.DeleteAsync($"{SubjectUrl(i)}?permanent=true", Token)).EnsureSuccessStatusCode();
+            }
+        }
+
+        await Deadline.UntilAsync("the end of the pressure", Limit, async () => !await IsUnderPressureAsync(target));
+        Assert.Equal(ErrorCode.None, await state.AddAsync(StateKind.Topics));
+        Assert.All(cluster.Brokers, broker => Assert.DoesNotMatch("(?i)out ?of ?memory", broker.Printed));
+    }
+
+    private static Task UseDespiteOverloadAsync(StateFlood state) => Deadline.UntilAsync("service", Limit, async () =>
+    {
+        try
+        {
+            await SmallHeaps.UseAsync(state, 1);
+            return true;
+        }
+        catch (IOException)
+        {
+            // A client whose connection is shed connects again.
+            return false;
+        }
+    });
+
+    private async Task<bool> IsUnderPressureAsync(BrokerProcess broker) => Regex.IsMatch(
+        await _http.GetStringAsync($"http://{broker.Http}/metrics", Token),
+        """(?m)^broker_health_condition\{.*"memory_pressure".*\} 1""");
+
+    private string SubjectUrl(int number) => $"http://127.0.0.1:{_registry[0]}/subjects/flood-{number}";
+
+    private async Task<int> FillRegistryAsync()
+    {
+        for (int stored = 0; ; stored++)
+        {
+            // The registry compresses schemas.
+            string text = Convert.ToBase64String(RandomNumberGenerator.GetBytes(300_000));
+            string schema = $$"""{"type":"record","name":"R","doc":"{{text}}","fields":[]}""";
+            using var body = new StringContent(
+                new JsonObject { ["schema"] = schema }.ToJsonString(), Encoding.UTF8, "application/json");
+            using HttpResponseMessage response = await _http.PostAsync($"{SubjectUrl(stored)}/versions", body, Token);
+            if (response.StatusCode == HttpStatusCode.OK && stored < 200)
+                continue;
+
+            Assert.Contains("The registry is full", await response.Content.ReadAsStringAsync(Token));
+            await LoadRegistryAsync(stored);
+            return stored;
+        }
+    }
+
+    private Task LoadRegistryAsync(int subjects) => Task.WhenAll(_registry.Select(port =>
+        Deadline.UntilAsync("the registry to load", Limit, async () =>
+        {
+            using HttpResponseMessage response = await _http.GetAsync($"http://127.0.0.1:{port}/subjects", Token);
+            return response.IsSuccessStatusCode
+                && JsonNode.Parse(await response.Content.ReadAsStringAsync(Token))!.AsArray().Count == subjects;
+        })));
+
+    /// <summary>Waits until each budget was seen at two thirds of the size that the pressure leaves it.</summary>
+    private async Task UntilFilledAsync(BrokerProcess broker)
+    {
+        var unfilled = Budgets.ToList();
+        Dictionary<string, long> peaks = [];
+        try
+        {
+            await Deadline.UntilAsync("full budgets", Limit, async () =>
+            {
+                await Task.Delay(250, Token);
+                Dictionary<string, long> metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
+                int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
+                unfilled.RemoveAll(
+                    each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 3 * 2);
+                foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
+                    peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
+                return unfilled.Count == 0;
+            });
+        }
+        finally
+        {
+            output.WriteLine($"{DateTime.Now:T} not filled: {string.Join(", ", unfilled.Select(each => each.Used))}");
+            output.WriteLine($"peaks: {string.Join(' ', peaks)}");
+        }
+    }
+}

@@ -1,0 +1,148 @@
+using Broker.Server.Budgets;
+using Broker.Server.Configuration;
+using Broker.Server.Network;
+using Broker.Server.Network.Frames;
+using Broker.Server.Tests.Network;
+using Broker.Server.Timing;
+using Broker.Storage;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Budgets;
+
+public sealed class MemoryPressureTests
+{
+    private const long MiB = 1 << 20;
+    private const long Heap = 384 * MiB;
+
+    private readonly HeapPressure _pressure = new();
+    private readonly StateBudgets _budgets = new(Heap);
+
+    private StateBudget Total => _budgets.All[0];
+
+    [Theory]
+    [InlineData(62, 62, 800)]
+    [InlineData(63, 63, 400)]
+    [InlineData(69, 69, 200)]
+    [InlineData(99, 99, 100)]
+    [InlineData(74, 30, 800)]
+    [InlineData(90, 30, 100)]
+    [InlineData(30, 90, 800)]
+    public void Budgets_follow_the_live_heap_and_unmeasured_bursts(int usedPercent, int livePercent, long expected)
+    {
+        _pressure.Sample(Heap, Heap * usedPercent / 100, Heap * livePercent / 100, TimeSpan.Zero);
+
+        Assert.Equal(expected, _pressure.Scale(800));
+    }
+
+    [Fact]
+    public void A_process_that_does_not_sample_has_no_pressure()
+    {
+        _pressure.Raise(long.MaxValue);
+
+        Assert.Equal(0, _pressure.Level);
+    }
+
+    [Fact]
+    public void Only_a_heap_that_stays_full_is_exhausted_and_it_recovers_in_steps()
+    {
+        Assert.Equal((3, false), Hold(90, seconds: 2));
+        Assert.Equal((3, false), Hold(80));
+        Assert.Equal((3, true), Hold(90));
+        Assert.Equal((3, true), Hold(80));
+        Assert.Equal((2, false), Hold(10));
+        Assert.Equal((0, false), Hold(10, seconds: 60));
+    }
+
+    [Fact]
+    public void A_reduced_budget_admits_one_reservation_of_any_size()
+    {
+        var budget = new MemoryBudget(800) { MaxDivisor = 4, Pressure = _pressure };
+        Hold(90);
+
+        Assert.Equal((200L, true, false), (budget.Limit, budget.TryReserve(500), budget.TryReserve(1)));
+        Hold(10, seconds: 9);
+        Assert.True(budget.TryReserve(1));
+    }
+
+    [Fact]
+    public async Task Large_requests_wait_until_the_pressure_ends_and_small_ones_pass()
+    {
+        var time = new FakeTimeProvider();
+        using var deadlines = new Deadlines(time);
+        var memory = new RequestMemory(8 * MiB, deadlines) { Pressure = _pressure };
+        Hold(90);
+
+        Task<bool>[] requests = [Take(100), Take(2 << 20), Take(100), Take(1 << 20)];
+        Assert.Equal([true, true, true, false], requests.Select(each => each.IsCompleted));
+        Hold(10, seconds: 9);
+        time.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal((3 * MiB) + 200, memory.Used);
+        Assert.True(await requests[^1]);
+
+        Task<bool> Take(int bytes) => new RequestAccount(memory, () => { }).TakeAsync(bytes).AsTask();
+    }
+
+    [Theory]
+    [InlineData(500, 532)]
+    [InlineData(0, 250)]
+    public void An_exhausted_heap_admits_only_a_few_more_connections(int open, int expected)
+    {
+        var counts = new ConnectionCounts { Pressure = _pressure };
+        ConnectionLimits limits = TestOptions.With("--max.connections=1000").Connections;
+        Connect(open);
+
+        Hold(90);
+        Assert.Equal(expected, Connect(1000));
+        Hold(10);
+        Assert.Equal(1000, Connect(1000));
+
+        int Connect(int count)
+        {
+            for (int i = 0; i < count; i++)
+                counts.Enter($"{i}", limits);
+            return counts.Total;
+        }
+    }
+
+    [Fact]
+    public void Client_state_and_schemas_each_get_their_budget_but_not_both()
+    {
+        Assert.Equal((Heap / 2, 240 * MiB), (Total.Limit, _budgets.Stored.SchemaLimit));
+        int reports = 0;
+        Total.Filled += () => reports++;
+        _budgets.Replicas.Add("flood", 120 * MiB);
+
+        _budgets.Stored.SetSchemaBytes(_budgets.Stored.SchemaLimit);
+
+        Assert.Equal((120 * MiB, 1), (Total.Report().Limit, reports));
+        Assert.Contains("schema registry", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
+        Assert.Null(_budgets.Replicas.Admit("other", 1, false));
+        _budgets.Stored.SetSchemaBytes(0);
+        Assert.Null(_budgets.Replicas.Admit("flood", 1, false));
+    }
+
+    [Fact]
+    public void A_configured_total_is_reduced_only_while_the_heap_is_exhausted()
+    {
+        Total.Configure(Heap);
+        _budgets.Stored.SetSchemaBytes(100 * MiB);
+        _budgets.Replicas.Add("flood", 100 * MiB);
+        Assert.Equal(Heap, Total.Limit);
+
+        _budgets.Stored.SetExhausted(true);
+
+        Assert.Contains("Retry later", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
+        Assert.Equal(100 * MiB, _budgets.Stored.SchemaLimit);
+        _budgets.Stored.SetExhausted(false);
+        Assert.Equal(Heap, Total.Limit);
+    }
+
+    private (int Level, bool IsExhausted) Hold(int percent, int seconds = 3)
+    {
+        for (int i = 0; i < seconds; i++)
+            _pressure.Sample(Heap, Heap * percent / 100, Heap * percent / 100, TimeSpan.FromSeconds(1));
+        return (_pressure.Level, _pressure.IsExhausted);
+    }
+}

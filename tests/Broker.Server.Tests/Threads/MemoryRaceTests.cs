@@ -1,0 +1,39 @@
+using Broker.Interleaving;
+using Broker.Server.Budgets;
+using Broker.Storage;
+using Xunit;
+
+namespace Broker.Server.Tests.Threads;
+
+[Collection(nameof(Interleavings))]
+public sealed class MemoryRaceTests
+{
+    [Fact]
+    public void A_lower_measurement_never_hides_a_burst() => Check("HeapPressure.Raise", async run =>
+    {
+        var pressure = new HeapPressure();
+        pressure.Sample(1600, 0, 0, TimeSpan.Zero);
+
+        await run.Together(
+            () => pressure.Raise(1500), () => pressure.Raise(1000), () => pressure.Sample(1600, 0, 0, TimeSpan.Zero));
+
+        Assert.Equal(3, pressure.Level);
+    });
+
+    [Fact]
+    public void State_does_not_stay_frozen_after_a_recovery() => Check("StoredState.SetSchemaBytes", async run =>
+    {
+        var budgets = new StateBudgets(384 << 20);
+        budgets.Stored.SetExhausted(true);
+
+        await run.Together(() => budgets.Stored.SetSchemaBytes(100 << 20), () => budgets.Stored.SetExhausted(false));
+
+        Assert.Equal(140 << 20, budgets.All[0].Limit);
+    });
+
+    private static void Check(string locked, Func<Run, Task> scenario)
+    {
+        Interleavings.Explore(scenario, seeds: 100);
+        Assert.Throws<InterleavingException>(() => Interleavings.Explore(scenario, 1000, new MissingLock(locked)));
+    }
+}
