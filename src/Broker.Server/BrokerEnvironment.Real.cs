@@ -17,10 +17,10 @@ public sealed partial record BrokerEnvironment
         var files = new PosixFileSystem();
         var quorumRandom = new Random(random.Next());
         ResourceLimits limits = ResourceLimits.OfProcess();
+        SharedBuffer.LimitPool(limits.BufferPoolBytes);
         SharedBuffer.TrimPoolPeriodically(time);
         HeapGuard.Limit = limits.HeapBytes;
         ThreadCounts threads = ThreadSettings.DefaultsFor(Environment.ProcessorCount, limits.HeapBytes);
-        SharedBuffer.LimitPool(limits.Share(16, (long)limits.BufferPoolBytes * DerivedDefaults.CacheFactor(threads)));
         return new BrokerEnvironment
         {
             Time = time,

@@ -60,7 +60,7 @@ public sealed class BrokerNode
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
         _options = ThreadSettings.Apply(
-            DerivedDefaults.Apply(options, environment.Limits, environment.Threads),
+            DerivedDefaults.Apply(options, environment.Limits),
             environment.Threads with
             {
                 GroupLoops = environment.Replicas.OwnerLoops,

@@ -16,7 +16,7 @@ internal sealed class ProduceProposalPool(Deadlines deadlines, long maxBytes = l
     /// Bounds the batches in flight. The request budget alone does not: a batch can grow when it is recompressed, and
     /// it outlives a request that times out.
     /// </summary>
-    public MemoryBudget Memory { get; } = new(maxBytes) { MaxDivisor = 2 };
+    public MemoryBudget Memory { get; } = new(maxBytes);
 
     public ProduceProposal Rent() => _kept.TryTake() ?? new ProduceProposal(this);
 

@@ -35,19 +35,6 @@ public sealed class DerivedDefaultsTests
         Assert.Equal("33554432", options.Derived!["queued.max.request.bytes"]);
     }
 
-    [Theory]
-    [InlineData(4, 32_768, 128)]
-    [InlineData(16, 32_768, 512)]
-    [InlineData(128, 32_768, 896)]
-    [InlineData(16, 4096, 256)]
-    public void Caches_grow_with_the_cores_within_their_share(int cores, long heapMiB, long tailMiB)
-    {
-        BrokerOptions options = DerivedDefaults.Apply(
-            TestOptions.With(), new(heapMiB << 20, 65_536), ThreadSettings.DefaultsFor(cores, heapMiB << 20));
-
-        Assert.Equal((tailMiB << 20, tailMiB << 21), (options.TailCacheBytes, options.Requests.QueuedResponseBytes));
-    }
-
     [Fact]
     public void A_large_host_keeps_the_nominal_defaults_and_batches_fit_a_peer_frame()
     {
