@@ -329,6 +329,14 @@ groups:
           summary: "Broker {{ $labels.broker }} has nearly used up its {{ $labels.budget }} budget"
           description: Look for slow clients, or give the broker more memory.
 
+      - alert: MemoryPressure
+        expr: broker_health_condition{condition="memory_pressure"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} is low on memory, and slows its clients down"
+          description: Reduce the load, delete unused topics, groups or schemas, or add memory.
+
       - alert: StateBudgetNearlyUsed
         expr: broker_health_condition{condition="budget_nearly_used"} > 0
         for: 5m

@@ -111,7 +111,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         if (refusal is not null && refusal != _lastRefusal)
         {
             string where = refusal == Settings.Connections ? "in total" : "from that address";
-            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, refusal.Key);
+            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, _clients.Counts.NameOf(refusal));
         }
 
         _lastRefusal = refusal;

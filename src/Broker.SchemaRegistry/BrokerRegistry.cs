@@ -62,7 +62,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         {
             Resized = host.StoredState.SetSchemaBytes,
         };
-        if (_listener is not null)
+        if (HeapPressure.OfProcess.Limit > 0)
             host.Run(stop => LoadWhenStateIsLargeAsync(host, view, stop));
         var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
         var validator = new SchemaValidator(view, parser, _time);
@@ -101,8 +101,9 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         using var timer = new PeriodicTimer(LoadCheckInterval, _time);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (view.State.Offset == 0 && host.StoredState.SchemaLimit < SchemaRegistrySettings.MaxBytesOf(host.Options)
-                && HeapPressure.OfProcess.Level == 0
+            long maxBytes = SchemaRegistrySettings.MaxBytesOf(host.Options);
+            if (view.State.Offset == 0 && host.StoredState.IsLargeWith(maxBytes)
+                && HeapGuard.LiveBytes + maxBytes < HeapPressure.OfProcess.Limit / 5 * 4
                 && (await host.SchemaLog.FindEndAsync().WaitAsync(stop)) is { Error: null, End: > 0 })
             {
                 view.StartFollowing();

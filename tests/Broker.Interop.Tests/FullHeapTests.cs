@@ -28,7 +28,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         ("connections", "connections_limit", 1),
         ("memory_used_bytes requests", "memory_limit_bytes requests", 8),
         ("memory_used_bytes responses", "memory_limit_bytes responses", 8),
-        ("memory_used_bytes messages", "memory_limit_bytes messages", 4),
+        ("memory_used_bytes messages", "memory_limit_bytes messages", 8),
         ("memory_used_bytes tail_cache", "memory_limit_bytes tail_cache", 8),
         ("amqp_memory_used_bytes state", "amqp_memory_limit_bytes state", 1),
 

@@ -10,7 +10,7 @@ internal sealed class PeerMemory(long limit)
 {
     private long _used;
 
-    public long Limit => limit;
+    public long Limit => HeapPressure.OfProcess.Scale(limit, maxDivisor: 2);
 
     public long Used => Volatile.Read(ref _used);
 
@@ -18,7 +18,7 @@ internal sealed class PeerMemory(long limit)
     {
         // An empty budget accepts any size, so that even the largest entry makes progress.
         long used = Interlocked.Add(ref _used, bytes);
-        if (used <= HeapPressure.OfProcess.Scale(limit, maxDivisor: 2) || used == bytes)
+        if (used <= Limit || used == bytes)
             return true;
 
         Interlocked.Add(ref _used, -bytes);

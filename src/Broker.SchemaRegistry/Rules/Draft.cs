@@ -50,7 +50,7 @@ internal sealed class Draft
             return Fits(before, _changes.Skip(count)) ? result : throw new RegistryException(
                 RegistryException.NotPermitted,
                 $"The registry is full: it may use {_maxBytes} bytes. Permanently delete unused subjects, or raise "
-                + "schema.registry.max.bytes and the brokers' memory.");
+                + "schema.registry.max.bytes and the brokers' memory. The limit is lower while memory is low.");
         }
         catch
         {

@@ -40,7 +40,6 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     private PrincipalSizes? _byPrincipal;
 
     private long _configured = NotConfigured;
-    private long _maxDefault = long.MaxValue;
     private long _max = long.MaxValue;
     private long _used;
     private long _refusals;
@@ -54,11 +53,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
     public string Name => definition.Name;
 
-    public long Limit => Math.Min(
-        Volatile.Read(ref _max),
-        Volatile.Read(ref _configured) is not NotConfigured and long configured
-            ? configured
-            : Math.Min(Share, Volatile.Read(ref _maxDefault)));
+    public long Limit => Math.Min(Size, Volatile.Read(ref _max));
 
     public long Used => Volatile.Read(ref _used);
 
@@ -78,16 +73,13 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     /// <summary>Also true if the total is, if a partition is nearly full, or if a peer is full.</summary>
     public bool IsHalfUsed => Used > Limit / 2 || IsNearlyFull || _peers.Length > 0 || total?.IsHalfUsed == true;
 
-    public string Remedy => Limit switch
-    {
-        var limit when limit == Volatile.Read(ref _max) && limit < long.MaxValue =>
-            "The budget is reduced while the heap is nearly full. Retry later, delete unused state, or add memory.",
-        var limit when limit == Volatile.Read(ref _maxDefault) && limit < Share =>
-            $"The schema registry uses part of this budget. {definition.Remedy}, delete subjects, or add memory.",
-        _ => $"{definition.Remedy}, or raise the memory limit or {definition.Setting.Key}.",
-    };
+    public string Remedy => Limit < Size
+        ? "The budget is reduced while memory is low. Retry later, delete unused state or schemas, or add memory."
+        : $"{definition.Remedy}, or raise the memory limit or {definition.Setting.Key}.";
 
-    private long Share => heapBytes / definition.Denominator * definition.Numerator;
+    private long Size => Volatile.Read(ref _configured) is not NotConfigured and long configured
+        ? configured
+        : heapBytes / definition.Denominator * definition.Numerator;
 
     private bool LimitsPartitions => Volatile.Read(ref _configured) == NotConfigured;
 
@@ -98,11 +90,8 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     public void Configure(long? bytes) => Volatile.Write(ref _configured, bytes ?? NotConfigured);
 
     /// <summary>Lowers the limit because memory is used elsewhere. One caller at a time.</summary>
-    /// <param name="maxDefault">Applies unless a size is configured.</param>
-    public void Restrict(long maxDefault, long max)
+    public void Restrict(long max)
     {
-        Volatile.Write(ref _maxDefault, maxDefault);
-
         // A full fence: either this call sees a concurrent addition, or the addition sees the new limit.
         Interlocked.Exchange(ref _max, max);
         if (LocalLevel > BudgetLevel.Available)

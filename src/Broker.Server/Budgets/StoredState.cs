@@ -1,8 +1,8 @@
 namespace Broker.Server.Budgets;
 
 /// <summary>
-/// The joint limit of client state and the schema registry. Either may use its whole budget, but both together would
-/// leave too little of the heap to serve clients, or to load them after a restart. Thread-safe.
+/// Stops the growth of client state and of the schema registry when the heap is short. Neither can shrink by itself,
+/// and both budgets together leave too little to serve clients, or to load them after a restart. Thread-safe.
 /// </summary>
 internal sealed class StoredState(long heapBytes, StateBudget total)
 {
@@ -11,24 +11,17 @@ internal sealed class StoredState(long heapBytes, StateBudget total)
 
     private readonly Lock _gate = new();
     private long _schemaBytes;
+    private long _schemaLimit = long.MaxValue;
+    private bool _isShort;
+    private bool _isExhausted;
 
-    /// <summary>What both held when the heap became exhausted; null while it is not.</summary>
-    private long? _frozenBytes;
+    /// <summary>Applies in addition to the registry's own limit.</summary>
+    public long SchemaLimit => Volatile.Read(ref _schemaLimit);
 
-    /// <summary>What client state leaves to the schema registry.</summary>
-    public long SchemaLimit
-    {
-        get
-        {
-            lock (_gate)
-            {
-                long shared = Limit - Math.Min(total.Used, heapBytes / 2);
-                return Math.Min(shared, RestOf(_frozenBytes, total.Used));
-            }
-        }
-    }
-
-    private long Limit => Math.Max((heapBytes / 3 * 2) - FixedBytes, heapBytes / 16 * 9);
+    /// <summary>Whether a registry of this size and the client state together would take too much.</summary>
+    public bool IsLargeWith(long schemaBytes) =>
+        Math.Min(total.Used, heapBytes / 2) + schemaBytes
+            > Math.Max((heapBytes / 3 * 2) - FixedBytes, heapBytes / 16 * 9);
 
     public void SetSchemaBytes(long bytes)
     {
@@ -39,18 +32,23 @@ internal sealed class StoredState(long heapBytes, StateBudget total)
         }
     }
 
-    /// <summary>An exhausted heap makes both budgets full at their current size, unless they are small.</summary>
-    public void SetExhausted(bool isExhausted)
+    /// <summary>Call it periodically.</summary>
+    public void SetPressure(bool isShort, bool isExhausted)
     {
         lock (_gate)
         {
-            _frozenBytes = isExhausted ? _frozenBytes ?? Math.Max(total.Used + _schemaBytes, heapBytes / 4) : null;
+            (_isShort, _isExhausted) = (isShort, isExhausted);
             Apply();
         }
     }
 
-    private void Apply() => total.Restrict(RestOf(Limit, _schemaBytes), RestOf(_frozenBytes, _schemaBytes));
-
-    // The minimum keeps a reserve for small owners, which is a fraction of the limit.
-    private long RestOf(long? limit, long used) => Math.Max((limit - used) ?? long.MaxValue, heapBytes / 16);
+    // Each budget becomes full at its current size, so it keeps its reserve. A small one is not the cause.
+    private void Apply()
+    {
+        bool freezes = _isExhausted || (_isShort && IsLargeWith(_schemaBytes));
+        if (freezes == (SchemaLimit != long.MaxValue))
+            return;
+        Volatile.Write(ref _schemaLimit, freezes ? Math.Max(_schemaBytes, heapBytes / 16) : long.MaxValue);
+        total.Restrict(freezes ? Math.Max(total.Used, heapBytes / 8) : long.MaxValue);
+    }
 }

@@ -11,7 +11,7 @@ internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resou
     public int MaxRequestBytes => resources.Share(96, options.MaxRequestBytes);
 
     /// <summary>For request bodies, their decoded forms, and the records of responses.</summary>
-    public MemoryBudget Memory { get; } = new(resources.Share(16, 256 << 20)) { MaxDivisor = HeapPressure.MaxDivisor };
+    public MemoryBudget Memory { get; } = new(resources.Share(16, 256 << 20)) { MaxDivisor = 2 };
 
     /// <summary>Not counting those that wait for records.</summary>
     public int MaxConcurrentRequests => options.MaxConcurrentRequests;

@@ -24,22 +24,34 @@ internal sealed class ConsumerLag(IClusterView cluster, GroupCoordinators groups
     public async Task<Dictionary<(string Group, string Topic), long?>> MeasureAsync()
     {
         Dictionary<(string Group, string Topic), long?> lags = [];
-        foreach (IGrouping<BrokerId, Commit> led in Commits().GroupBy(LeaderOf))
+        List<Commit> remote = [];
+
+        // Every broker calls this at about the same time, and a copy of all commits is as large as their budget.
+        foreach (Commit commit in Commits())
         {
-            (Commit Commit, OffsetRanges.Bounds? Local)[] commits = [.. led.Select(each => (each, LocalBounds(each)))];
-            Dictionary<PartitionId, OffsetRanges.Bounds> fetched = led.Key == BrokerId.None || led.Key == cluster.Self
-                ? []
-                : await ranges.FetchAsync(
-                    led.Key, commits.Where(each => each.Local is null).Select(each => each.Commit.Id).Distinct());
-            foreach ((Commit commit, OffsetRanges.Bounds? local) in commits)
-            {
-                (string, string) key = (commit.Group, commit.Topic.Name);
-                lags[key] = lags.GetValueOrDefault(key, 0)
-                    + (local ?? fetched.GetValueOrDefault(commit.Id))?.LagOf(commit.Offset);
-            }
+            if (LocalBounds(commit) is { } bounds)
+                Add(commit, bounds);
+            else
+                remote.Add(commit);
         }
 
+        Dictionary<PartitionId, OffsetRanges.Bounds> fetched = [];
+        foreach (IGrouping<BrokerId, Commit> led in remote.DistinctBy(commit => commit.Id).GroupBy(LeaderOf))
+        {
+            if (led.Key == BrokerId.None || led.Key == cluster.Self)
+                continue;
+            foreach (var found in await ranges.FetchAsync(led.Key, led.Select(commit => commit.Id)))
+                fetched[found.Key] = found.Value;
+        }
+
+        remote.ForEach(commit => Add(commit, fetched.GetValueOrDefault(commit.Id)));
         return lags;
+
+        void Add(Commit commit, OffsetRanges.Bounds? bounds)
+        {
+            (string, string) key = (commit.Group, commit.Topic.Name);
+            lags[key] = lags.GetValueOrDefault(key, 0) + bounds?.LagOf(commit.Offset);
+        }
     }
 
     private IEnumerable<((string Group, string Topic), long)> Read()

@@ -5,18 +5,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Monitoring;
 
-/// <summary>Reports memory pressure to operators, and an exhausted heap to the budgets of stored state.</summary>
+/// <summary>Reports memory pressure to operators, and to the budgets of stored state.</summary>
 internal sealed partial class HeapMonitor(HeapPressure pressure, StoredState state, TimeProvider time, ILogger logger)
 {
     private const string Remedy = "Reduce the load, delete unused topics, groups or schemas, or add memory.";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(5);
 
     public void Register(BrokerMeter meter, HealthConditions health)
     {
         meter.Gauge("broker.memory.live", "By", "The heap after the last full collection.", () => HeapGuard.LiveBytes);
         meter.Gauge(
-            "broker.memory.pressure", null, "How often traffic budgets are halved, up to 3; 4 if state is refused too.",
+            "broker.memory.pressure", null, "How many times traffic budgets are halved; 4 if the heap is exhausted.",
             () => pressure.Level + (pressure.IsExhausted ? 1 : 0));
         health.Add("memory_pressure", Severity.Warning, Describe);
     }
@@ -24,26 +25,29 @@ internal sealed partial class HeapMonitor(HeapPressure pressure, StoredState sta
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Interval, time);
-        (bool IsPressed, bool IsExhausted) known = default;
+        (long? loggedAt, bool isReported) = (null, false);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            (bool, bool) current = (pressure.Level > 0, pressure.IsExhausted);
-            if (current == known)
-                continue;
-
-            known = current;
-            state.SetExhausted(known.IsExhausted);
-            if (Describe() is { } problem)
+            state.SetPressure(pressure.IsShort, pressure.IsExhausted);
+            if (Describe() is not { } problem)
+            {
+                if (isReported)
+                    LogRecovered(logger);
+                isReported = false;
+            }
+            else if (loggedAt is not { } at || time.GetElapsedTime(at) >= LogInterval)
+            {
+                (loggedAt, isReported) = (time.GetTimestamp(), true);
                 LogPressure(logger, problem);
-            else
-                LogRecovered(logger);
+            }
         }
     }
 
-    private string? Describe() => pressure.Level == 0 ? null
+    private string? Describe() => !pressure.IsShort ? null
         : $"Memory is low: {HeapGuard.LiveBytes >> 20} of {pressure.Limit >> 20} MiB of heap are live. Caches are "
             + "smaller, and clients may be slowed down. "
-            + (pressure.IsExhausted ? "Further connections, and new state of the largest owners, are refused. " : "")
+            + (state.SchemaLimit < long.MaxValue ? "The largest owners cannot add state or schemas. " : "")
+            + (pressure.IsExhausted ? "Few new connections are accepted. " : "")
             + Remedy;
 
     [LoggerMessage(2392, LogLevel.Warning, "{Problem}")]

@@ -6,7 +6,7 @@ namespace Broker.Server.Network;
 /// <summary>The number of client connections, in total and per address.</summary>
 internal sealed class ConnectionCounts
 {
-    /// <summary>An exhausted heap admits so many more, for the operators and consumers that can free memory.</summary>
+    /// <summary>An exhausted heap admits this many more, for the operators and consumers that can free memory.</summary>
     private const int Reserve = 32;
 
     private readonly Lock _gate = new();
@@ -17,6 +17,19 @@ internal sealed class ConnectionCounts
     public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     public int Total => Volatile.Read(ref _total);
+
+    /// <summary>Whether an exhausted heap admits no further connection.</summary>
+    public bool IsAtCeiling
+    {
+        get
+        {
+            lock (_gate)
+                return Pressure.IsExhausted && _total >= _ceiling;
+        }
+    }
+
+    /// <summary>For the log.</summary>
+    public string NameOf(SettingDefinition limit) => IsAtCeiling ? "the lack of memory" : limit.Key;
 
     /// <summary>Counts a new connection and returns null, or returns the limit that it would exceed.</summary>
     public SettingDefinition? Enter(string address, ConnectionLimits limits)

@@ -81,7 +81,8 @@ public sealed class KafkaListener : IDisposable
         // A consumer that pauses sends no request that would release its last response.
         ForEachConnection(connection => connection.ReleaseAcknowledged());
         bool isLowOnMemory = _resources.Dispatcher.IsLowOnMemory;
-        bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections;
+        bool isAtLimit = _resources.Counts.Total >= _resources.Options.Connections.MaxConnections
+            || _resources.Counts.IsAtCeiling;
         if (isLowOnMemory || isAtLimit)
             ForEachConnection(connection => connection.Clock.Shed(ShedTimeout, isLowOnMemory, isAtLimit));
     }
@@ -92,7 +93,8 @@ public sealed class KafkaListener : IDisposable
         if (refusal is not null && refusal != _lastRefusal)
         {
             string where = refusal == Settings.Connections ? "in total" : "from that address";
-            NetworkLog.Refused(_logger, transport.RemoteAddress, _resources.Counts.Total, where, refusal.Key);
+            NetworkLog.Refused(
+                _logger, transport.RemoteAddress, _resources.Counts.Total, where, _resources.Counts.NameOf(refusal));
         }
 
         _lastRefusal = refusal;

@@ -19,6 +19,7 @@ public sealed class HeapPressure
     private readonly Lock _gate = new();
     private long _limit;
     private int _level;
+    private bool _isShort;
     private bool _isExhausted;
     private TimeSpan _lowerFor;
     private TimeSpan _beyondFor;
@@ -31,6 +32,9 @@ public sealed class HeapPressure
 
     /// <summary>From 0 to 3.</summary>
     public int Level => Volatile.Read(ref _level);
+
+    /// <summary>Whether a collection has confirmed the pressure, so that its cause is not garbage.</summary>
+    public bool IsShort => Volatile.Read(ref _isShort);
 
     /// <summary>Whether the heap has stayed nearly full at the last level, so that nothing lasting may grow.</summary>
     public bool IsExhausted => Volatile.Read(ref _isExhausted);
@@ -62,7 +66,8 @@ public sealed class HeapPressure
     /// <param name="used">The heap now, including garbage.</param>
     /// <param name="live">The heap after the last full collection.</param>
     /// <param name="elapsed">The time since the previous sample.</param>
-    public void Sample(long limit, long used, long live, TimeSpan elapsed)
+    /// <param name="isCollected">Whether that collection ended after the previous sample.</param>
+    public void Sample(long limit, long used, long live, TimeSpan elapsed, bool isCollected = true)
     {
         lock (_gate)
         {
@@ -78,10 +83,12 @@ public sealed class HeapPressure
                 Volatile.Write(ref _level, Level - 1);
             }
 
+            Volatile.Write(ref _isShort, Level > 0 && (IsShort || LevelOf(live) > 0));
+
             // The margin keeps a heap at the threshold from admitting a little more each time that it crosses it.
             bool isBeyond = LevelOf(live + (IsExhausted ? limit / 32 : 0)) > MaxLevel;
             _beyondFor = isBeyond ? _beyondFor + elapsed : TimeSpan.Zero;
-            Volatile.Write(ref _isExhausted, _beyondFor >= SettleTime);
+            Volatile.Write(ref _isExhausted, _beyondFor >= SettleTime && (IsExhausted || isCollected));
         }
     }
 }

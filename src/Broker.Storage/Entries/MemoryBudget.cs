@@ -3,6 +3,9 @@ namespace Broker.Storage;
 /// <summary>Counts bytes in use against a capacity. Never blocks. Thread-safe.</summary>
 public sealed class MemoryBudget(long capacity)
 {
+    /// <summary>Memory pressure spares reservations of this size, such as for an acknowledgement.</summary>
+    private const int SmallBytes = 16 << 10;
+
     private long _used;
 
     public long Capacity => capacity;
@@ -25,7 +28,7 @@ public sealed class MemoryBudget(long capacity)
     /// </summary>
     public bool TryReserve(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) - bytes < Limit)
+        if (Interlocked.Add(ref _used, bytes) - bytes < (bytes <= SmallBytes ? capacity : Limit))
             return true;
         Release(bytes);
         return false;

@@ -1,10 +1,13 @@
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
+using Broker.Server.Messaging.Channels;
+using Broker.Server.Monitoring;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
 using Broker.Server.Tests.Network;
 using Broker.Server.Timing;
 using Broker.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -55,14 +58,15 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
-    public void A_reduced_budget_admits_one_reservation_of_any_size()
+    public void A_reduced_budget_admits_small_reservations_and_one_of_any_size()
     {
-        var budget = new MemoryBudget(800) { MaxDivisor = 4, Pressure = _pressure };
+        var budget = new MemoryBudget(8 * MiB) { MaxDivisor = 4, Pressure = _pressure };
         Hold(90);
 
-        Assert.Equal((200L, true, false), (budget.Limit, budget.TryReserve(500), budget.TryReserve(1)));
+        Assert.Equal((2 * MiB, true, false), (budget.Limit, budget.TryReserve(5 * MiB), budget.TryReserve(MiB)));
+        Assert.True(budget.TryReserve(100));
         Hold(10, seconds: 9);
-        Assert.True(budget.TryReserve(1));
+        Assert.True(budget.TryReserve(MiB));
     }
 
     [Fact]
@@ -73,13 +77,13 @@ public sealed class MemoryPressureTests
         var memory = new RequestMemory(8 * MiB, deadlines) { Pressure = _pressure };
         Hold(90);
 
-        Task<bool>[] requests = [Take(100), Take(2 << 20), Take(100), Take(1 << 20)];
-        Assert.Equal([true, true, true, false], requests.Select(each => each.IsCompleted));
+        Task<bool>[] requests = [Take(100), Take(2 << 20), Take(1 << 20), Take(100)];
+        Assert.Equal([true, true, false, true], requests.Select(each => each.IsCompleted));
         Hold(10, seconds: 9);
         time.Advance(TimeSpan.FromSeconds(2));
 
         Assert.Equal((3 * MiB) + 200, memory.Used);
-        Assert.True(await requests[^1]);
+        Assert.True(await requests[2]);
 
         Task<bool> Take(int bytes) => new RequestAccount(memory, () => { }).TakeAsync(bytes).AsTask();
     }
@@ -107,36 +111,64 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
-    public void Client_state_and_schemas_each_get_their_budget_but_not_both()
+    public void Neither_garbage_nor_a_single_collection_refuses_state()
     {
-        Assert.Equal((Heap / 2, 240 * MiB), (Total.Limit, _budgets.Stored.SchemaLimit));
+        _pressure.Sample(Heap, Heap, Heap / 4, TimeSpan.FromMinutes(1));
+        Assert.False(_pressure.IsShort);
+
+        Hold(90, seconds: 1);
+        _pressure.Sample(Heap, Heap, Heap, TimeSpan.FromMinutes(1), isCollected: false);
+        Assert.Equal((true, false), (_pressure.IsShort, _pressure.IsExhausted));
+    }
+
+    [Fact]
+    public void Pressure_does_not_make_a_closed_channel_abandon_messages()
+    {
+        var budget = new MemoryBudget(16 * MiB) { MaxDivisor = 4, Pressure = _pressure };
+        var window = new PublishWindow(null!, budget, null!, () => { });
+        Hold(90);
+
+        window.Add(6 * MiB);
+
+        Assert.Equal((true, false), (window.IsFull, window.IsBudgetFull));
+    }
+
+    [Fact]
+    public void Large_state_and_schemas_stop_growing_only_while_the_heap_is_short()
+    {
         int reports = 0;
         Total.Filled += () => reports++;
-        _budgets.Replicas.Add("flood", 120 * MiB);
+        _budgets.Replicas.Add("flood", 145 * MiB);
+        _budgets.Stored.SetSchemaBytes(128 * MiB);
+        Assert.Equal((Heap / 2, long.MaxValue), (Total.Limit, _budgets.Stored.SchemaLimit));
 
-        _budgets.Stored.SetSchemaBytes(_budgets.Stored.SchemaLimit);
+        _budgets.Stored.SetPressure(isShort: true, isExhausted: false);
 
-        Assert.Equal((120 * MiB, 1), (Total.Report().Limit, reports));
-        Assert.Contains("schema registry", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
+        Assert.Equal((145 * MiB, 128 * MiB, 1), (Total.Report().Limit, _budgets.Stored.SchemaLimit, reports));
+        Assert.Contains("Retry later", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
         Assert.Null(_budgets.Replicas.Admit("other", 1, false));
         _budgets.Stored.SetSchemaBytes(0);
         Assert.Null(_budgets.Replicas.Admit("flood", 1, false));
     }
 
     [Fact]
-    public void A_configured_total_is_reduced_only_while_the_heap_is_exhausted()
+    public async Task An_exhausted_heap_stops_even_a_configured_budget_until_it_recovers()
     {
+        var time = new FakeTimeProvider();
+        using var stop = new CancellationTokenSource();
+        Task monitor = new HeapMonitor(_pressure, _budgets.Stored, time, NullLogger.Instance).RunAsync(stop.Token);
         Total.Configure(Heap);
-        _budgets.Stored.SetSchemaBytes(100 * MiB);
         _budgets.Replicas.Add("flood", 100 * MiB);
-        Assert.Equal(Heap, Total.Limit);
 
-        _budgets.Stored.SetExhausted(true);
+        foreach ((int percent, long limit) in new[] { (90, 100 * MiB), (70, Heap) })
+        {
+            Hold(percent);
+            time.Advance(TimeSpan.FromSeconds(1));
+            await Eventually.HoldsAsync(() => Total.Limit == limit);
+        }
 
-        Assert.Contains("Retry later", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
-        Assert.Equal(100 * MiB, _budgets.Stored.SchemaLimit);
-        _budgets.Stored.SetExhausted(false);
-        Assert.Equal(Heap, Total.Limit);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => monitor);
     }
 
     private (int Level, bool IsExhausted) Hold(int percent, int seconds = 3)

@@ -24,11 +24,13 @@ public sealed class MemoryRaceTests
     public void State_does_not_stay_frozen_after_a_recovery() => Check("StoredState.SetSchemaBytes", async run =>
     {
         var budgets = new StateBudgets(384 << 20);
-        budgets.Stored.SetExhausted(true);
+        StoredState state = budgets.Stored;
+        budgets.Replicas.Add(null, 150 << 20);
+        state.SetPressure(isShort: true, isExhausted: false);
 
-        await run.Together(() => budgets.Stored.SetSchemaBytes(100 << 20), () => budgets.Stored.SetExhausted(false));
+        await run.Together(() => state.SetSchemaBytes(100 << 20), () => state.SetPressure(false, false));
 
-        Assert.Equal(140 << 20, budgets.All[0].Limit);
+        Assert.Equal((192L << 20, long.MaxValue), (budgets.All[0].Limit, state.SchemaLimit));
     });
 
     private static void Check(string locked, Func<Run, Task> scenario)

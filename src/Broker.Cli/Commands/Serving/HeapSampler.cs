@@ -9,7 +9,7 @@ namespace Broker.Cli.Commands.Serving;
 /// </summary>
 internal sealed class HeapSampler : IDisposable
 {
-    /// <summary>Under pressure, collections are one second apart for each so many live bytes.</summary>
+    /// <summary>Under pressure, collections are spaced so that they trace this many live bytes a second.</summary>
     private const long BytesPerSecond = 32 << 20;
 
     private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(1);
@@ -31,6 +31,14 @@ internal sealed class HeapSampler : IDisposable
     /// <param name="available">What the process may use in all; 0 if that is unknown.</param>
     public static long LimitOf(long heapLimit, long available, long outsideHeap) =>
         available > 0 ? Math.Clamp(available - Math.Max(0, outsideHeap), heapLimit / 2, heapLimit) : heapLimit;
+
+    /// <summary>Only a collection shows whether growth is garbage, and whether memory has been freed.</summary>
+    public static TimeSpan? CollectionInterval(HeapPressure pressure, long used, long live)
+    {
+        (int possible, int measured) = (pressure.LevelOf(used), pressure.LevelOf(live));
+        bool isUrgent = measured > pressure.Level || (possible > measured && used - live > pressure.Limit / 32);
+        return possible == 0 ? null : TimeSpan.FromSeconds((double)live / BytesPerSecond / (isUrgent ? 4 : 1));
+    }
 
     public void Dispose() => _timer.Dispose();
 
@@ -59,13 +67,10 @@ internal sealed class HeapSampler : IDisposable
             info.TotalAvailableMemoryBytes,
             info.HighMemoryLoadThresholdBytes,
             ReadAnonymousBytes() - Math.Max(info.TotalCommittedBytes, used));
-        _pressure.Sample(limit, used, live, _interval);
-
-        // Only a collection shows whether growth is garbage, and whether memory has been freed.
-        (_sinceCollection, _live) = (live == _live ? _sinceCollection + _interval : TimeSpan.Zero, live);
-        double waited = _sinceCollection.TotalSeconds * BytesPerSecond / Math.Max(live, 1);
-        bool mayHaveRisen = _pressure.LevelOf(used) > _pressure.LevelOf(live) && used - live > limit / 32;
-        if (mayHaveRisen ? waited >= 0.25 : _pressure.LevelOf(used) > 0 && waited >= 1)
+        bool isCollected = live != _live;
+        _pressure.Sample(limit, used, live, _interval, isCollected);
+        (_sinceCollection, _live) = (isCollected ? TimeSpan.Zero : _sinceCollection + _interval, live);
+        if (_sinceCollection >= CollectionInterval(_pressure, used, live))
         {
             _sinceCollection = TimeSpan.Zero;
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);

@@ -19,11 +19,12 @@ internal sealed class MessageMemory(long capacity)
     /// <summary>An estimate for the tasks and bookkeeping of one request or response.</summary>
     public const int BaseBytes = 2048;
 
-    public MemoryBudget Budget { get; } = new(capacity) { MaxDivisor = 4 };
+    public MemoryBudget Budget { get; } = new(capacity);
 
     public int MaxElements { get; } = (int)Math.Min(capacity / ElementBytes, ProtocolReader.DefaultMaxElements);
 
-    public bool IsLow => Budget.Used > Budget.Limit / 2;
+    /// <summary>Memory pressure lowers only this mark, because shedding closes a connection.</summary>
+    public bool IsLow => Budget.Used > HeapPressure.OfProcess.Scale(capacity) / 2;
 
     /// <summary>Returns the bytes reserved, which the caller releases to <see cref="Budget"/>.</summary>
     /// <exception cref="ClientLostException">The message is shed by closing its connection.</exception>
@@ -36,7 +37,7 @@ internal sealed class MessageMemory(long capacity)
         else if (bytes > capacity || !Budget.TryReserve(bytes))
         {
             throw new ClientLostException(
-                $"its {api} request needs {bytes} bytes of memory, and {Budget.Used} of {Budget.Limit} are in use; "
+                $"its {api} request needs {bytes} bytes of memory, and {Budget.Used} of {capacity} are in use; "
                 + "reduce the load or give the broker more memory");
         }
 

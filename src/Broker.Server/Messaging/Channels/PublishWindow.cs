@@ -21,7 +21,8 @@ internal sealed class PublishWindow(ClientContext client, MemoryBudget budget, F
 
     public bool IsEmpty => _memory.Bytes == 0;
 
-    public bool IsBudgetFull => _memory.IsBudgetFull;
+    /// <summary>Ignores memory pressure, which must not make a closed channel abandon its messages.</summary>
+    public bool IsBudgetFull => budget.Used >= budget.Capacity;
 
     public void Add(long bytes)
     {

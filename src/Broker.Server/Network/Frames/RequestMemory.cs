@@ -65,9 +65,10 @@ internal sealed class RequestMemory : Deadline
 
             Interlocked.Exchange(ref _hasWaiters, true);
             Queue<RequestAccount> queue = account.Held == 0 ? _newcomers : _holders;
-            if (_newcomers.Count == 0 && queue.Count == 0 && TryReserve(account, bytes))
+            bool mayPass = bytes <= SmallBytes && Pressure.Level > 0;
+            if ((mayPass || (_newcomers.Count == 0 && queue.Count == 0)) && TryReserve(account, bytes))
             {
-                Volatile.Write(ref _hasWaiters, _holders.Count > 0);
+                Volatile.Write(ref _hasWaiters, _newcomers.Count + _holders.Count > 0);
                 return true;
             }
 
@@ -145,7 +146,7 @@ internal sealed class RequestMemory : Deadline
         bool isNewcomer = account.Held == 0;
         long limit = isNewcomer ? _capacity : _capacity / 4 * 3;
 
-        // Under pressure a request of any size fits beside those that wait for long, such as joins.
+        // A request may exceed the reduced limit, so that small ones cannot starve it.
         if (bytes > SmallBytes)
             limit = Math.Min(limit - bytes, Pressure.Scale(limit)) + bytes;
         long used;
