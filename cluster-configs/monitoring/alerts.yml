@@ -495,7 +495,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A {{ $labels.kind }} loop of broker {{ $labels.broker }} is busy more than 90% of the time"
-          description: Spread the load over more partitions, loops or brokers. See the loop metrics in docs/metrics.md.
+          description: Spread the load over more partitions, loops or brokers. See docs/reference/metrics.md.
 
       - alert: ClockSkew
         expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3

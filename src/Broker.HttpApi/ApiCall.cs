@@ -15,6 +15,7 @@ using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Admin;
+using Broker.Storage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -211,7 +212,7 @@ public sealed class ApiCall
     internal async ValueTask ReserveAsync(long bytes)
     {
         ReleaseMemory();
-        for (long start = Stopwatch.GetTimestamp(); !Limits.Memory.TryReserve(bytes);)
+        for (long start = Stopwatch.GetTimestamp(); !TryReserve();)
         {
             if (Stopwatch.GetElapsedTime(start) >= MemoryTimeout)
                 throw ProblemException.Overloaded("Other HTTP requests are using all memory of the API.");
@@ -219,6 +220,11 @@ public sealed class ApiCall
         }
 
         _reserved = bytes;
+
+        // A request that waits for the budget must not use up the heap's headroom with each attempt.
+        bool TryReserve() =>
+            (Limits.Memory.IsFull || HeapPressure.OfProcess.TryAdmit(ClientProtocol.Http, bytes))
+            && Limits.Memory.TryReserve(bytes);
     }
 
     /// <summary>Adds to the reservation of a request that has already waited for memory.</summary>

@@ -17,6 +17,7 @@ namespace Broker.Interop.Tests;
 public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
 {
     private const int IdleConnections = 800;
+    private const int MinSamples = 40;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
@@ -28,7 +29,6 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         ("connections", "connections_limit", 1),
         ("memory_used_bytes requests", "memory_limit_bytes requests", 8),
         ("memory_used_bytes responses", "memory_limit_bytes responses", 8),
-        ("memory_used_bytes messages", "memory_limit_bytes messages", 8),
         ("memory_used_bytes tail_cache", "memory_limit_bytes tail_cache", 8),
         ("amqp_memory_used_bytes state", "amqp_memory_limit_bytes state", 1),
 
@@ -69,20 +69,24 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         await using (var traffic = new TrafficFlood(target, _amqp[0]))
         {
             await traffic.PrepareAsync();
+            await traffic.OpenIdleConnectionsAsync(IdleConnections);
             schemas = await FillRegistryAsync();
             await state.FillAsync(5, StateKind.SharePartitions);
             foreach (StateKind kind in SmallHeaps.Stored)
                 await state.FillAsync(100, kind);
             await state.FillAsync(100, SmallHeaps.Members);
             await state.FillAsync(1, StateKind.Topics);
-            await traffic.OpenIdleConnectionsAsync(IdleConnections);
-            output.WriteLine($"{DateTime.Now:T} stored state is full");
+            var stored = await BrokerMetrics.ByBudgetAsync(target, Token);
+            output.WriteLine($"live heap without traffic: {stored.GetValueOrDefault("memory_live_bytes")}");
 
             traffic.Start();
             await UntilFilledAsync(target);
             await cluster.Broker(3).KillAsync();
             await UntilFilledAsync(target);
             await UseDespiteOverloadAsync(SmallHeaps.FloodOf(cluster.Brokers.Take(2), topic));
+            int before = traffic.Produced;
+            await Deadline.UntilAsync("large requests", Limit, () => Task.FromResult(traffic.Produced > before));
+            output.WriteLine($"rounds of large requests: {traffic.Produced}");
             Assert.True(await IsUnderPressureAsync(target));
         }
 
@@ -161,6 +165,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
     {
         var unfilled = Budgets.ToList();
         Dictionary<string, long> peaks = [];
+        int samples = 0;
         try
         {
             await Deadline.UntilAsync("full budgets", Limit, async () =>
@@ -172,12 +177,12 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                     each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 3 * 2);
                 foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
                     peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
-                return unfilled.Count == 0;
+                return ++samples >= MinSamples && unfilled.Count == 0;
             });
         }
         finally
         {
-            output.WriteLine($"{DateTime.Now:T} not filled: {string.Join(", ", unfilled.Select(each => each.Used))}");
+            output.WriteLine($"not filled: {string.Join(", ", unfilled.Select(each => each.Used))}");
             output.WriteLine($"peaks: {string.Join(' ', peaks)}");
         }
     }

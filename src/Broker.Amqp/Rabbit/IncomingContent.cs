@@ -16,6 +16,9 @@ internal sealed class IncomingContent(Lease memory, Lease largeMemory, int maxBo
     /// <summary>The position of the properties in a content header.</summary>
     public const int PropertiesAt = 12;
 
+    /// <summary>A message is copied into a batch, and into a frame for its leader.</summary>
+    private const int Copies = 3;
+
     private string _exchange = "";
     private string _routingKey = "";
 
@@ -72,6 +75,13 @@ internal sealed class IncomingContent(Lease memory, Lease largeMemory, int maxBo
         int total = fields.Rest.Length + (int)size;
         if (total > PrepaidBytes && !(total > PendingMessage.MaxSmallBytes ? largeMemory : memory).TryTake(total))
             return false;
+        if (!HeapPressure.OfProcess.TryAdmit(ClientProtocol.Amqp, (long)Copies * total))
+        {
+            memory.Set(0);
+            largeMemory.Set(0);
+            return false;
+        }
+
         (_bytes, _bodyAt, Expected) = (HeapGuard.Allocate(total), fields.Rest.Length, FrameKind.Body);
         return true;
     }

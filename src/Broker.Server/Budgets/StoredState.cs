@@ -42,13 +42,15 @@ internal sealed class StoredState(long heapBytes, StateBudget total)
         }
     }
 
-    // Each budget becomes full at its current size, so it keeps its reserve. A small one is not the cause.
+    // Each budget keeps its reserve, and some space so that ordinary growth outlasts a burst of traffic.
+    private long FrozenAt(long used) => Math.Max(used + (heapBytes / 128), heapBytes / 32);
+
     private void Apply()
     {
         bool freezes = _isExhausted || (_isShort && IsLargeWith(_schemaBytes));
         if (freezes == (SchemaLimit != long.MaxValue))
             return;
-        Volatile.Write(ref _schemaLimit, freezes ? Math.Max(_schemaBytes, heapBytes / 16) : long.MaxValue);
-        total.Restrict(freezes ? Math.Max(total.Used, heapBytes / 8) : long.MaxValue);
+        Volatile.Write(ref _schemaLimit, freezes ? FrozenAt(_schemaBytes) : long.MaxValue);
+        total.Restrict(freezes ? FrozenAt(total.Used) : long.MaxValue);
     }
 }

@@ -7,7 +7,7 @@ namespace Broker.Server.Network;
 internal sealed class ConnectionCounts
 {
     /// <summary>An exhausted heap admits this many more, for the operators and consumers that can free memory.</summary>
-    private const int Reserve = 32;
+    private const int Reserve = 64;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, int> _byAddress = new(StringComparer.Ordinal);

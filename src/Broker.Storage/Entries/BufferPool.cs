@@ -40,8 +40,7 @@ internal static class BufferPool
 
     public static void Give(byte[] bytes)
     {
-        // A smaller pool means more garbage, and so more collections.
-        long limit = HeapPressure.OfProcess.Scale(MaxKeptBytes, maxDivisor: 2);
+        long limit = HeapPressure.OfProcess.Scale(MaxKeptBytes);
         if (Interlocked.Add(ref _kept, bytes.Length) <= limit && bytes.Length <= LargestPooled)
             Shelves[ClassOf(bytes.Length)].Kept.TryAdd(bytes);
         else

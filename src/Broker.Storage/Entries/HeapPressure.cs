@@ -14,15 +14,24 @@ public sealed class HeapPressure
     /// <summary>Level 1 starts at 10/16 of the limit, and each further one a sixteenth higher.</summary>
     private const int SixteenthsWithoutPressure = 9;
 
+    /// <summary>Even the smallest budgets hold a message each. A small heap's levels start earlier for that.</summary>
+    private const long TrafficBytes = 40 << 20;
+
+    private const int SmallBytes = 16 << 10;
+
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
+
+    /// <summary>By protocol, since the last sample.</summary>
+    private readonly long[] _admitted = new long[(int)ClientProtocol.Http + 1];
+
     private long _limit;
     private int _level;
     private bool _isShort;
     private bool _isExhausted;
     private TimeSpan _lowerFor;
-    private TimeSpan _beyondFor;
+    private long _headroom;
 
     /// <summary>Stays at level 0 unless the process samples its heap, as <c>broker serve</c> does.</summary>
     public static HeapPressure OfProcess { get; } = new();
@@ -36,7 +45,7 @@ public sealed class HeapPressure
     /// <summary>Whether a collection has confirmed the pressure, so that its cause is not garbage.</summary>
     public bool IsShort => Volatile.Read(ref _isShort);
 
-    /// <summary>Whether the heap has stayed nearly full at the last level, so that nothing lasting may grow.</summary>
+    /// <summary>Whether the live heap is beyond the last level, so that nothing lasting may grow.</summary>
     public bool IsExhausted => Volatile.Read(ref _isExhausted);
 
     /// <summary>The part of a budget that may be used now.</summary>
@@ -44,15 +53,37 @@ public sealed class HeapPressure
         Level is > 0 and int level ? bytes / Math.Min(1 << level, maxDivisor) : bytes;
 
     /// <summary>The level for a heap of this size, or 4 if it would become exhausted.</summary>
-    public int LevelOf(long bytes) => Limit / 16 is > 0 and long step
-        ? (int)Math.Clamp((bytes / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1)
-        : 0;
+    public int LevelOf(long bytes)
+    {
+        long step = Limit / 16;
+        long shift = Math.Clamp(TrafficBytes - (3 * step), 0, 2 * step);
+        return step == 0 ? 0 : (int)Math.Clamp(((bytes + shift) / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1);
+    }
+
+    /// <summary>
+    /// Whether a client's message may enter now. At the last level, the large ones of each protocol get an equal part
+    /// of what was left of 7/8 of the heap at the last sample. Nothing needs to be released.
+    /// </summary>
+    /// <param name="bytes">Its size, including its copies and decoded form.</param>
+    public bool TryAdmit(ClientProtocol protocol, long bytes)
+    {
+        if (bytes <= SmallBytes || Level < MaxLevel)
+            return true;
+        lock (_gate)
+        {
+            if (_admitted[(int)protocol] >= _headroom / _admitted.Length)
+                return false;
+            _admitted[(int)protocol] += bytes;
+            return true;
+        }
+    }
 
     /// <summary>Takes a measurement of the live heap between samples, which can only raise the level.</summary>
     public void Raise(long bytes)
     {
         lock (_gate)
         {
+            _headroom = Math.Min(_headroom, (Limit / 8 * 7) - bytes);
             int level = Math.Min(LevelOf(bytes), MaxLevel);
             if (level < Level)
                 return;
@@ -66,13 +97,14 @@ public sealed class HeapPressure
     /// <param name="used">The heap now, including garbage.</param>
     /// <param name="live">The heap after the last full collection.</param>
     /// <param name="elapsed">The time since the previous sample.</param>
-    /// <param name="isCollected">Whether that collection ended after the previous sample.</param>
-    public void Sample(long limit, long used, long live, TimeSpan elapsed, bool isCollected = true)
+    public void Sample(long limit, long used, long live, TimeSpan elapsed)
     {
         lock (_gate)
         {
             Volatile.Write(ref _limit, limit);
             live = Math.Min(live, used);
+            _headroom = (limit / 8 * 7) - used;
+            Array.Clear(_admitted);
             _lowerFor += elapsed;
 
             // A burst can fill a large heap before a background collection has measured it.
@@ -86,9 +118,7 @@ public sealed class HeapPressure
             Volatile.Write(ref _isShort, Level > 0 && (IsShort || LevelOf(live) > 0));
 
             // The margin keeps a heap at the threshold from admitting a little more each time that it crosses it.
-            bool isBeyond = LevelOf(live + (IsExhausted ? limit / 32 : 0)) > MaxLevel;
-            _beyondFor = isBeyond ? _beyondFor + elapsed : TimeSpan.Zero;
-            Volatile.Write(ref _isExhausted, _beyondFor >= SettleTime && (IsExhausted || isCollected));
+            Volatile.Write(ref _isExhausted, LevelOf(live + (IsExhausted ? limit / 32 : 0)) > MaxLevel);
         }
     }
 }

@@ -22,7 +22,7 @@ public sealed class ReadAheadCache(long bytes)
     /// <summary>The slots from this one on were never used.</summary>
     private int _end;
 
-    public MemoryBudget Budget { get; } = new(bytes);
+    public MemoryBudget Budget { get; } = new(bytes) { MaxDivisor = HeapPressure.MaxDivisor };
 
     /// <summary>Twice the cache, because responses in flight hold pages too. A small cache has none.</summary>
     internal PagePool Pages { get; } = new(bytes < 2 * PageSlab.Bytes ? 0 : 2 * Math.Min(bytes, long.MaxValue / 2));
@@ -127,7 +127,7 @@ public sealed class ReadAheadCache(long bytes)
         lock (_gate)
         {
             using LockMeter.Hold hold = LockMeter.ReadAhead.Measure();
-            if (_end - _freed.Count == _slots.Length || Budget.Used + range.Charge > bytes)
+            if (_end - _freed.Count == _slots.Length || Budget.Used + range.Charge > Budget.Limit)
                 return false;
             Budget.Reserve(range.Charge);
             range.Slot = _freed.TryPop(out int slot) ? slot : _end++;

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
@@ -37,6 +38,10 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
         new() { HostName = "127.0.0.1", Port = amqpPort, AutomaticRecoveryEnabled = false };
 
     private IConnection? _owner;
+    private int _produced;
+
+    /// <summary>The rounds of large produce requests that have received their responses.</summary>
+    public int Produced => Volatile.Read(ref _produced);
 
     private CancellationToken Token => _stop.Token;
 
@@ -65,8 +70,11 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
             _idle.Add(await SendAsync(Encode(new ApiVersionsRequest(), 0), 1));
     }
 
+    /// <summary>The clients replace as many idle connections, because an exhausted broker accepts few more.</summary>
     public void Start()
     {
+        for (int i = 0; i < 4 * Clients && _idle.TryTake(out TcpClient? idle); i++)
+            idle.Dispose();
         byte[] produce = [.. Enumerable.Range(0, Partitions).SelectMany(Produce)];
         byte[] fetch = [.. Enumerable.Range(0, Partitions).SelectMany(Fetch)];
         var metadata = new MetadataRequest { Topics = new(), AllowAutoTopicCreation = false };
@@ -76,7 +84,7 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
         string json = $$"""{"records":[{"value":"{{new string('x', Body.Length)}}"}]}""";
         for (int i = 0; i < Clients; i++)
         {
-            Repeat(() => SendWithoutReadingAsync(produce, 1));
+            Repeat(() => ProduceAsync(produce));
             Repeat(() => SendWithoutReadingAsync(fetch, 10));
             Repeat(PublishAndConsumeAsync);
             if (i % 4 != 0)
@@ -165,6 +173,19 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
     {
         using TcpClient client = await SendAsync(request, times);
         await Task.Delay(Pause, Token);
+    }
+
+    private async Task ProduceAsync(byte[] requests)
+    {
+        using TcpClient client = await SendAsync(requests, 1);
+        byte[] length = new byte[sizeof(int)];
+        for (int i = 0; i < Partitions; i++)
+        {
+            await client.GetStream().ReadExactlyAsync(length, Token);
+            await client.GetStream().ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(length)], Token);
+        }
+
+        Interlocked.Increment(ref _produced);
     }
 
     private async Task PublishAndConsumeAsync()

@@ -47,9 +47,8 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
-    public void Only_a_heap_that_stays_full_is_exhausted_and_it_recovers_in_steps()
+    public void A_nearly_full_heap_is_exhausted_and_recovers_in_steps()
     {
-        Assert.Equal((3, false), Hold(90, seconds: 2));
         Assert.Equal((3, false), Hold(80));
         Assert.Equal((3, true), Hold(90));
         Assert.Equal((3, true), Hold(80));
@@ -75,7 +74,7 @@ public sealed class MemoryPressureTests
         var time = new FakeTimeProvider();
         using var deadlines = new Deadlines(time);
         var memory = new RequestMemory(8 * MiB, deadlines) { Pressure = _pressure };
-        Hold(90);
+        Hold(80);
 
         Task<bool>[] requests = [Take(100), Take(2 << 20), Take(1 << 20), Take(100)];
         Assert.Equal([true, true, false, true], requests.Select(each => each.IsCompleted));
@@ -89,7 +88,7 @@ public sealed class MemoryPressureTests
     }
 
     [Theory]
-    [InlineData(500, 532)]
+    [InlineData(500, 564)]
     [InlineData(0, 250)]
     public void An_exhausted_heap_admits_only_a_few_more_connections(int open, int expected)
     {
@@ -111,14 +110,23 @@ public sealed class MemoryPressureTests
     }
 
     [Fact]
-    public void Neither_garbage_nor_a_single_collection_refuses_state()
+    public void Garbage_delays_large_messages_but_refuses_no_state()
     {
         _pressure.Sample(Heap, Heap, Heap / 4, TimeSpan.FromMinutes(1));
-        Assert.False(_pressure.IsShort);
 
-        Hold(90, seconds: 1);
-        _pressure.Sample(Heap, Heap, Heap, TimeSpan.FromMinutes(1), isCollected: false);
-        Assert.Equal((true, false), (_pressure.IsShort, _pressure.IsExhausted));
+        Assert.Equal((false, false), (_pressure.IsShort, _pressure.IsExhausted));
+        Assert.False(_pressure.TryAdmit(ClientProtocol.Kafka, MiB));
+        Assert.True(_pressure.TryAdmit(ClientProtocol.Kafka, 1000));
+    }
+
+    [Fact]
+    public void A_small_heap_keeps_more_of_itself_for_traffic()
+    {
+        _pressure.Sample(128 * MiB, 88 * MiB, 88 * MiB, TimeSpan.Zero);
+
+        Assert.True(_pressure.IsExhausted);
+        foreach (ClientProtocol protocol in Enum.GetValues<ClientProtocol>())
+            Assert.Equal(8, Enumerable.Range(0, 100).Count(_ => _pressure.TryAdmit(protocol, MiB)));
     }
 
     [Fact]
@@ -144,7 +152,9 @@ public sealed class MemoryPressureTests
 
         _budgets.Stored.SetPressure(isShort: true, isExhausted: false);
 
-        Assert.Equal((145 * MiB, 128 * MiB, 1), (Total.Report().Limit, _budgets.Stored.SchemaLimit, reports));
+        Assert.Null(_budgets.Replicas.Admit("flood", 3 * MiB, false));
+        _budgets.Replicas.Add("flood", 3 * MiB);
+        Assert.Equal((148 * MiB, 131 * MiB, 1), (Total.Report().Limit, _budgets.Stored.SchemaLimit, reports));
         Assert.Contains("Retry later", _budgets.Replicas.Admit("flood", 1, false), StringComparison.Ordinal);
         Assert.Null(_budgets.Replicas.Admit("other", 1, false));
         _budgets.Stored.SetSchemaBytes(0);
@@ -160,7 +170,7 @@ public sealed class MemoryPressureTests
         Total.Configure(Heap);
         _budgets.Replicas.Add("flood", 100 * MiB);
 
-        foreach ((int percent, long limit) in new[] { (90, 100 * MiB), (70, Heap) })
+        foreach ((int percent, long limit) in new[] { (90, 103 * MiB), (70, Heap) })
         {
             Hold(percent);
             time.Advance(TimeSpan.FromSeconds(1));

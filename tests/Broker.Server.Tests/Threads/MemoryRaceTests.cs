@@ -15,9 +15,23 @@ public sealed class MemoryRaceTests
         pressure.Sample(1600, 0, 0, TimeSpan.Zero);
 
         await run.Together(
-            () => pressure.Raise(1500), () => pressure.Raise(1000), () => pressure.Sample(1600, 0, 0, TimeSpan.Zero));
+            () => pressure.Raise(1500), () => pressure.Raise(850), () => pressure.Sample(1600, 0, 0, TimeSpan.Zero));
 
         Assert.Equal(3, pressure.Level);
+    });
+
+    [Fact]
+    public void The_last_headroom_admits_one_message() => Check("HeapPressure.TryAdmit", async run =>
+    {
+        var pressure = new HeapPressure();
+        pressure.Sample(128 << 20, 111 << 20, 111 << 20, TimeSpan.Zero);
+        bool first = false, second = false;
+
+        await run.Together(
+            () => first = pressure.TryAdmit(ClientProtocol.Kafka, 1 << 20),
+            () => second = pressure.TryAdmit(ClientProtocol.Kafka, 1 << 20));
+
+        Assert.NotEqual(first, second);
     });
 
     [Fact]

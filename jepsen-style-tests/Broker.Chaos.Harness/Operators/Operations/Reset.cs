@@ -1,3 +1,4 @@
+using Broker.Protocol.Admin;
 using Broker.Protocol.Messages;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
@@ -24,6 +25,15 @@ internal sealed class Reset() : OperatorAction("reset", weight: 2)
             OperatorCalls.Check(response.ErrorCode, response.ErrorMessage);
             OperatorCalls.CheckPartition(response.Responses[0].Partitions[0].ErrorCode);
         });
+
+        // A validating topic refuses dead letters. A reset keeps those pending, and the start offset stays before them.
+        if (before[before.DeadLettersOf(step.Name)] is { IsValidated: true })
+        {
+            List<PeekedJob> left = await context.Calls.PeekAsync(step.Name);
+            return new($"no waiting job before offset {start.Offset}", _ =>
+                !left.Exists(job => job.Partition == start.At.Partition && job.Offset < start.Offset));
+        }
+
         return new($"no job before offset {start.Offset}", after =>
             !after.Records.Any(each => each.IsLive && each.At == start.At && each.Offset < start.Offset));
     }

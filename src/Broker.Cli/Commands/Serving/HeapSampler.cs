@@ -67,16 +67,15 @@ internal sealed class HeapSampler : IDisposable
             info.TotalAvailableMemoryBytes,
             info.HighMemoryLoadThresholdBytes,
             ReadAnonymousBytes() - Math.Max(info.TotalCommittedBytes, used));
-        bool isCollected = live != _live;
-        _pressure.Sample(limit, used, live, _interval, isCollected);
-        (_sinceCollection, _live) = (isCollected ? TimeSpan.Zero : _sinceCollection + _interval, live);
+        _pressure.Sample(limit, used, live, _interval);
+        (_sinceCollection, _live) = (live != _live ? TimeSpan.Zero : _sinceCollection + _interval, live);
         if (_sinceCollection >= CollectionInterval(_pressure, used, live))
         {
             _sinceCollection = TimeSpan.Zero;
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         }
 
-        _interval = used > limit / 2 ? FastInterval : SlowInterval;
+        _interval = used > limit / 8 * 3 ? FastInterval : SlowInterval;
         _timer.Change(_interval, Timeout.InfiniteTimeSpan);
     }
 }

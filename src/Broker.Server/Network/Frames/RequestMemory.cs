@@ -18,7 +18,11 @@ internal sealed class RequestMemory : Deadline
     /// <summary>Memory pressure spares requests of this size, such as heartbeats, commits and deletions.</summary>
     private const int SmallBytes = 4 * 1024;
 
+    /// <summary>A request with its decoded form and its response takes about this multiple of its size.</summary>
+    private const int Copies = 4;
+
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly long _capacity;
@@ -28,6 +32,7 @@ internal sealed class RequestMemory : Deadline
     private readonly List<RequestAccount> _accounts = [];
     private long _used;
     private bool _isWatching;
+    private bool _isRetrying;
 
     /// <summary>Set before a waiter's last check of the free memory, and read after every release.</summary>
     private bool _hasWaiters;
@@ -111,8 +116,6 @@ internal sealed class RequestMemory : Deadline
         lock (_gate)
         {
             _isWatching = false;
-
-            // Memory pressure ends without a release.
             Serve();
             if (_newcomers.Count + _holders.Count == 0)
                 return;
@@ -126,8 +129,18 @@ internal sealed class RequestMemory : Deadline
             account.Evict();
     }
 
+    // A collection frees memory, and pressure ends, without a release.
+    private void RetryUnderPressure()
+    {
+        if (_isRetrying || Pressure.Level == 0 || _newcomers.Count + _holders.Count == 0)
+            return;
+        _isRetrying = true;
+        _deadlines.Add(new Retry(this), _deadlines.After(RetryInterval));
+    }
+
     private void Watch()
     {
+        RetryUnderPressure();
         if (_isWatching)
             return;
 
@@ -155,6 +168,8 @@ internal sealed class RequestMemory : Deadline
             // A request larger than the whole budget is admitted alone.
             used = Used;
             if (used + bytes > limit && !(used == 0 && isNewcomer))
+                return false;
+            if (!Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
                 return false;
         }
         while (Interlocked.CompareExchange(ref _used, used + bytes, used) != used);
@@ -205,5 +220,18 @@ internal sealed class RequestMemory : Deadline
         last.Place = account.Place;
         _accounts.RemoveAt(_accounts.Count - 1);
         account.Place = -1;
+    }
+
+    private sealed class Retry(RequestMemory memory) : Deadline
+    {
+        protected internal override void Expired()
+        {
+            lock (memory._gate)
+            {
+                memory._isRetrying = false;
+                memory.Serve();
+                memory.RetryUnderPressure();
+            }
+        }
     }
 }

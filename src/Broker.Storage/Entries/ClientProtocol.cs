@@ -1,0 +1,9 @@
+namespace Broker.Storage;
+
+/// <summary>Under memory pressure each is admitted separately, so that none can starve the others.</summary>
+public enum ClientProtocol
+{
+    Kafka,
+    Amqp,
+    Http,
+}
