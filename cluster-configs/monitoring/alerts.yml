@@ -329,6 +329,14 @@ groups:
           summary: "Broker {{ $labels.broker }} has nearly used up its {{ $labels.budget }} budget"
           description: Look for slow clients, or give the broker more memory.
 
+      - alert: MemoryPressure
+        expr: broker_health_condition{condition="memory_pressure"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} is low on memory, and slows its clients down"
+          description: Reduce the load, delete unused topics, groups or schemas, or add memory.
+
       - alert: StateBudgetNearlyUsed
         expr: broker_health_condition{condition="budget_nearly_used"} > 0
         for: 5m
@@ -487,7 +495,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A {{ $labels.kind }} loop of broker {{ $labels.broker }} is busy more than 90% of the time"
-          description: Spread the load over more partitions, loops or brokers. See the loop metrics in docs/metrics.md.
+          description: Spread the load over more partitions, loops or brokers. See docs/reference/metrics.md.
 
       - alert: ClockSkew
         expr: abs(broker_clock_skew_seconds) + broker_clock_uncertainty_seconds >= 3

@@ -60,7 +60,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             IsInMinority = () => host.Cluster.IsInMinority,
-            Transit = new MemoryBudget(budget),
+            Transit = new MemoryBudget(budget) { MaxDivisor = 4 },
             State = new MemoryBudget(budget),
         };
     }
@@ -111,7 +111,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         if (refusal is not null && refusal != _lastRefusal)
         {
             string where = refusal == Settings.Connections ? "in total" : "from that address";
-            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, refusal.Key);
+            NetworkLog.Refused(_clients.Logger, address, _clients.Counts.Total, where, _clients.Counts.NameOf(refusal));
         }
 
         _lastRefusal = refusal;

@@ -40,7 +40,8 @@ internal static class BufferPool
 
     public static void Give(byte[] bytes)
     {
-        if (Interlocked.Add(ref _kept, bytes.Length) <= MaxKeptBytes && bytes.Length <= LargestPooled)
+        long limit = HeapPressure.OfProcess.Scale(MaxKeptBytes);
+        if (Interlocked.Add(ref _kept, bytes.Length) <= limit && bytes.Length <= LargestPooled)
             Shelves[ClassOf(bytes.Length)].Kept.TryAdd(bytes);
         else
             Discard(bytes);

@@ -23,7 +23,8 @@ internal sealed class MessageMemory(long capacity)
 
     public int MaxElements { get; } = (int)Math.Min(capacity / ElementBytes, ProtocolReader.DefaultMaxElements);
 
-    public bool IsLow => Budget.Used > capacity / 2;
+    /// <summary>Memory pressure lowers only this mark, because shedding closes a connection.</summary>
+    public bool IsLow => Budget.Used > HeapPressure.OfProcess.Scale(capacity) / 2;
 
     /// <summary>Returns the bytes reserved, which the caller releases to <see cref="Budget"/>.</summary>
     /// <exception cref="ClientLostException">The message is shed by closing its connection.</exception>

@@ -1,4 +1,5 @@
 using Broker.Server.Timing;
+using Broker.Storage;
 
 namespace Broker.Server.Network.Frames;
 
@@ -14,7 +15,14 @@ internal sealed class RequestMemory : Deadline
     /// <summary>The bytes that an incomplete frame must gain between two checks while connections wait.</summary>
     private const int LeastReceived = 16 * 1024;
 
+    /// <summary>Memory pressure spares requests of this size, such as heartbeats, commits and deletions.</summary>
+    private const int SmallBytes = 4 * 1024;
+
+    /// <summary>A request with its decoded form and its response takes about this multiple of its size.</summary>
+    private const int Copies = 4;
+
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private readonly long _capacity;
@@ -24,6 +32,7 @@ internal sealed class RequestMemory : Deadline
     private readonly List<RequestAccount> _accounts = [];
     private long _used;
     private bool _isWatching;
+    private bool _isRetrying;
 
     /// <summary>Set before a waiter's last check of the free memory, and read after every release.</summary>
     private bool _hasWaiters;
@@ -33,6 +42,8 @@ internal sealed class RequestMemory : Deadline
         _capacity = capacity;
         _deadlines = deadlines;
     }
+
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     /// <summary>Bytes in use; for metrics.</summary>
     public long Used => Volatile.Read(ref _used);
@@ -59,9 +70,10 @@ internal sealed class RequestMemory : Deadline
 
             Interlocked.Exchange(ref _hasWaiters, true);
             Queue<RequestAccount> queue = account.Held == 0 ? _newcomers : _holders;
-            if (_newcomers.Count == 0 && queue.Count == 0 && TryReserve(account, bytes))
+            bool mayPass = bytes <= SmallBytes && Pressure.Level > 0;
+            if ((mayPass || (_newcomers.Count == 0 && queue.Count == 0)) && TryReserve(account, bytes))
             {
-                Volatile.Write(ref _hasWaiters, _holders.Count > 0);
+                Volatile.Write(ref _hasWaiters, _newcomers.Count + _holders.Count > 0);
                 return true;
             }
 
@@ -104,6 +116,7 @@ internal sealed class RequestMemory : Deadline
         lock (_gate)
         {
             _isWatching = false;
+            Serve();
             if (_newcomers.Count + _holders.Count == 0)
                 return;
 
@@ -116,8 +129,18 @@ internal sealed class RequestMemory : Deadline
             account.Evict();
     }
 
+    // A collection frees memory, and pressure ends, without a release.
+    private void RetryUnderPressure()
+    {
+        if (_isRetrying || Pressure.Level == 0 || _newcomers.Count + _holders.Count == 0)
+            return;
+        _isRetrying = true;
+        _deadlines.Add(new Retry(this), _deadlines.After(RetryInterval));
+    }
+
     private void Watch()
     {
+        RetryUnderPressure();
         if (_isWatching)
             return;
 
@@ -135,12 +158,18 @@ internal sealed class RequestMemory : Deadline
     {
         bool isNewcomer = account.Held == 0;
         long limit = isNewcomer ? _capacity : _capacity / 4 * 3;
+
+        // A request may exceed the reduced limit, so that small ones cannot starve it.
+        if (bytes > SmallBytes)
+            limit = Math.Min(limit - bytes, Pressure.Scale(limit)) + bytes;
         long used;
         do
         {
             // A request larger than the whole budget is admitted alone.
             used = Used;
             if (used + bytes > limit && !(used == 0 && isNewcomer))
+                return false;
+            if (!Pressure.TryAdmit(ClientProtocol.Kafka, (long)Copies * bytes))
                 return false;
         }
         while (Interlocked.CompareExchange(ref _used, used + bytes, used) != used);
@@ -191,5 +220,18 @@ internal sealed class RequestMemory : Deadline
         last.Place = account.Place;
         _accounts.RemoveAt(_accounts.Count - 1);
         account.Place = -1;
+    }
+
+    private sealed class Retry(RequestMemory memory) : Deadline
+    {
+        protected internal override void Expired()
+        {
+            lock (memory._gate)
+            {
+                memory._isRetrying = false;
+                memory.Serve();
+                memory.RetryUnderPressure();
+            }
+        }
     }
 }
