@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Partitions.Reading;
@@ -15,6 +16,9 @@ internal sealed class HostedPartitions(
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, long> _retentionLoweredAt = new();
 
+    /// <summary>Replaced after each change, so that a concurrent sort stores its result in the old box.</summary>
+    private volatile StrongBox<IReadOnlyList<Partition>?> _sorted = new();
+
     IPartition? IPartitions.Find(in PartitionId id) => Find(id);
 
     IReadOnlyList<IPartition> IPartitions.All() => All();
@@ -24,7 +28,7 @@ internal sealed class HostedPartitions(
     public IReadOnlySet<PartitionId> Ids() => new SortedSet<PartitionId>(_partitions.Keys);
 
     /// <summary>Sorted by partition id.</summary>
-    public IReadOnlyList<Partition> All() => [.. _partitions.Values.OrderBy(partition => partition.Id)];
+    public IReadOnlyList<Partition> All() => _sorted.Value ??= [.. _partitions.Values.OrderBy(each => each.Id)];
 
     public Partition Make(PartitionId id, TopicSettings settings, string topic = "", bool isRestoring = false) =>
         new(id, settings, resources, leadershipChanged) { Topic = topic, IsRestoring = isRestoring };
@@ -34,6 +38,7 @@ internal sealed class HostedPartitions(
     public void Add(Partition partition)
     {
         _partitions[partition.Id] = partition;
+        _sorted = new();
 
         // Its replica is already running, and may have been elected before it could be found here.
         leadershipChanged(partition.Id);
@@ -66,6 +71,7 @@ internal sealed class HostedPartitions(
         _retentionLoweredAt.TryRemove(id, out _);
         if (_partitions.TryRemove(id, out Partition? partition))
         {
+            _sorted = new();
             partition.Budget.Close();
             leadershipChanged(id);
         }

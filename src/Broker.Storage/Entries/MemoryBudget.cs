@@ -3,11 +3,24 @@ namespace Broker.Storage;
 /// <summary>Counts bytes in use against a capacity. Never blocks. Thread-safe.</summary>
 public sealed class MemoryBudget(long capacity)
 {
+    /// <summary>Memory pressure spares reservations of this size, such as for an acknowledgement.</summary>
+    private const int SmallBytes = 16 << 10;
+
     private long _used;
 
     public long Capacity => capacity;
 
+    /// <summary>The most by which memory pressure divides the capacity. By default the budget never shrinks.</summary>
+    public int MaxDivisor { get; init; } = 1;
+
+    /// <summary>The part of the capacity that may be used now. It can fall below <see cref="Used"/>.</summary>
+    public long Limit => Pressure.Scale(capacity, MaxDivisor);
+
+    public bool IsFull => Used >= Limit;
+
     public long Used => Volatile.Read(ref _used);
+
+    internal HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     /// <summary>
     /// Succeeds while any capacity is left, so that small reservations cannot starve a large one. The capacity is
@@ -15,7 +28,7 @@ public sealed class MemoryBudget(long capacity)
     /// </summary>
     public bool TryReserve(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) - bytes < capacity)
+        if (Interlocked.Add(ref _used, bytes) - bytes < (bytes <= SmallBytes ? capacity : Limit))
             return true;
         Release(bytes);
         return false;
