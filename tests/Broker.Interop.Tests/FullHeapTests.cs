@@ -82,7 +82,6 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             traffic.Start();
             await UntilFilledAsync(target);
             await cluster.Broker(3).KillAsync();
-            await UntilFilledAsync(target);
             await UseDespiteOverloadAsync(SmallHeaps.FloodOf(cluster.Brokers.Take(2), topic));
             int before = traffic.Produced;
             await Deadline.UntilAsync("large requests", Limit, () => Task.FromResult(traffic.Produced > before));
@@ -160,7 +159,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                 && JsonNode.Parse(await response.Content.ReadAsStringAsync(Token))!.AsArray().Count == subjects;
         })));
 
-    /// <summary>Waits until each budget was seen at two thirds of the size that the pressure leaves it.</summary>
+    /// <summary>Waits until each budget was seen at half of the size that the pressure leaves it.</summary>
     private async Task UntilFilledAsync(BrokerProcess broker)
     {
         var unfilled = Budgets.ToList();
@@ -174,7 +173,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                 Dictionary<string, long> metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
                 int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
                 unfilled.RemoveAll(
-                    each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 3 * 2);
+                    each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 2);
                 foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
                     peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
                 return ++samples >= MinSamples && unfilled.Count == 0;

@@ -6,7 +6,7 @@ namespace Broker.Server.Network;
 /// <summary>The number of client connections, in total and per address.</summary>
 internal sealed class ConnectionCounts
 {
-    /// <summary>An exhausted heap admits this many more, for the operators and consumers that can free memory.</summary>
+    /// <summary>An exhausted heap admits this many more, for operators and consumers that can free memory.</summary>
     private const int Reserve = 64;
 
     private readonly Lock _gate = new();
