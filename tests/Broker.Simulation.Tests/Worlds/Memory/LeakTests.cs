@@ -9,6 +9,7 @@ using Broker.Server.Routing;
 using Broker.Simulation.Disks;
 using Broker.Simulation.Metadata;
 using Broker.Simulation.Network;
+using Broker.Simulation.Tests.Worlds.Channels;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Broker.Simulation.Time;
 using Broker.Simulation.Worlds;
@@ -72,6 +73,36 @@ public sealed class LeakTests : IDisposable
         {
             for (int i = 0; i < 60; i++)
                 RunJob(new BrokerId(1 + (i % 3)), queue);
+        });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Closed_channels_and_their_reply_queues_leave_nothing_behind(bool isDurable)
+    {
+        int created = 0;
+
+        AssertLevel(() =>
+        {
+            for (int i = 0; i < 24; i++)
+            {
+                ChannelClient consumer = new(_world, i % 3), publisher = new(_world, (i + 1) % 3);
+                string queue = isDurable ? "jobs" : $"replies-{created++}";
+                consumer.Declare(queue, isDurable);
+                consumer.BindFanout(queue);
+                consumer.Consume(queue);
+                publisher.Send(queue, "a b");
+                consumer.Expect("a b");
+                consumer.Do(channel => channel.Ack(2, multiple: true));
+                foreach (ChannelClient client in new[] { publisher, consumer })
+                {
+                    client.Close();
+                    client.Wait(_ => client.Connection.Topology.CloseAsync());
+                }
+            }
+
+            _world.World.RunFor(TimeSpan.FromSeconds(16));
         });
     }
 
