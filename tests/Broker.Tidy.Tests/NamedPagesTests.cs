@@ -26,6 +26,22 @@ public sealed class NamedPagesTests
         select $"{file}: {mention}",
         "no such page, heading or term");
 
+    // The remedy of a health finding refers to its condition in the runbooks.
+    [Fact]
+    public void Every_health_condition_is_in_the_runbooks()
+    {
+        string runbooks = Repository.Read("docs/operate/runbooks.md");
+        string[] conditions =
+        [
+            .. from file in Repository.Sources.Where(file => file.IsInSource && file.Identifiers.Contains("Severity"))
+               from name in Regex.Matches(Repository.Read(file.Path), @"(\bAdd\(|Kind =|Condition =)\s*""(\w+_\w+)""")
+               select name.Groups[2].Value,
+        ];
+
+        Assert.Contains("disk_hung", conditions);
+        Report.None(conditions.Where(name => !runbooks.Contains($"`{name}`")), "a condition without a runbook");
+    }
+
     private static bool IsReachable(Match mention)
     {
         PageLink link = new(mention.Groups["file"].Value, mention.Groups["anchor"].Value);
