@@ -22,7 +22,7 @@ internal sealed class LocalInspection(
                let topic = cluster.Image.FindTopic(name.Topic)
                let partition = topic is null ? null : partitions.Find(new PartitionId(topic.Id, name.Partition))
                where partition is not null
-               select (name, partition.ViewAsync(token).AsTask()),
+               select (name, ViewAsync(partition)),
         ];
         await Waiting.AllAsync(views.Select(each => each.View));
         List<ReplicaReport> reports = [];
@@ -33,6 +33,8 @@ internal sealed class LocalInspection(
         }
 
         return [.. reports.Where(query.Selects)];
+
+        async Task<GroupView?> ViewAsync(Partition replica) => await replica.ViewAsync(token);
     }
 
     private LinkStatus[] DirectionsOf(PeerLinkState link) =>
