@@ -21,7 +21,8 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>With more groups awake than this, new leaders without writes hibernate early.</summary>
     private const int ManyAwake = 256;
 
-    private const int IdleMailboxCapacity = 8;
+    private const int MinMailboxCapacity = 8;
+    private const int MailboxTrimTicks = 100;
 
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
@@ -35,6 +36,7 @@ internal sealed class OwnerLoop : IDisposable
     private List<ReplicaEvent> _incoming = [];
     private List<ReplicaEvent> _taken = [];
     private int _ticks;
+    private int _largestRound;
     private long _now;
     private volatile bool _failed;
 
@@ -145,6 +147,20 @@ internal sealed class OwnerLoop : IDisposable
     {
         lock (_gate)
             (_incoming, _taken) = (_taken, _incoming);
+        _largestRound = Math.Max(_largestRound, _taken.Count);
+    }
+
+    // A failover grows the mailbox to several events for each group.
+    private void TrimMailbox()
+    {
+        lock (_gate)
+        {
+            int needed = Math.Max(MinMailboxCapacity, Math.Max(_largestRound, _incoming.Count));
+            if (Math.Max(_incoming.Capacity, _taken.Capacity) >= 2 * needed)
+                _incoming.Capacity = _taken.Capacity = needed;
+        }
+
+        _largestRound = 0;
     }
 
     private void Dispatch(in ReplicaEvent item)
@@ -242,10 +258,8 @@ internal sealed class OwnerLoop : IDisposable
         }
 
         _ticked.RemoveRange(kept, _ticked.Count - kept);
-
-        // A failover grows the mailbox to several events for each group.
-        if (kept == 0 && _taken.Capacity > IdleMailboxCapacity)
-            _taken.Capacity = IdleMailboxCapacity;
+        if (_now % MailboxTrimTicks == 0)
+            TrimMailbox();
 
         _returning.RemoveAll(static peer => peer.IsComplete);
         foreach (ReturningPeer peer in _returning)
