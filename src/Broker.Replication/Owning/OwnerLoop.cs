@@ -33,8 +33,8 @@ internal sealed class OwnerLoop : IDisposable
     private readonly List<GroupOwner> _touched = [];
     private readonly Queue<(GroupOwner Group, long Until)> _held = new();
     private readonly List<ReturningPeer> _returning = [];
-    private List<ReplicaEvent> _incoming = [];
-    private List<ReplicaEvent> _taken = [];
+    private List<ReplicaEvent> _incoming = new(MinMailboxCapacity);
+    private List<ReplicaEvent> _taken = new(MinMailboxCapacity);
     private int _ticks;
     private int _largestRound;
     private long _now;
