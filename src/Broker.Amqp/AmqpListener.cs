@@ -59,6 +59,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             MaxBodyBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxBodyBytes),
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
+            Legacy = _clients.Options.Legacy,
             IsInMinority = () => host.Cluster.IsInMinority,
             Transit = new MemoryBudget(budget) { MaxDivisor = 4 },
             State = new MemoryBudget(budget),

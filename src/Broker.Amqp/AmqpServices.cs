@@ -1,3 +1,4 @@
+using Broker.Server.Configuration;
 using Broker.Server.Messaging;
 using Broker.Server.Messaging.Channels;
 using Broker.Server.Routing;
@@ -38,6 +39,8 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
 
     /// <summary>What clients hold for as long as they like, such as links. While it is full, more is refused.</summary>
     public required MemoryBudget State { get; init; }
+
+    public LegacyOptions Legacy { get; init; } = new();
 
     public AmqpCounts Counts { get; } = new();
 }

@@ -64,7 +64,10 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         };
         if (HeapPressure.OfProcess.Limit > 0)
             host.Run(stop => LoadWhenStateIsLargeAsync(host, view, stop));
-        var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20));
+        var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20))
+        {
+            RelaxesProtobuf = _options.Legacy.HasRelaxedProtobufRules,
+        };
         var validator = new SchemaValidator(view, parser, _time);
         _worker = new Worker(host.Context.Scheduler);
         var writer = new RegistryWriter(host.SchemaLog, view, _worker, maxBytes, _time, _stop.Token)

@@ -103,10 +103,17 @@ public abstract class ParsedSchema
     /// <inheritdoc cref="CheckCanRead(ParsedSchema)"/>
     /// <param name="writer">The schema of the data.</param>
     /// <param name="isLenient">Lets a JSON schema add and remove properties, like Confluent's LENIENT.</param>
-    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient)
+    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient) =>
+        CheckCanRead(writer, isLenient, relaxesProtobuf: false);
+
+    /// <inheritdoc cref="CheckCanRead(ParsedSchema)"/>
+    /// <param name="writer">The schema of the data.</param>
+    /// <param name="isLenient">Lets a JSON schema add and remove properties, like Confluent's LENIENT.</param>
+    /// <param name="relaxesProtobuf">Accepts readable Protobuf changes that Confluent's registry refuses.</param>
+    public IReadOnlyList<Incompatibility> CheckCanRead(ParsedSchema writer, bool isLenient, bool relaxesProtobuf)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        var findings = new Findings { IsLenient = isLenient };
+        var findings = new Findings { IsLenient = isLenient, RelaxesProtobuf = relaxesProtobuf };
         if (writer.Format != Format)
         {
             findings.Add(
@@ -155,10 +162,16 @@ public abstract class ParsedSchema
 
     /// <summary>The payload as compact UTF-8 JSON.</summary>
     /// <exception cref="PayloadException">The payload is invalid, or its JSON exceeds the given size.</exception>
-    public byte[] ToJson(ReadOnlySpan<byte> payload, int maxBytes = SchemaLimits.MaxConvertedBytes)
+    public byte[] ToJson(ReadOnlySpan<byte> payload, int maxBytes = SchemaLimits.MaxConvertedBytes) =>
+        Print(payload, maxBytes, hasLegacyBytes: false);
+
+    internal byte[] Print(ReadOnlySpan<byte> payload, int maxBytes, bool hasLegacyBytes)
     {
         ThrowIfInvalid(payload);
-        using var output = new JsonOutput(Math.Min(maxBytes, SchemaLimits.MaxConvertedBytes));
+        using var output = new JsonOutput(Math.Min(maxBytes, SchemaLimits.MaxConvertedBytes))
+        {
+            HasLegacyBytes = hasLegacyBytes,
+        };
         WriteJson(payload, output);
         return output.ToArray();
     }

@@ -143,6 +143,7 @@ public sealed class JmsBehaviorTests(AmqpCluster cluster) : IClassFixture<AmqpCl
 
     [Theory]
     [InlineData("same", "1 = 1", "before")]
+    [InlineData("respelled", " 1=1 ", "before")]
     [InlineData("changed", "2 = 2", "after")]
     [InlineData("upgraded", "2 = 2", "before")]
     [InlineData("removed", null, "after")]

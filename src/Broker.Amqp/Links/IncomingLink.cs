@@ -17,6 +17,10 @@ internal sealed class IncomingLink(Session session, Attach request)
 
     private static readonly Accepted Success = new();
 
+    /// <summary>Null if the link shares the partition of its session.</summary>
+    private readonly Publisher? _publisher =
+        session.Connection.Services.Legacy.HasPartitionPerLink ? new(session.Connection.Client) : null;
+
     /// <summary>Null on an anonymous link, where each message names its destination.</summary>
     private Destination? _destination;
 
@@ -62,14 +66,15 @@ internal sealed class IncomingLink(Session session, Attach request)
         {
             Transaction? transaction =
                 arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
-            var record = new MessageRecord(message, Connection.Origin, isRelayed: _destination is null);
+            var record = new MessageRecord(
+                message, Connection.Origin, isRelayed: _destination is null, Services.Legacy.IgnoresSchedules);
             DestinationName? address = record.Address is { } to ? NodeAddress.Parse(to, record.IsForQueue) : null;
             Publication publication = new(this, record.Record, record.Size, arrival.Id, !arrival.IsSettled, address);
             Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
             if (transaction is null)
             {
                 Connection.Inbound.Add(record.Size);
-                Session.Publisher.Publish(publication);
+                (_publisher ?? Session.Publisher).Publish(publication);
                 return;
             }
 
@@ -92,6 +97,12 @@ internal sealed class IncomingLink(Session session, Attach request)
         Complete(0);
         while (End is null)
             await Changed.WaitAsync();
+    }
+
+    protected override async Task FinishAsync()
+    {
+        await base.FinishAsync();
+        _publisher?.Release();
     }
 
     private void Report(List<Publication> batch, ProduceResult[] results)

@@ -219,11 +219,11 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
     /// </summary>
     private bool IsListenerFailure(Delivery released) =>
         Connection.IsQpidJms && _hasDeadLetters && !Session.IsTransacted && !_wasDrained && End is null
-        && (Credit > 0 || !_consumer!.HoldsEarlierThan(released));
+        && (Credit > 0 || !_consumer!.HoldsEarlierThan(released)) && !Services.Legacy.HasUncountedReleases;
 
     /// <summary>Read on a dead-letter topic alone is enough to subscribe to it.</summary>
     private bool TakesDeadLetters(Destination topic, Source source) => topic.IsDeadLetterTopic
-        && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
+        && !Services.Legacy.WatchesDeadLetters && source.Durable is null or 0 && !Has(source.Capabilities, "shared")
         && Caller.AuthorizeGroup(topic.Name) is null;
 
     private ConsumerSpec QueueSpec(Destination queue, Source source)

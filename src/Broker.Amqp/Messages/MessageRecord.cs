@@ -25,8 +25,10 @@ internal sealed class MessageRecord
     private const long MaxHeaderNumber = 999_999_999_999_999_999;
 
     /// <param name="isRelayed">The link has no address, so the message must have one.</param>
+    /// <param name="ignoresSchedules">The scheduling properties of ActiveMQ and Artemis have no effect.</param>
     /// <exception cref="AmqpFault">The message is malformed.</exception>
-    public MessageRecord(ReadOnlyMemory<byte> message, long origin, bool isRelayed = false)
+    public MessageRecord(
+        ReadOnlyMemory<byte> message, long origin, bool isRelayed = false, bool ignoresSchedules = false)
     {
         ReadOnlySpan<byte> bytes = message.IsEmpty ? throw AmqpFault.Malformed("The message is empty.") : message.Span;
         var sections = Sections.Parse(bytes);
@@ -38,7 +40,7 @@ internal sealed class MessageRecord
         if (TextOf(sections.Annotations.Find(KeyAnnotation)) is { } text)
             key = text;
 
-        AddApplicationProperties(sections.ApplicationProperties);
+        AddApplicationProperties(sections.ApplicationProperties, ignoresSchedules);
         EncodedItems properties = sections.Properties.Items;
         foreach (string? name in PropertyHeaders)
         {
@@ -51,8 +53,12 @@ internal sealed class MessageRecord
             Headers.Add(new(QueueHeaders.Priority, [(byte)('0' + Math.Min(priority, 9))]));
         AddTime(QueueHeaders.DeliverAt, sections.Annotations.Find("x-opt-delivery-time"u8));
         AddTime(QueueHeaders.Delay, sections.Annotations.Find("x-opt-delivery-delay"u8));
-        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));
-        RefuseRepetition(sections.Annotations.Find("x-opt-delivery-cron"u8));
+        if (!ignoresSchedules)
+        {
+            RefuseRepetition(sections.Annotations.Find("x-opt-delivery-repeat"u8));
+            RefuseRepetition(sections.Annotations.Find("x-opt-delivery-cron"u8));
+        }
+
         AddTime(QueueHeaders.TimeToLive, sections.Header[Field.TimeToLive]);
         AddTime(QueueHeaders.ExpiresAt, sections.Properties[Field.AbsoluteExpiryTime]);
 
@@ -121,7 +127,7 @@ internal sealed class MessageRecord
     private static bool IsNumber(ReadOnlySpan<byte> text) =>
         text.Length is > 0 and <= 18 && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
-    private void AddApplicationProperties(Encoded map)
+    private void AddApplicationProperties(Encoded map, bool ignoresSchedules)
     {
         int count = 0;
         for (EncodedItems items = map.Items; !items.IsEmpty;)
@@ -137,10 +143,10 @@ internal sealed class MessageRecord
 
             string name = Encoding.UTF8.GetString(key.Content);
             byte[]? text = TextOf(value);
-            string? alias = text is null ? null : TimeHeaderOf(name);
+            string? alias = text is null || ignoresSchedules ? null : TimeHeaderOf(name);
             if ((alias is not null || IsTime(name)) && !IsNumber(text))
                 throw new AmqpFault(AmqpFault.InvalidField, $"The property {name} must be a number of milliseconds.");
-            if (name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
+            if (!ignoresSchedules && name is "AMQ_SCHEDULED_REPEAT" or "AMQ_SCHEDULED_CRON")
                 RefuseRepetition(value);
             if (alias is not null)
                 Headers.Add(new(alias, text));

@@ -6,18 +6,20 @@ using Broker.Schemas.Records;
 namespace Broker.Cli.Input;
 
 /// <summary>Converts a topic's keys and values to and from JSON.</summary>
-internal sealed class RecordConverter(RegistryConnection connection, string topic)
+internal sealed class RecordConverter(RegistryConnection connection, string topic, bool hasLegacyBytes = false)
 {
-    public PayloadConverter Keys { get; } = new Converter(connection, topic, isKey: true);
+    public PayloadConverter Keys { get; } =
+        new Converter(connection, topic, isKey: true) { PrintsLegacyAvroBytes = hasLegacyBytes };
 
-    public PayloadConverter Values { get; } = new Converter(connection, topic, isKey: false);
+    public PayloadConverter Values { get; } =
+        new Converter(connection, topic, isKey: false) { PrintsLegacyAvroBytes = hasLegacyBytes };
 
     /// <summary>Fails now if there is no registry to use, instead of for every record.</summary>
     public static async Task<RecordConverter> OpenAsync(
-        RegistryConnection connection, string topic, CancellationToken token)
+        RegistryConnection connection, string topic, bool hasLegacyBytes, CancellationToken token)
     {
         await connection.GetAsync(token);
-        return new RecordConverter(connection, topic);
+        return new RecordConverter(connection, topic, hasLegacyBytes);
     }
 
     /// <exception cref="FormatException">The JSON does not match its schema.</exception>

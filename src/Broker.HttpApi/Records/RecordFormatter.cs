@@ -20,8 +20,7 @@ internal sealed class RecordFormatter(ApiCall call, string topic, PayloadEncodin
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         // New for each page, so that a tail sees changed ACLs and holds no schemas while it waits.
-        var keys = new RegistryConverter(call, topic, isKey: true) { KeepsOriginal = keepsOriginal };
-        var values = new RegistryConverter(call, topic, isKey: false) { KeepsOriginal = keepsOriginal };
+        RegistryConverter keys = NewConverter(isKey: true), values = NewConverter(isKey: false);
         long remaining = values.MaxJsonBytes, start = Stopwatch.GetTimestamp();
         var page = new RecordInfo[records.Count];
         for (int index = 0; index < page.Length; index++)
@@ -58,4 +57,10 @@ internal sealed class RecordFormatter(ApiCall call, string topic, PayloadEncodin
             return new(null, "its JSON is nested too deeply for this API, or is not valid Unicode; use broker consume");
         }
     }
+
+    private RegistryConverter NewConverter(bool isKey) => new(call, topic, isKey)
+    {
+        KeepsOriginal = keepsOriginal,
+        PrintsLegacyAvroBytes = call.Node.Options.Legacy.PrintsAvroBytes,
+    };
 }

@@ -132,8 +132,9 @@ internal sealed class Candidate
             {
                 ParsedSchema old = parser.Get(state, other);
                 own ??= Parse(state);
+                (ParsedSchema reader, ParsedSchema writer) = isForward ? (old, own) : (own, old);
                 _checked[(other.Hash, isForward, isLenient)] = found =
-                    isForward ? old.CheckCanRead(own, isLenient) : own.CheckCanRead(old, isLenient);
+                    reader.CheckCanRead(writer, isLenient, parser.RelaxesProtobuf);
             }
 
             conflicts.AddRange(found.Select(each => new Conflict(version.Version, isForward, each.Path, each.Reason)));

@@ -22,6 +22,9 @@ public abstract class PayloadConverter(string topic, bool isKey, TimeProvider ti
     /// <summary>Whether every decoded payload has its <see cref="DecodedPayload.Original"/>.</summary>
     public bool KeepsOriginal { get; init; }
 
+    /// <summary>Prints Avro bytes as a string, except for a decimal of up to 38 digits, as release 1.0.0 did.</summary>
+    public bool PrintsLegacyAvroBytes { get; init; }
+
     /// <summary>A payload with more JSON than this is not decoded.</summary>
     public virtual int MaxJsonBytes => SchemaLimits.MaxConvertedBytes;
 
@@ -40,7 +43,7 @@ public abstract class PayloadConverter(string topic, bool isKey, TimeProvider ti
         ReadOnlySpan<byte> payload = bytes.Span[WireFormat.HeaderSize..];
         try
         {
-            byte[] json = schema.ToJson(payload, MaxJsonBytes);
+            byte[] json = schema.Print(payload, MaxJsonBytes, PrintsLegacyAvroBytes);
             string? message = (schema as ProtobufSchema)?.MessageNameOf(payload);
             bool needsOriginal = KeepsOriginal || !IsRestored(schema, json, message, payload);
             return new(json) { SchemaId = id, Message = message, Original = needsOriginal ? bytes.ToArray() : null };
@@ -60,9 +63,16 @@ public abstract class PayloadConverter(string topic, bool isKey, TimeProvider ti
         ReadOnlyMemory<byte> json, SchemaChoice choice, byte[]? original, CancellationToken token)
     {
         (int id, ParsedSchema schema) = await ResolveAsync(choice, token);
-        byte[]? before = DecodeOriginal(schema, id, choice.Message, original);
+        byte[]? before = DecodeOriginal(schema, id, choice.Message, original, hasLegacyBytes: false);
         if (before is not null && json.Span.SequenceEqual(before))
             return original!;
+        if (schema is AvroSchema
+            && DecodeOriginal(schema, id, choice.Message, original, hasLegacyBytes: true) is { } old
+            && json.Span.SequenceEqual(old))
+        {
+            return original!;
+        }
+
         try
         {
             byte[] payload = schema.FromJson(json.Span, choice.Message);
@@ -114,14 +124,14 @@ public abstract class PayloadConverter(string topic, bool isKey, TimeProvider ti
         }
     }
 
-    private byte[]? DecodeOriginal(ParsedSchema schema, int id, string? message, byte[]? original)
+    private byte[]? DecodeOriginal(ParsedSchema schema, int id, string? message, byte[]? original, bool hasLegacyBytes)
     {
         if (!WireFormat.TryRead(original, out int originalId, out ReadOnlySpan<byte> payload) || originalId != id)
             return null;
         try
         {
             bool isSameMessage = (schema as ProtobufSchema)?.MessageNameOf(payload) == message;
-            return isSameMessage ? schema.ToJson(payload, MaxJsonBytes) : null;
+            return isSameMessage ? schema.Print(payload, MaxJsonBytes, hasLegacyBytes) : null;
         }
         catch (PayloadException)
         {

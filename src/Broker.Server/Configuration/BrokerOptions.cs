@@ -47,6 +47,8 @@ public sealed record BrokerOptions
 
     internal AmqpOptions Amqp { get; init; } = new();
 
+    internal LegacyOptions Legacy { get; init; } = new();
+
     public MetricsOptions Metrics { get; init; } = new();
 
     public LogFormat LogFormat { get; init; }

@@ -142,6 +142,7 @@ public static class BrokerOptionsLoader
             SchemaRegistry = SchemaRegistrySettings.Read(values),
             HttpApi = HttpApiSettings.Read(values),
             Amqp = AmqpSettings.Read(values),
+            Legacy = LegacySettings.Read(values),
             Rehearses = values.Get(Settings.Rehearsal),
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),

@@ -413,6 +413,6 @@ public static class Settings
         .. BackupSettings.All,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
-        .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. SecuritySettings.All,
+        .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. LegacySettings.All, .. SecuritySettings.All,
     ];
 }

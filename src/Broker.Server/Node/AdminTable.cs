@@ -61,10 +61,10 @@ internal static class AdminTable
         DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(
             cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
-            authorizer, audit);
+            services.Options.Legacy, authorizer, audit);
         QueueCreator creator = new(
-            cluster, changes, deleter, groups, topics, services.ConfigAlteration, services.LiveOptions, authorizer,
-            audit);
+            cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
+            services.LiveOptions, authorizer, audit);
         LogRequests logs = new(router.Requests, router.Leaders);
         DeadLetterSpace space = new(cluster, services.ShareStates!, groups, logs, authorizer);
         Redriver redriver = new(

@@ -40,6 +40,7 @@ internal sealed class NodeQueues
             Cluster = cluster,
             Options = options.Groups.Share,
             Limits = options.Resources,
+            Legacy = options.Legacy,
             TypedProperties = properties,
             Budgets = budgets,
             Deadlines = deadlines,

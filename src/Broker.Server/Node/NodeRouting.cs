@@ -37,8 +37,9 @@ internal static class NodeRouting
         var pool = new TunnelPool(tunnels, checks.Authorizes, services.Time);
         var fallback = new TunnelCalls(services.Cluster, pool, mesh);
         var leaders = new LeaderCalls(services.Cluster, local, lanes, fallback, services.Deadlines);
-        var subscriptions =
-            new ShareSubscriptions(leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration);
+        var subscriptions = new ShareSubscriptions(
+            leaders, services.CoordinatorTopics.Offsets, services.ConfigAlteration, services.Options.Legacy,
+            services.Loggers.CreateLogger("Broker.Queues"));
         var requests = new BrokerRequests(leaders, pool, services.CoordinatorTopics.Offsets);
         var inspection = new LocalInspection(services.Cluster, services.Partitions, services.Health, services.Links);
         var router = new Router(lanes, pool)

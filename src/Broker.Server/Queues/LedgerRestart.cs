@@ -9,15 +9,17 @@ internal static class LedgerRestart
 {
     /// <param name="start">The first offset to deliver; null for a deletion.</param>
     /// <param name="isExtended">The cluster has reached <see cref="FeatureLevel.QueueSemantics"/>.</param>
-    public static ShareLedger? Of(SharePartition share, DeliveryMachine? old, long? start, bool isExtended)
+    /// <param name="onlyWatches">A new group NAME.dlq does not take the dead letters that it receives.</param>
+    public static ShareLedger? Of(
+        SharePartition share, DeliveryMachine? old, long? start, bool isExtended, bool onlyWatches)
     {
         long logStart = share.Partition.Replica.LogStart.Value;
         if (share.ReceivesDeadLetters)
-            return LetterLedger.Restart(old?.Ledger, logStart, start);
+            return LetterLedger.Restart(old?.Ledger, logStart, start, onlyWatches);
         if (start is { } offset)
         {
             ShareLedger next = old?.Ledger.Restart(offset) ?? new(offset);
-            next.TakesDeadLetters = isExtended && share.Group == share.Topic
+            next.TakesDeadLetters = isExtended && !onlyWatches && share.Group == share.Topic
                 && DeadLetterTopics.IsDefaultName(share.Topic) && offset <= logStart;
             return next;
         }

@@ -32,6 +32,8 @@ internal sealed record QueueResources
 
     public required StateBudgets Budgets { get; init; }
 
+    public LegacyOptions Legacy { get; init; } = new();
+
     public TypedProperties? TypedProperties { get; init; }
 
     /// <summary>Limits the reads of background indexing, for a broker that takes over many backlogs at once.</summary>

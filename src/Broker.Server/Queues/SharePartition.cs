@@ -364,7 +364,7 @@ internal sealed class SharePartition : Deadline
             }
             else if (!_isClosed && (_machine is not { Ledger.IsProvisional: false } || !onlyIfMissing))
             {
-                Install(LedgerRestart.Of(this, _machine, start, IsExtended));
+                Install(LedgerRestart.Of(this, _machine, start, IsExtended, _resources.Legacy.WatchesDeadLetters));
 
                 // Only a fetch has confirmed that this broker's metadata is current.
                 _machine?.Ledger.ConfigIndex =

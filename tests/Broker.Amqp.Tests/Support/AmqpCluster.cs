@@ -18,6 +18,13 @@ public sealed class AmqpCluster : IAsyncLifetime
 
     public ResourceLimits? Limits { get; init; }
 
+    public Dictionary<string, string> Settings { get; } = new()
+    {
+        ["amqp.bind"] = "127.0.0.1:0",
+        ["auto.create.topics.enable"] = "true",
+        ["log.retention.check.interval.ms"] = "200",
+    };
+
     public TestCluster Brokers { get; private set; } = null!;
 
     public BrokerClient Client { get; private set; } = null!;
@@ -34,12 +41,7 @@ public sealed class AmqpCluster : IAsyncLifetime
         Brokers = await TestCluster.StartAsync(new TestClusterOptions
         {
             Brokers = Size,
-            Settings =
-            {
-                ["amqp.bind"] = "127.0.0.1:0",
-                ["auto.create.topics.enable"] = "true",
-                ["log.retention.check.interval.ms"] = "200",
-            },
+            Settings = Settings,
             ConfigureEnvironment = (broker, environment) => environment.WithAmqp() with
             {
                 Limits = Limits ?? environment.Limits,

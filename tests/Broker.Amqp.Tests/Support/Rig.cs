@@ -1,3 +1,4 @@
+using Broker.Server.Configuration;
 using Broker.Server.Messaging;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -15,7 +16,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
     private readonly List<Peer> _peers = [];
     private readonly List<Exception> _bugs = [];
 
-    public Rig(int stateBytes = 64 << 20, int transitBytes = 64 << 20)
+    public Rig(int stateBytes = 64 << 20, int transitBytes = 64 << 20, LegacyOptions? legacy = null)
     {
         SetSynchronizationContext(this);
         Router = new MemoryRouter(Time);
@@ -28,6 +29,7 @@ internal sealed class Rig : SynchronizationContext, ILogger, IDisposable
             StallTimeout = TimeSpan.FromSeconds(30),
             Transit = new MemoryBudget(transitBytes),
             State = new MemoryBudget(stateBytes),
+            Legacy = legacy ?? new(),
             IsInMinority = () => IsInMinority,
         };
     }

@@ -27,6 +27,7 @@ internal static class SettingPage
         ("Security", @"ssl|sasl|security|authorizer|super|allow|principal|listener\.|peer.secret"),
         ("Monitoring", "metrics|logging"),
         ("HTTP, AMQP and the schema registry", "http|amqp|schema"),
+        ("Behavior of 1.0.0", "legacy"),
     ];
 
     public static string Render() => Blocks(

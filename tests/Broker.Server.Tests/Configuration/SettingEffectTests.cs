@@ -34,6 +34,7 @@ public sealed class SettingEffectTests
     private static readonly HashSet<string> Read = PropertyReads.In(
         ComponentOptions.Append(typeof(BrokerNode)).Select(type => type.Assembly).Distinct()
             .Append(Assembly.Load("Broker.Tiering")).Append(Assembly.Load("Broker.Amqp"))
+            .Append(Assembly.Load("Broker.SchemaRegistry"))
             .SelectMany(assembly => assembly.GetTypes())
             .Where(type => !Loading.Contains(type.DeclaringType ?? type))
             .Where(type => type.Namespace != "Broker.Server.Configuration.Live"));
@@ -87,7 +88,10 @@ public sealed class SettingEffectTests
     }
 
     // The executable, which this suite does not reference, sets up logging and starts the HTTP server.
+    // The suite does not reference the HTTP API either.
     private static bool IsRead(string option) => Read.Contains(option)
+        || RepositoryFiles.Read("src", "Broker.HttpApi", "Records", "RecordFormatter.cs").Contains(
+            option.Replace("LegacyOptions.", "Options.Legacy.", StringComparison.Ordinal), StringComparison.Ordinal)
         || (ServingSource("BrokerService.cs") + ServingSource("ServeCommand.cs")).Contains(
             option.Replace("BrokerOptions.", "options.", StringComparison.Ordinal), StringComparison.Ordinal);
 

@@ -19,7 +19,7 @@ public sealed class SettingsTests
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
                 .Concat(RemoteLogSettings.All).Concat(BackupSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
-                .Concat(SchemaRegistrySettings.All)
+                .Concat(SchemaRegistrySettings.All).Concat(LegacySettings.All)
                 .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
                 .Select(setting => setting.Key).Order(StringComparer.Ordinal),
             Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));

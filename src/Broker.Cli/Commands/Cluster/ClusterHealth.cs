@@ -15,7 +15,8 @@ namespace Broker.Cli.Commands.Cluster;
 //     so --watch ends. (2 is a command line that makes no sense.)
 
 /// <summary>Prints a health report.</summary>
-internal sealed class ClusterHealth(ClusterHealthReport report)
+/// <param name="ignored">Conditions that do not affect the exit code.</param>
+internal sealed class ClusterHealth(ClusterHealthReport report, string[] ignored)
 {
     private const int Healthy = 0;
     private const int Wrong = 1;
@@ -27,12 +28,17 @@ internal sealed class ClusterHealth(ClusterHealthReport report)
     /// <summary>Only an operator can change what is left.</summary>
     public bool IsSettled => ExitCode != Wrong || report.MetadataMismatch.Count > 0;
 
-    public int ExitCode => report.Severity switch
+    public int ExitCode => Severity switch
     {
         HealthSeverity.Error => Wrong,
         HealthSeverity.Warning => Warned,
         _ => Healthy,
     };
+
+    private HealthSeverity Severity => report.Partitions.Count > 0
+        ? report.Severity
+        : report.ClusterProblems().Where(problem => !ignored.Contains(problem.Condition ?? ""))
+            .Select(problem => problem.Severity).Append(HealthSeverity.Note).Max();
 
     /// <param name="withLinks">Adds the table of links to the text. JSON always has them.</param>
     /// <param name="listsAll">Lists each partition in the text, however many there are.</param>

@@ -18,6 +18,11 @@ internal sealed class ClusterHealthCommand : WatchableCommand
         Description = $"List every affected partition; by default, more than {PartitionSummary.MaxRows} are summarized",
     };
 
+    private readonly Option<string[]> _ignore = new("--ignore")
+    {
+        Description = "Report this condition, but do not count it as unhealthy; may be repeated",
+    };
+
     public ClusterHealthCommand()
         : base(
             "health",
@@ -27,12 +32,14 @@ internal sealed class ClusterHealthCommand : WatchableCommand
     {
         Options.Add(_links);
         Options.Add(_all);
+        _ignore.AcceptOnlyFromAmong("link_down", "broker_isolated");
+        Options.Add(_ignore);
     }
 
     protected override async Task<bool> ShowAsync(
         BrokerClient client, ParseResult parsed, OutputFormat format, CancellationToken token)
     {
-        var health = new ClusterHealth(await ClusterHealthCheck.RunAsync(client, token));
+        ClusterHealth health = new(await ClusterHealthCheck.RunAsync(client, token), parsed.GetValue(_ignore) ?? []);
         health.Print(format, parsed.GetValue(_links), parsed.GetValue(_all));
         ExitCode = health.ExitCode;
         return health.IsSettled;

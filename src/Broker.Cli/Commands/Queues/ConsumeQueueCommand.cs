@@ -50,7 +50,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         DefaultValueFactory = _ => @"\t",
     };
 
-    private readonly Option<bool> _decode = SchemaOptions.Decode();
+    private readonly DecodeOptions _decoding = new();
     private readonly Option<string?> _registry = RegistryConnection.Option();
 
     public ConsumeQueueCommand()
@@ -58,7 +58,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Options.AddAll(_group, _from, _selector, _ack, _reason, _count, _untilEmpty, _idle, _format, _separator);
-        Options.AddAll(_exclusive, _decode, _registry);
+        Options.AddAll(_exclusive, _decoding.Decode, _decoding.LegacyBytes, _registry);
     }
 
     private enum Outcome
@@ -90,8 +90,7 @@ internal sealed class ConsumeQueueCommand : ClientCommand
             throw new UsageException($"'{topic}' is not a queue: --group is required, or run `broker queue create`");
 
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter? decoder =
-            parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, topic, token) : null;
+        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         int partitions = await CountPartitionsAsync(client, topic, token);
         if (parsed.GetValue(_from)?.ToString().ToLowerInvariant() is { } from)

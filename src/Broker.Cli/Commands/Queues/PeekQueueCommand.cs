@@ -29,14 +29,14 @@ internal sealed class PeekQueueCommand : ClientCommand
         DefaultValueFactory = _ => @"\t",
     };
 
-    private readonly Option<bool> _decode = SchemaOptions.Decode();
+    private readonly DecodeOptions _decoding = new();
     private readonly Option<string?> _registry = RegistryConnection.Option();
 
     public PeekQueueCommand()
         : base("peek", "Print unfinished jobs without taking them, by partition and offset")
     {
         Arguments.Add(_group);
-        Options.AddAll(_count, _all, _topic, _format, _separator, _decode, _registry);
+        Options.AddAll(_count, _all, _topic, _format, _separator, _decoding.Decode, _decoding.LegacyBytes, _registry);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -49,8 +49,7 @@ internal sealed class PeekQueueCommand : ClientCommand
         long remaining = count ?? (parsed.GetValue(_all) ? long.MaxValue : DefaultCount);
         PeekJobsResponse page = await PeekAsync(parsed.GetValue(_topic), after: null);
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter? decoder =
-            parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, page.Topic, token) : null;
+        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, page.Topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         while (true)
         {

@@ -46,7 +46,7 @@ internal sealed class ConsumeCommand : ClientCommand
         DefaultValueFactory = _ => @"\t",
     };
 
-    private readonly Option<bool> _decode = SchemaOptions.Decode();
+    private readonly DecodeOptions _decoding = new();
     private readonly Option<string?> _registry = RegistryConnection.Option();
 
     public ConsumeCommand()
@@ -54,7 +54,7 @@ internal sealed class ConsumeCommand : ClientCommand
     {
         Arguments.Add(_topic);
         Option[] options = [_from, _last, _count, _untilEnd, _partition, _group, _isolation, _format, _separator];
-        Options.AddAll([.. options, _decode, _registry]);
+        Options.AddAll([.. options, _decoding.Decode, _decoding.LegacyBytes, _registry]);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -62,8 +62,7 @@ internal sealed class ConsumeCommand : ClientCommand
         ConsumeRange range = RangeOf(parsed);
         ConsumerOptions options = OptionsOf(parsed, range);
         using RegistryConnection registry = RegistryOf(client, parsed.GetValue(_registry));
-        RecordConverter? decoder =
-            parsed.GetValue(_decode) ? await RecordConverter.OpenAsync(registry, range.Topic, token) : null;
+        RecordConverter? decoder = await _decoding.OpenAsync(parsed, registry, range.Topic, token);
         RecordPrinter printer = new(parsed.GetValue(_format), parsed.GetRequiredValue(_separator), decoder, token);
         await using var consumer = client.CreateConsumer<byte[], byte[]>(options);
         TopicPartition[] partitions = range.Partition is { } only

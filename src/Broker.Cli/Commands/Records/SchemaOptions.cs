@@ -23,11 +23,6 @@ internal sealed class SchemaOptions(string part, params string[] aliases)
 
     public Option[] Options => [_encode, _subject, _version, _id, _message];
 
-    public static Option<bool> Decode() => new("--decode")
-    {
-        Description = "Print keys and values as JSON, using their schemas in the registry",
-    };
-
     /// <summary>Null if no option is given.</summary>
     public InputSchema? Read(ParseResult parsed)
     {

@@ -1,16 +1,19 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Configuration;
 using Broker.Server.Coordination;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
+using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Routing.Subscriptions;
 
 /// <summary>Creates, finds and deletes share groups for callers that are already authorized. Thread-safe.</summary>
-internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs)
+internal sealed partial class ShareSubscriptions(
+    LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs, LegacyOptions legacy, ILogger logger)
 {
     private const string ReadCommitted = "read_committed";
 
@@ -90,17 +93,24 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         // A stale image must not cost a backlog, and an unchanged subscription must work without the quorum.
         bool isCurrent = await leaders.Cluster.BarrierAsync(CatchUpTimeout, CancellationToken.None);
         string wanted = SubscriptionConfigs.HashOf(filter.Id);
-        leaders.Cluster.Image.ConfigsOfGroup(group).TryGetValue(SubscriptionConfigs.Filter, out string? stored);
-        if (stored == wanted || (stored is null && !isCurrent))
+        IReadOnlyDictionary<string, string> set = leaders.Cluster.Image.ConfigsOfGroup(group);
+        string? stored = set.GetValueOrDefault(SubscriptionConfigs.Filter);
+        bool isUnchanged =
+            stored is null || filter.IsEquivalentTo(stored, set.GetValueOrDefault(SubscriptionConfigs.Selector));
+        if (stored == wanted || (isUnchanged && !isCurrent))
             return null;
         if (!isCurrent)
             return new(ErrorCode.RequestTimedOut, "Changing a selector needs the metadata quorum. Try again.");
 
         changes.Add(new(SubscriptionConfigs.Filter, ConfigOperation.Set, wanted));
         changes.Add(new(SubscriptionConfigs.Selector, ConfigOperation.Set, filter.Selector ?? ""));
-        return stored is not null && await DeleteAsync(caller, group) is { Code: not ErrorCode.GroupIdNotFound } error
-            ? error
-            : null;
+        if (isUnchanged || legacy.KeepsBacklog)
+            return null;
+
+        RouteError? error = await DeleteAsync(caller, group);
+        if (error is null)
+            LogDiscard(logger, group);
+        return error is { Code: ErrorCode.GroupIdNotFound } ? null : error;
     }
 
     private async Task<RouteError?> AlterAsync(CallContext caller, string group, List<ConfigChange> changes)
@@ -111,4 +121,7 @@ internal sealed class ShareSubscriptions(LeaderCalls leaders, InternalTopic grou
         (ErrorCode code, string? message) = (await configs.AlterAsync(caller, [change], validateOnly: false))[0];
         return new PartResult(-1, code, message).Failure;
     }
+
+    [LoggerMessage(LogLevel.Warning, "Discarded the backlog of subscription '{Group}', because its filter changed")]
+    private static partial void LogDiscard(ILogger logger, string group);
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Client;
 using Broker.Client.Moving;
 using Broker.Model.Acls;
+using Broker.Server.Health;
 using Broker.Testing;
 using Xunit;
 
@@ -107,6 +108,20 @@ public sealed class ClusterCommandTests(CliFixture cli)
             Assert.DoesNotContain("secret", result.Output + result.Error);
             Assert.Equal(code, result.Code);
         }
+    }
+
+    [Fact]
+    public async Task An_ignored_condition_is_printed_and_does_not_change_the_exit_code()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        cluster[1].Node.Services!.Health.Add("link_down", Severity.Failure, () => "A link is down. Repair it.");
+
+        Assert.Contains("link is down", (await RunAsync("--ignore", "link_down", "--watch")).Success());
+        Assert.Equal(1, (await RunAsync("--ignore", "broker_isolated")).Code);
+        Assert.Equal(2, (await RunAsync("--ignore", "link-down")).Code);
+
+        Task<CliResult> RunAsync(params string[] words) =>
+            cli.RunAsync(["cluster", "health", .. words, "-b", cluster.BootstrapServers]);
     }
 
     [Fact]

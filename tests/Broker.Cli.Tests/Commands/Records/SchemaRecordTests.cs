@@ -47,6 +47,19 @@ public sealed class SchemaRecordTests(CliFixture cli) : IDisposable
         Assert.Matches("^warning: .*offset 2: the value is not decoded: .*schema id\n$", consumed.Error);
     }
 
+    [Fact]
+    public async Task A_big_decimal_is_printed_as_bytes_only_on_request()
+    {
+        string topic = await cli.NewTopicAsync();
+        await _registry.RegisterAsync(
+            $"{topic}-value", new(SchemaType.Avro, """{"type":"bytes","logicalType":"big-decimal"}"""), token: Token);
+        (await cli.PipeAsync("6.5\n", "produce", topic, "--encode")).Success();
+        string[] consume = ["consume", topic, "--from", "earliest", "-e", "--decode"];
+
+        Assert.Equal("6.5\n", (await cli.RunAsync(consume)).Success());
+        Assert.Equal("\"\\u0002A\\u0002\"\n", (await cli.RunAsync([.. consume, "--legacy-avro-bytes"])).Success());
+    }
+
     [Theory]
     [InlineData("schema", "--decode")]
     [InlineData("json", null)]

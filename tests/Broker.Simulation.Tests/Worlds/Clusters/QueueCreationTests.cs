@@ -16,13 +16,29 @@ public sealed class QueueCreationTests
     private static readonly BrokerId First = new(1);
     private static readonly CreateQueueRequest Request = new(Name, Partitions: 1, ReplicationFactor: 3);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_repeated_creation_waits_for_nothing(bool isTemporary)
+    [Fact]
+    public void A_repeated_creation_restores_a_deleted_share_group_and_keeps_its_configs()
     {
         using var world = new RoutedWorld();
-        CreateQueueRequest request = Request with { IsTemporary = isTemporary };
+        Create(world, First, Request);
+        world.World.RunFor(TimeSpan.FromSeconds(2));
+        var configs = world.World.Metadata.Image.ConfigsOfGroup(Name);
+
+        foreach (var seat in world.World.Seats)
+        {
+            Assert.Null(world.Run(First, () => world.Open(First).UnsubscribeAsync(Name)));
+            Assert.False(Create(world, seat.Id, Request));
+            Assert.Null(world.Run(First, () => world.Open(First).FindSubscriptionAsync(Name)).Error);
+        }
+
+        Assert.Same(configs, world.World.Metadata.Image.ConfigsOfGroup(Name));
+    }
+
+    [Fact]
+    public void A_repeated_creation_of_a_temporary_queue_waits_for_nothing()
+    {
+        using var world = new RoutedWorld();
+        CreateQueueRequest request = Request with { IsTemporary = true };
         Assert.True(Create(world, First, request));
         world.World.RunFor(TimeSpan.FromSeconds(2));
 

@@ -7,6 +7,7 @@ using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Routing.Requests;
+using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
 
@@ -14,14 +15,15 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>
 /// Creates a queue, or gives another share group a queue's safe defaults. Everything is validated first, and then the
-/// topics and configs are committed as one metadata change. A repeated creation that has nothing to restore uses only
-/// this broker's image. Thread-safe.
+/// topics and configs are committed as one metadata change. A repeated creation that has nothing to restore succeeds
+/// without other brokers. Thread-safe.
 /// </summary>
 internal sealed class QueueCreator(
     IClusterView cluster,
     QueueChanges changes,
     QueueDeleter deleter,
     QueueRequests groups,
+    ShareSubscriptions subscriptions,
     TopicService topics,
     ConfigAlteration configs,
     LiveOptions options,
@@ -35,6 +37,8 @@ internal sealed class QueueCreator(
 
     /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
     private const int MaxAttempts = 3;
+
+    private static readonly TimeSpan GroupLookupTimeout = TimeSpan.FromSeconds(2);
 
     public Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request) =>
         RetryAsync(() => TryCreateAsync(call, request));
@@ -92,14 +96,21 @@ internal sealed class QueueCreator(
 
         // An operator may have switched the dead letters off.
         bool needsDeadLetters = deadLetters is not null;
+        bool lacksGroup = false;
         if (IsComplete(name, needsDeadLetters))
+        {
+            lacksGroup = !request.IsTemporary && await LacksGroupAsync(call, name);
             await changes.RefreshAsync(call);
+        }
+
         if (IsComplete(name, needsDeadLetters))
         {
             Validate(call, ConfigResource.Group, name, ofGroup);
             Validate(call, ConfigResource.Topic, name, ofTopic);
             if (!request.IsTemporary)
                 AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
+            if (lacksGroup)
+                await groups.CreateShareGroupAsync(call, name);
             return new(Created: false);
         }
 
@@ -164,6 +175,14 @@ internal sealed class QueueCreator(
         if (!exists)
             audit.Changed(call, "CreateQueue", $"{Resource.Topic(name)}");
         return new(Created: !exists);
+    }
+
+    /// <summary>False if the coordinator does not respond. The first worker then creates a missing group.</summary>
+    private async Task<bool> LacksGroupAsync(CallContext call, string name)
+    {
+        CallContext lookup = call with { IsAuthorized = true, Timeout = GroupLookupTimeout };
+        return !cluster.MayMissChanges
+            && (await subscriptions.FindAsync(lookup, name)).Error is { Code: ErrorCode.GroupIdNotFound };
     }
 
     /// <summary>Whether this broker's image has the queue and its dead-letter topic, and no deletion of them.</summary>

@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Routing;
@@ -31,6 +32,7 @@ internal sealed class QueueDeleter(
     QueueRequests groups,
     GroupRequests offsets,
     TopicService topics,
+    LegacyOptions legacy,
     Authorizer authorizer,
     AuditLog audit)
 {
@@ -39,9 +41,22 @@ internal sealed class QueueDeleter(
         string name = request.Name;
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
-        return await (cluster.Image.FindTopic(name) is { Settings.IsQueue: true } queue
-            ? DeleteQueueAsync(call, queue, request.Force)
-            : DeleteGroupAsync(call, request));
+        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue
+            || (legacy.DeletesGroupOnly
+                && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
+        {
+            return await DeleteGroupAsync(call, request);
+        }
+
+        try
+        {
+            return await DeleteQueueAsync(call, queue, request.Force);
+        }
+        catch (AdminException e)
+            when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
+        {
+            throw new AdminException(e.Code, $"{e.Message} To delete only the share group, use `broker group delete`.");
+        }
     }
 
     /// <summary>The caller has authorized Delete on the group.</summary>
