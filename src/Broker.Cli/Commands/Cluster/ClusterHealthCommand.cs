@@ -20,7 +20,7 @@ internal sealed class ClusterHealthCommand : WatchableCommand
 
     private readonly Option<string[]> _ignore = new("--ignore")
     {
-        Description = "Report this condition, but do not count it as unhealthy; may be repeated",
+        Description = "A network condition that is reported, but does not affect the exit code; may be repeated",
     };
 
     public ClusterHealthCommand()

@@ -38,8 +38,6 @@ internal sealed class QueueCreator(
     /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
     private const int MaxAttempts = 3;
 
-    private static readonly TimeSpan GroupLookupTimeout = TimeSpan.FromSeconds(2);
-
     public Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request) =>
         RetryAsync(() => TryCreateAsync(call, request));
 
@@ -180,7 +178,8 @@ internal sealed class QueueCreator(
     /// <summary>False if the coordinator does not respond. The first worker then creates a missing group.</summary>
     private async Task<bool> LacksGroupAsync(CallContext call, string name)
     {
-        CallContext lookup = call with { IsAuthorized = true, Timeout = GroupLookupTimeout };
+        // Outlasts an election, and leaves time to respond before the client gives up.
+        CallContext lookup = call with { IsAuthorized = true, Timeout = call.Timeout / 3 };
         return !cluster.MayMissChanges
             && (await subscriptions.FindAsync(lookup, name)).Error is { Code: ErrorCode.GroupIdNotFound };
     }
