@@ -15,7 +15,7 @@ public sealed class HeapPressure
     private const int SixteenthsWithoutPressure = 9;
 
     /// <summary>Even the smallest budgets hold a message each. A small heap's levels start earlier for that.</summary>
-    private const long TrafficBytes = 40 << 20;
+    private const long TrafficBytes = 48 << 20;
 
     private const int SmallBytes = 16 << 10;
 
@@ -48,21 +48,23 @@ public sealed class HeapPressure
     /// <summary>Whether the live heap is beyond the last level, so that nothing lasting may grow.</summary>
     public bool IsExhausted => Volatile.Read(ref _isExhausted);
 
+    private long Shift => Math.Clamp(TrafficBytes - (Limit / 16 * 3), 0, Limit / 16 * 3);
+
+    /// <summary>The rest is for admitted messages, replication and the collector's fragmentation.</summary>
+    private long Ceiling => (Limit / 8 * 7) - (Shift / 3);
+
     /// <summary>The part of a budget that may be used now.</summary>
     public long Scale(long bytes, int maxDivisor = MaxDivisor) =>
         Level is > 0 and int level ? bytes / Math.Min(1 << level, maxDivisor) : bytes;
 
     /// <summary>The level for a heap of this size, or 4 if it would become exhausted.</summary>
-    public int LevelOf(long bytes)
-    {
-        long step = Limit / 16;
-        long shift = Math.Clamp(TrafficBytes - (3 * step), 0, 2 * step);
-        return step == 0 ? 0 : (int)Math.Clamp(((bytes + shift) / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1);
-    }
+    public int LevelOf(long bytes) => Limit / 16 is > 0 and long step
+        ? (int)Math.Clamp(((bytes + Shift) / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1)
+        : 0;
 
     /// <summary>
     /// Whether a client's message may enter now. At the last level, the large ones of each protocol get an equal part
-    /// of what was left of 7/8 of the heap at the last sample. Nothing needs to be released.
+    /// of what was left below the ceiling at the last sample. Nothing needs to be released.
     /// </summary>
     /// <param name="bytes">Its size, including its copies and decoded form.</param>
     public bool TryAdmit(ClientProtocol protocol, long bytes)
@@ -83,7 +85,7 @@ public sealed class HeapPressure
     {
         lock (_gate)
         {
-            _headroom = Math.Min(_headroom, (Limit / 8 * 7) - bytes);
+            _headroom = Math.Min(_headroom, Ceiling - bytes);
             int level = Math.Min(LevelOf(bytes), MaxLevel);
             if (level < Level)
                 return;
@@ -103,7 +105,7 @@ public sealed class HeapPressure
         {
             Volatile.Write(ref _limit, limit);
             live = Math.Min(live, used);
-            _headroom = (limit / 8 * 7) - used;
+            _headroom = Ceiling - used;
             Array.Clear(_admitted);
             _lowerFor += elapsed;
 

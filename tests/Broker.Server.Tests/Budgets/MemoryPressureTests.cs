@@ -122,7 +122,7 @@ public sealed class MemoryPressureTests
     [Fact]
     public void A_small_heap_keeps_more_of_itself_for_traffic()
     {
-        _pressure.Sample(128 * MiB, 88 * MiB, 88 * MiB, TimeSpan.Zero);
+        _pressure.Sample(128 * MiB, 80 * MiB, 80 * MiB, TimeSpan.Zero);
 
         Assert.True(_pressure.IsExhausted);
         foreach (ClientProtocol protocol in Enum.GetValues<ClientProtocol>())
