@@ -34,7 +34,7 @@ internal sealed class LocalInspection(
 
         return [.. reports.Where(query.Selects)];
 
-        async Task<GroupView?> ViewAsync(Partition replica) => await replica.ViewAsync(token);
+        async Task<GroupView?> ViewAsync(IPartition replica) => await replica.ViewAsync(token);
     }
 
     private LinkStatus[] DirectionsOf(PeerLinkState link) =>
