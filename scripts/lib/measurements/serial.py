@@ -27,7 +27,8 @@ BULK = f"produce bulk --producers {CLIENTS} --linger 100ms --buffer-size 4MiB"
 # The arguments of "broker perf", and the most records that one run takes.
 WORKLOADS = {
     "bulk": (BULK, 800_000),
-    "reads": (f"consume bulk --groups {CLIENTS}", 150_000),
+    # Each group reads all of its topic. Otherwise the first connections would carry most of a broker's load.
+    "reads": (f"consume reads --groups {CLIENTS}", 400_000),
     "small": (f"produce small --producers {CLIENTS} --keys 9600 --linger 0ms --buffer-size 32KiB --batch-size 2KiB",
               200_000),
     "queues": (f"end-to-end jobs --queue --producers {CLIENTS} --consumers {CLIENTS} --buffer-size 128KiB "
@@ -116,19 +117,22 @@ def deploy(options: argparse.Namespace, tls: bool) -> Iterator[tuple[Rig, Cluste
 
 
 def measure(options: argparse.Namespace, rig: Rig, cluster: Cluster, name: str) -> dict[str, object]:
-    def perf(workload: str, fraction: float) -> int:
-        arguments, records = WORKLOADS[workload]
+    arguments, limit = WORKLOADS[name]
+
+    def perf(command: str, fraction: float) -> int:
+        topic = [] if command.startswith("consume") else ["-p", str(PARTITIONS), "-r", "3"]
+        duration = [] if name == "reads" else ["-d", f"{options.seconds}s"]
         result = json.loads(rig.run(
-            options.client, "perf", *arguments.split(), *([] if workload == "reads" else ["-p", PARTITIONS, "-r", 3]),
-            "-n", round(records * fraction), "-d", f"{options.seconds}s", "-b", cluster.bootstrap,
+            options.client, "perf", *command.split(), *topic, *duration,
+            "-n", round(limit * fraction), "-b", cluster.bootstrap,
             "--command-config", rig.folder / "client.properties", "--report-interval", 0, "--format", "json"))
         return sum(each["records"] for each in result.get("groups") or [result["produce"]])
 
-    if name == "reads" and "bulk" not in options.only:
-        perf("bulk", 1)
-    perf(name, 0.1)  # creates the topic, its files and the connections between brokers
+    if name == "reads":
+        perf(BULK.replace("bulk", "reads"), 1)
+    perf(arguments, 0.1)  # creates the topic, its files and the connections between brokers
     before = counters(cluster)
-    records = perf(name, 1)
+    records = perf(arguments, 1)
     used = [defaultdict(float, {key: value - old[key] for key, value in new.items()})
             for old, new in zip(before, counters(cluster), strict=True)]
     return report(name, records, used)
@@ -139,7 +143,7 @@ def main() -> None:
     parser.add_argument("--executable", type=os.path.abspath, help="default: BROKER_EXECUTABLE, or a new native build")
     parser.add_argument("--client", type=os.path.abspath, help="the executable for the load; default: the same")
     parser.add_argument("--cores", type=int, default=32, help="the cores that the brokers assume (32)")
-    parser.add_argument("--seconds", type=int, default=10, help="the most that each workload runs (10)")
+    parser.add_argument("--seconds", type=int, default=10, help="the most that a workload with writes runs (10)")
     parser.add_argument("--only", nargs="+", choices=list(WORKLOADS), default=list(WORKLOADS), help="some workloads")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a broker setting; repeatable")
     parser.add_argument("--output", type=Path, help="also write the figures to this JSON file")
