@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 
 namespace Broker.Replication;
 
 /// <summary>
 /// Keeps one slow or blocked work item from delaying others, Raft's heartbeats above all. It moves the work that is
-/// queued behind the item to the thread pool, and polls the sockets while every I/O thread is stalled.
+/// queued behind the item to the thread pool, polls the sockets while every I/O thread is stalled, and adds threads to
+/// a starved pool.
 /// </summary>
 internal static class StallWatchdog
 {
@@ -48,6 +50,8 @@ internal static class StallWatchdog
 
     private static void Run()
     {
+        var starvation = new PoolStarvation();
+        long sampledAt = 0;
         while (true)
         {
             if (_poller is { } poller && poller.IsStalled(Tolerance))
@@ -60,6 +64,14 @@ internal static class StallWatchdog
                 if (queue.HasOverrun(Tolerance))
                     queue.MoveToPool();
             }
+
+            // Polling returns early.
+            if (Stopwatch.GetElapsedTime(sampledAt).TotalMilliseconds < IntervalMs)
+                continue;
+            sampledAt = Stopwatch.GetTimestamp();
+            int change = starvation.Sample(ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount);
+            if (change != 0)
+                AddPoolThreads(change);
         }
     }
 }

@@ -8,6 +8,9 @@ internal sealed class ShareReplicas
 {
     private readonly ConcurrentDictionary<PartitionId, ShareReplica> _replicas = new();
 
+    // Values would copy a large array under all locks, and such an allocation can wait for a background collection.
+    private IEnumerable<ShareReplica> All => _replicas.Select(each => each.Value);
+
     public ShareReplica? Find(PartitionId id) => _replicas.GetValueOrDefault(id);
 
     /// <summary>The share-partitions that this broker leads, in no particular order.</summary>
@@ -16,11 +19,12 @@ internal sealed class ShareReplicas
 
     /// <summary>The led partitions that have share groups, sorted.</summary>
     public ShareReplica[] InUse() =>
-        [.. _replicas.Values.Where(each => each.IsLeading && each.Led().Length > 0).OrderBy(each => each.Partition.Id)];
+        [.. All.Where(each => each.MayLeadGroups && each.IsLeading && each.Led().Length > 0)
+            .OrderBy(each => each.Partition.Id)];
 
     /// <summary>The led partitions that have a backlog limit, in no particular order.</summary>
     public IEnumerable<ShareReplica> Limited() =>
-        _replicas.Values.Where(each =>
+        All.Where(each =>
             each.Partition.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 } && each.IsLeading);
 
     public ShareReplica Add(ShareReplica replica)
