@@ -16,6 +16,8 @@ declare -A upgrades=([The_last_release]=1.1.0 [Release_1_0]=1.0.0 [The_release_b
     [The_oldest_release]=0.1.0-level6 [A_cluster_at_the_oldest]=0.1.0-level6)
 # In the full tier, this class needs 12 minutes of CPU time and no timers.
 large_histories=Broker.Chaos.Tests.Checkers.LargeHistoryTests
+# This one takes half an hour, and mostly waits for its faults to end.
+detection=Broker.Chaos.Tests.Detection.DetectionTests
 # These Interop classes are long, and mostly wait for the brokers' timers.
 link_searches=(BlockedDialTests DroppedPacketTests RandomLinkTests)
 unit_jobs=()
@@ -43,15 +45,19 @@ add_build() {
 
 # command_for SUITE TIER FILTER: sets $command to what runs those tests.
 command_for() {
+    local entry
     command=(env BROKER_TEST_TIER="$2")
     # Short-lived brokers spend a third of their CPU time on optimizing methods that they rarely call again.
-    [ "$2" = full ] || ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
+    [ "$tier" = full ] || ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
     # Two more costs of a short-lived process: mapping its code twice, and threads that spin before they sleep.
-    [ "$2" = full ] || command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    [ "$tier" = full ] || command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
     command+=("$ROOT/${projects[$1]%/*}/bin/$CONFIGURATION/net10.0/$1" -noColor -noLogo)
     [ "$2" = full ] || command+=(-trait- Tier=Full)
     [ "$2" != quick ] || command+=(-trait- Tier=Default)
     [ -z "$3" ] || command+=(-method "*$3*")
+    if [ "$selection" = smoke ]; then
+        for entry in ${slices[$1]}; do command+=(-method "$entry*"); done
+    fi
     # The mutant suite's other namespaces are copies of tests that their own suites run.
     [[ $1 != Broker.Mutants || $2 == full ]] || command+=(-namespace Broker.Mutants)
 }
@@ -136,13 +142,20 @@ add_suite() {
     local command lane=foreground
     command_for "$1" "$tier" "$filter"
     if is_in "$1" "${deterministic[@]}" && { [ "$tier" = full ] || is_in "$1" "${slow[@]}"; }; then lane=background; fi
-    case $tier:$1 in
+    case $selection:$1 in
+        smoke:*) add_test "$lane" "$1" "$2" ;;
         *:"$INTEROP") add_interop "$2" ;;
         full:Broker.Mutants) add_shards 8 "$lane" "$1" "$2" ;;
         full:Broker.Simulation.Tests) add_shards 4 "$lane" "$1" "$2" ;;
         full:Broker.Chaos.Tests)
             add_test background "$1-histories" '' -class "$large_histories"
-            add_test foreground "$1-1" "$2" -class- "$large_histories"
+            add_test timers "$1-detection" "$2" -class "$detection"
+            add_test foreground "$1-1" "$2" -class- "$large_histories" -class- "$detection"
+            ;;
+        full:Broker.Storage.Tests)
+            # An interleaving test takes two minutes without progress for a hang, so it must not be starved.
+            add_test foreground "$1-threads" "$2" -namespace "$1.Threads"
+            add_test background "$1-1" "$2" -namespace- "$1.Threads"
             ;;
         *) add_test "$lane" "$1" "$2" ;;
     esac
@@ -163,7 +176,8 @@ add_scenarios() {
 add_native() {
     if [[ $tier == full && ${suites[*]} =~ Broker\.(Interop|Chaos)\.Tests && -z ${BROKER_EXECUTABLE:-} ]]; then
         export BROKER_DIST="$STATE/dist" BROKER_EXECUTABLE="$STATE/dist/broker"
-        add_job step foreground native '' nice -n 19 scripts/package --output "$BROKER_DIST"
+        # The other jobs of this lane need the executable. Suites that do not can use the foreground meanwhile.
+        add_job step timers native '' nice -n 19 scripts/package --output "$BROKER_DIST"
     elif [[ -n $native && ${suites[*]} =~ Broker\.(Interop|Chaos|Browser)\.Tests ]]; then
         export BROKER_EXECUTABLE="$STATE/native/broker"
         add_job step foreground native '' nice -n 19 scripts/package --only native --no-symbols \
@@ -182,27 +196,32 @@ add_precompile() {
 
 # Adds the tests of the quick tier, with this tier's seeds, and sets $later to the suites that have more tests.
 add_unit_tests() {
-    local name command
+    local name command after
     for name in "${suites[@]}"; do
         if is_in "$name" "${slow[@]}"; then continue; fi
+        after=precompile
+        ! is_in "$name" "${deterministic[@]}" || after=''
         command_for "$name" "$tier" "$filter"
-        if [ "$tier" != quick ] && grep -rqF --include='*.cs' '"Tier", "Default"' "${projects[$name]%/*}"; then
+        if [[ $selection != quick && $selection != smoke ]] \
+            && grep -rqF --include='*.cs' '"Tier", "Default"' "${projects[$name]%/*}"; then
             later+=("$name")
-            add_test foreground "$name-unit" '' -trait- Tier=Default -trait- Tier=Full
+            add_test foreground "$name-unit" "$after" -trait- Tier=Default -trait- Tier=Full
             may_be_empty["$name-unit"]=1
         else
-            add_test foreground "$name" ''
+            add_test foreground "$name" "$after"
         fi
         unit_jobs+=("${queue[-1]}")
     done
 }
 
 add_tests() {
-    local name check command later=()
+    local name check command releases later=()
+    add_precompile
     [ -z "$fail_fast" ] || add_unit_tests
     add_native
-    add_precompile
-    if [[ -n $install && ${suites[*]} =~ Broker\.(Interop|Tiering)\.Tests && $tier != quick ]]; then
+    # Early, while the compiler server is warm: it exits after ten idle minutes.
+    add_releases "${scenarios[*]/#/.}"
+    if [[ -n $install && ${suites[*]} =~ Broker\.(Interop|Tiering)\.Tests && ! $selection =~ quick|smoke ]]; then
         add_script foreground downloads '' download_test_tools
     fi
     for name in "${suites[@]}"; do
@@ -214,13 +233,15 @@ add_tests() {
             command_for "$name" "$tier" "$filter"
             add_test foreground "$name-slow" downloads -trait Tier=Default -trait Tier=Full
         elif [[ $name == Broker.Tiering.Tests && -z $fail_fast ]]; then
-            add_suite "$name" downloads
+            add_suite "$name" 'precompile downloads'
+        elif [ -z "$fail_fast" ] && ! is_in "$name" "${deterministic[@]}"; then
+            add_suite "$name" precompile
         elif [ -z "$fail_fast" ] || is_in "$name" "${slow[@]}"; then
             add_suite "$name" ''
         fi
     done
     add_scenarios 'native precompile downloads'
-    if [[ -n $native && -z $filter ]] && is_in "$INTEROP" "${suites[@]}"; then
+    if [[ -n $native && -z $filter && $selection != smoke ]] && is_in "$INTEROP" "${suites[@]}"; then
         # The .NET tool is the JIT build, so one cluster runs on that.
         command_for "$INTEROP" "$tier" PortableIoTests
         command=(env -u BROKER_EXECUTABLE "${command[@]}")
@@ -230,4 +251,22 @@ add_tests() {
         add_script background "${check%%=*}" '' "${check#*=}"
     done
     [ "$tier" != full ] || slots[foreground]=$real_time_jobs
+}
+
+# The slices are part of the default tier, so CI checks them without running them twice.
+uses_slices() {
+    [[ $selection == smoke || ($selection == standard && -z $filter) ]]
+}
+
+# After a failure, results may be missing for another reason.
+check_slices() {
+    local suite name files
+    uses_slices && [ "$failed" -eq 0 ] || return 0
+    for suite in "${suites[@]}"; do
+        files=()
+        for name in "${finished[@]}"; do
+            [ "${name%%-*}" != "$suite" ] || is_in "${name#*-}" "${scenarios[@]}" || files+=("$LOGS/$name.xml")
+        done
+        check_slice "$suite" "${files[@]}"
+    done
 }

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Installation;
 
-/// <summary>The job queue of <c>scripts/test</c>, whose exit code decides whether a change lands.</summary>
+/// <summary>The libraries of <c>scripts/test</c>, whose exit code decides whether a change lands.</summary>
 public sealed class TestRunnerTests : IDisposable
 {
     private const string Passing = "echo '  Suite  Total: 3, Errors: 0, Failed: 0, Skipped: 1, Not Run: 0'";
@@ -47,6 +47,32 @@ public sealed class TestRunnerTests : IDisposable
             start_ready_jobs; start_ready_jobs
             echo running $(printf '%s\n' "${running[@]}" | sort)
             wait
+            """));
+
+    [Theory]
+    [InlineData(@"# Comment\n\nA One\r\nB *\nA Two.b", "0 failed\nexit 0")]
+    [InlineData(@"A One Three\nB *", "begins with A.Three; correct tests/slices.txt\n1 failed\nexit 0")]
+    [InlineData(@"A One\nB", "B has no slice; add a few of its quick tests to slices\nexit 1")]
+    [InlineData(@"A One\nB *\nC *", "names C, which is not a suite (see --list)\nexit 1")]
+    public async Task Every_suite_has_a_slice_whose_entries_all_match(string slices, string ending) =>
+        Assert.EndsWith(ending, await RunAsync($"""
+            . "$1/lib/test-slices.sh"; cd "$STATE"
+            printf '{slices}' >slices; printf '<test name="%s" />' A.One.a A.Two.b B.Three.c >results
+            read_slices slices A B; check_slice A results; check_slice B results
+            echo "$failed failed"
+            """));
+
+    [Theory]
+    [InlineData("true", "restored\nexit 0")]
+    [InlineData("store_release release other built", "exit 1")]
+    [InlineData("sed -i s/restored/modified/ cache/*", "exit 1")]
+    [InlineData("BROKER_RELEASE_CACHE=built/file store_release release key built 2>log", "restored\nexit 0")]
+    public async Task A_cached_release_is_used_only_if_it_is_intact_and_has_the_key(string change, string expected) =>
+        Assert.Equal(expected, await RunAsync($"""
+            . "$1/lib/release-cache.sh"; cd "$STATE"; BROKER_RELEASE_CACHE=cache
+            mkdir built copy; echo restored >built/file
+            store_release release key built; {change}
+            restore_release release key copy; cat copy/file
             """));
 
     private async Task<string> RunAsync(string jobs) => (await ChildProcess.RunAsync("bash", [
