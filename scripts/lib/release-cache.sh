@@ -1,5 +1,5 @@
 # Sourced by scripts/previous-release: shares built releases between clones, in the folder BROKER_RELEASE_CACHE.
-# It holds one archive per release, NAME.KEY.CHECKSUM.tar. A cache that is damaged or cannot be written costs a build.
+# It holds one archive per release, NAME.KEY.CHECKSUM.tar. A cache that is corrupt or cannot be written costs a build.
 
 checksum() {
     sha256sum | cut -c 1-32

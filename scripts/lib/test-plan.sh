@@ -16,8 +16,6 @@ declare -A upgrades=([The_last_release]=1.1.0 [Release_1_0]=1.0.0 [The_release_b
     [The_oldest_release]=0.1.0-level6 [A_cluster_at_the_oldest]=0.1.0-level6)
 # In the full tier, this class needs 12 minutes of CPU time and no timers.
 large_histories=Broker.Chaos.Tests.Checkers.LargeHistoryTests
-# This one takes half an hour, and mostly waits for its faults to end.
-detection=Broker.Chaos.Tests.Detection.DetectionTests
 # These Interop classes are long, and mostly wait for the brokers' timers.
 link_searches=(BlockedDialTests DroppedPacketTests RandomLinkTests)
 unit_jobs=()
@@ -48,9 +46,9 @@ command_for() {
     local entry
     command=(env BROKER_TEST_TIER="$2")
     # Short-lived brokers spend a third of their CPU time on optimizing methods that they rarely call again.
-    [ "$tier" = full ] || ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
+    [ "$2" = full ] || ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
     # Two more costs of a short-lived process: mapping its code twice, and threads that spin before they sleep.
-    [ "$tier" = full ] || command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    [ "$2" = full ] || command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
     command+=("$ROOT/${projects[$1]%/*}/bin/$CONFIGURATION/net10.0/$1" -noColor -noLogo)
     [ "$2" = full ] || command+=(-trait- Tier=Full)
     [ "$2" != quick ] || command+=(-trait- Tier=Default)
@@ -65,7 +63,7 @@ command_for() {
 # add_test LANE NAME NEEDS [ARGUMENT]...: runs $command.
 add_test() {
     local minutes=20 each=10
-    [ "$tier" != full ] || minutes=60 each=45
+    [ "$tier" != full ] || minutes=120 each=60
     [ "$1" != background ] || minutes=$((3 * minutes)) each=$((3 * each))
     add_job test "$1" "$2" "$3" timeout -k 10 "${minutes}m" env BROKER_TEST_TIMEOUT_SECONDS=$((60 * each)) \
         "${command[@]}" "${@:4}" -longRunning 60 -result-xml "$LOGS/$2.xml"
@@ -149,8 +147,7 @@ add_suite() {
         full:Broker.Simulation.Tests) add_shards 4 "$lane" "$1" "$2" ;;
         full:Broker.Chaos.Tests)
             add_test background "$1-histories" '' -class "$large_histories"
-            add_test timers "$1-detection" "$2" -class "$detection"
-            add_test foreground "$1-1" "$2" -class- "$large_histories" -class- "$detection"
+            add_test foreground "$1-1" "$2" -class- "$large_histories"
             ;;
         full:Broker.Storage.Tests)
             # An interleaving test takes two minutes without progress for a hang, so it must not be starved.
@@ -255,7 +252,7 @@ add_tests() {
 
 # The slices are part of the default tier, so CI checks them without running them twice.
 uses_slices() {
-    [[ $selection == smoke || ($selection == standard && -z $filter) ]]
+    [[ $tier == default && -z $filter ]]
 }
 
 # After a failure, results may be missing for another reason.

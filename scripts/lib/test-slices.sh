@@ -35,4 +35,5 @@ install_smoke_tools() {
     optional need_chromium
     optional need_chaos_tools
     optional need_postgresql
+    [ -z "${is_incomplete:-}" ] || echo "The tests that need these will be skipped." >&2
 }
