@@ -244,6 +244,9 @@ add_tests() {
         command=(env -u BROKER_EXECUTABLE "${command[@]}")
         add_test foreground "$INTEROP-jit" precompile
     fi
+    if [[ $tier == full && -z $filter && ${#wanted[@]} -eq 0 ]]; then
+        add_job step foreground released-tests precompile scripts/released-tests --no-build
+    fi
     for check in "${checks[@]}"; do
         add_script background "${check%%=*}" '' "${check#*=}"
     done
