@@ -12,11 +12,7 @@ internal sealed class DevAmqp(int firstPort)
 {
     private readonly ConcurrentDictionary<int, HostAndPort> _bound = [];
 
-    public HostAndPort AddressOf(int broker) => _bound[broker];
-
-    /// <summary>The port is chosen when the broker binds, so that a conflict is never a configuration error.</summary>
-    public IReadOnlyDictionary<string, string> SettingsOf(int broker) =>
-        new Dictionary<string, string> { ["amqp.bind"] = "127.0.0.1:0" };
+    public int PortOf(int broker) => _bound[broker].Port;
 
     public BrokerEnvironment Configure(int broker, BrokerEnvironment environment) => environment.WithAmqp() with
     {

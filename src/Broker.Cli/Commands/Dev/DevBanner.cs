@@ -27,7 +27,8 @@ internal static class DevBanner
         Console.WriteLine($"Console: http://{http}/");
         AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
         AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
-        Console.WriteLine($"AMQP:    {string.Join(' ', brokers.Select(each => $"amqp://{amqp.AddressOf(each.Id)}"))}");
+        IEnumerable<HostAndPort> queues = brokers.Select(each => each.Address with { Port = amqp.PortOf(each.Id) });
+        Console.WriteLine($"AMQP:    {string.Join(' ', queues.Select(address => $"amqp://{address}"))}");
         Console.WriteLine($"Schemas: {cluster.SchemaRegistryUrl}");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;
         AnsiConsole.WriteLine("Try, in another terminal:");

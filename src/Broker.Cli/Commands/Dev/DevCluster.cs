@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands.Dev;
 
-/// <summary>Three brokers in this process, on 127.0.0.1.</summary>
+/// <summary>Three brokers in this process.</summary>
 internal sealed class DevCluster(int port, int? httpPort, string? directory, ILoggerFactory loggers, LogLevel level)
 {
     private const int Brokers = 3;
@@ -16,6 +16,8 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
     private const int HttpPortOffset = 200;
 
     private volatile TestBroker? _serving;
+
+    public DevAddresses Addresses { get; init; } = DevAddresses.Loopback;
 
     /// <summary>Applied before the cluster is shown or reported as ready.</summary>
     public DevSetup? Setup { get; init; }
@@ -37,7 +39,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             Loggers = loggers,
             LogLevel = level,
             Timeout = Timeout.InfiniteTimeSpan,
-            BrokerSettings = amqp.SettingsOf,
+            BrokerSettings = id => Addresses.Settings(port + id - 1),
             ConfigureEnvironment = (id, environment) => registry.Configure(id, amqp.Configure(id, environment)),
             Settings =
             {
@@ -50,9 +52,9 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
         if (Setup is not null)
             await Setup.ApplyAsync(cluster, stop);
         using IDisposable? otlp = OtlpExport.Start(cluster[1].Options, loggers);
-        await using var load = new DevLoad(cluster.ClientOptions);
+        await using var load = new DevLoad(Addresses.ConnectLocally(cluster.ClientOptions));
         await using HttpServer http = await ServeHttpAsync(cluster, new DevControls(cluster, load), stop);
-        show(cluster, http.BoundAddress);
+        show(cluster, Addresses.AdvertiseAt(http.BoundAddress.Port));
         await Task.WhenAll(cluster.Brokers.Select(broker => ReportFailuresAsync(broker, stop)));
     }
 
@@ -90,7 +92,7 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
         }
 
         Task<HttpServer> StartAsync(int bindPort) => HttpApiServer.StartAsync(
-            new HttpApiHost(new HostAndPort("127.0.0.1", bindPort), () => ServingNode(cluster), loggers)
+            new HttpApiHost(Addresses.BindAt(bindPort), () => ServingNode(cluster), loggers)
             {
                 IsReady = () => cluster.Brokers.All(broker => broker.Node.IsCaughtUp),
                 MapRoutes = controls.Map,

@@ -30,6 +30,17 @@ internal sealed class DevCommand : Command
         DefaultValueFactory = _ => 8081,
     };
 
+    private readonly Option<string?> _bind = new("--bind")
+    {
+        Description = "The IP address to serve clients on, without authentication; use 0.0.0.0 in a container "
+            + "[default: 127.0.0.1]",
+    };
+
+    private readonly Option<string?> _advertise = new("--advertise")
+    {
+        Description = "The host name or IP address that clients connect to [default: --bind, or 127.0.0.1 for 0.0.0.0]",
+    };
+
     private readonly Option<DirectoryInfo?> _data = new("--data")
     {
         Description = "The data directory; by default a temporary one that is deleted on exit",
@@ -49,6 +60,8 @@ internal sealed class DevCommand : Command
         Options.Add(_httpPort);
         Options.Add(_amqpPort);
         Options.Add(_registryPort);
+        Options.Add(_bind);
+        Options.Add(_advertise);
         Options.Add(_data);
         Options.Add(_setup);
         Options.Add(_verbose);
@@ -57,15 +70,23 @@ internal sealed class DevCommand : Command
 
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
+        string? bind = parsed.GetValue(_bind);
+        var addresses = DevAddresses.Parse(bind, parsed.GetValue(_advertise));
+        if (bind is null && Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true")
+            await Console.Error.WriteLineAsync("broker: to serve clients outside this container, add --bind 0.0.0.0.");
+
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
         string? directory = parsed.GetValue(_data)?.FullName;
         if (File.Exists(directory))
             throw new IOException($"{directory} is a file; --data needs a directory.");
+        if (directory is null)
+            CheckTemporaryDirectory();
         var amqp = new DevAmqp(parsed.GetValue(_amqpPort));
         var dev = new DevCluster(parsed.GetValue(_port), parsed.GetValue(_httpPort), directory, loggers, level)
         {
-            Setup = parsed.GetValue(_setup) is { } path ? new DevSetup(path) : null,
+            Addresses = addresses,
+            Setup = parsed.GetValue(_setup) is { } path ? new DevSetup(path) { Addresses = addresses } : null,
         };
         var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try
@@ -75,6 +96,21 @@ internal sealed class DevCommand : Command
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // Ctrl-C is the normal way to stop.
+        }
+    }
+
+    private static void CheckTemporaryDirectory()
+    {
+        try
+        {
+            Directory.CreateTempSubdirectory("broker-").Delete();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException(
+                $"Cannot write to {Path.GetTempPath()}: {failure.Message.TrimEnd('.')}. Use --data with a writable "
+                + "directory, such as /var/lib/broker in the container image.",
+                failure);
         }
     }
 }

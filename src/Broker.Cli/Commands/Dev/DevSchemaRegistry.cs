@@ -27,8 +27,8 @@ internal sealed class DevSchemaRegistry(int firstPort, Func<int, bool> isReserve
         if (socket is null)
         {
             socket = SchemaRegistryEnvironment.Listen(free);
-            Console.Error.WriteLine(
-                $"broker: warning: port {port} is busy, so broker {broker} serves the schema registry at {free}.");
+            Console.Error.WriteLine($"broker: warning: port {port} is busy, so broker {broker} serves the schema "
+                + $"registry at {socket.LocalEndPoint}.");
         }
 
         _ports[broker] = ((IPEndPoint)socket.LocalEndPoint!).Port;

@@ -29,9 +29,12 @@ internal sealed class DevSetup(string path)
     /// <summary>The topics whose records must not expire or be compacted.</summary>
     public IReadOnlyList<string?> Retained { get; init; } = [];
 
+    public DevAddresses Addresses { get; init; } = DevAddresses.Loopback;
+
     public async Task ApplyAsync(TestCluster cluster, CancellationToken token)
     {
-        await using BrokerClient client = await cluster.ConnectAsync(token);
+        await using BrokerClient client =
+            await BrokerClient.ConnectAsync(Addresses.ConnectLocally(cluster.ClientOptions), token);
         await ApplyAsync(client, cluster.Brokers.Count, Console.WriteLine, token);
     }
 

@@ -1,0 +1,77 @@
+using System.Net;
+using System.Net.Sockets;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Cli.Commands.Dev;
+
+/// <summary>Where a development cluster serves clients. Its peer ports always stay on loopback.</summary>
+internal sealed record DevAddresses(IPAddress Bind, string Advertised)
+{
+    public static DevAddresses Loopback { get; } = new(IPAddress.Loopback, "127.0.0.1");
+
+    /// <exception cref="UsageException">A value is malformed, or clients could not use the result.</exception>
+    public static DevAddresses Parse(string? bind, string? advertise)
+    {
+        IPAddress address = bind is null or "localhost" ? IPAddress.Loopback
+            : ParseAddress(bind) ?? throw new UsageException(
+                $"--bind needs an IP address without a port, such as 0.0.0.0, not '{bind}'.");
+        if (advertise is null)
+            return new(address, $"{Reachable(address)}");
+
+        IPAddress? literal = ParseAddress(advertise);
+        if (literal is null ? Uri.CheckHostName(advertise) != UriHostNameType.Dns : IsWildcard(literal))
+        {
+            throw new UsageException(
+                $"--advertise needs the host name or IP address that clients use, without a port, not '{advertise}'.");
+        }
+
+        if (bind is null && advertise != "localhost" && !address.Equals(literal))
+            throw new UsageException($"Clients of {advertise} cannot reach 127.0.0.1. Add --bind 0.0.0.0.");
+        return new(address, literal?.ToString() ?? advertise);
+    }
+
+    public HostAndPort BindAt(int port) => new($"{Bind}", port);
+
+    public HostAndPort AdvertiseAt(int port) => new(Advertised, port);
+
+    /// <summary>The AMQP and registry ports are chosen at binding, so that a conflict is not an error.</summary>
+    public IReadOnlyDictionary<string, string> Settings(int clientPort) => new Dictionary<string, string>
+    {
+        ["listeners.client.bind"] = $"{BindAt(clientPort)}",
+        ["listeners.client.advertised"] = $"{AdvertiseAt(clientPort)}",
+        ["amqp.bind"] = $"{BindAt(0)}",
+        ["schema.registry.bind"] = $"{BindAt(0)}",
+    };
+
+    /// <summary>For this process's own clients. In a container, they may not reach the advertised host.</summary>
+    public ClientOptions ConnectLocally(ClientOptions options) =>
+        Advertised == $"{Reachable(Bind)}" ? options : options with { OpenTunnel = ConnectAsync };
+
+    private async Task<Stream> ConnectAsync(HostAndPort broker, CancellationToken token)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(Reachable(Bind), broker.Port, token);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    // IPAddress also accepts "9092" and "[::1]:9092".
+    private static IPAddress? ParseAddress(string text) =>
+        IPAddress.TryParse(text, out IPAddress? address) && !text.Contains("]:", StringComparison.Ordinal)
+        && (address.AddressFamily == AddressFamily.InterNetworkV6 || text == $"{address}")
+            ? address
+            : null;
+
+    private static IPAddress Reachable(IPAddress bind) => IsWildcard(bind) ? IPAddress.Loopback : bind;
+
+    private static bool IsWildcard(IPAddress address) =>
+        address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+}

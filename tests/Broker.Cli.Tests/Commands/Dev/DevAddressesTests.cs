@@ -1,0 +1,35 @@
+using Broker.Cli.Commands.Dev;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Dev;
+
+public sealed class DevAddressesTests
+{
+    [Theory]
+    [InlineData(null, null, "127.0.0.1:1", "127.0.0.1:1")]
+    [InlineData(null, "localhost", "127.0.0.1:1", "localhost:1")]
+    [InlineData("0.0.0.0", null, "0.0.0.0:1", "127.0.0.1:1")]
+    [InlineData("0.0.0.0", "my_broker", "0.0.0.0:1", "my_broker:1")]
+    [InlineData("192.0.2.1", null, "192.0.2.1:1", "192.0.2.1:1")]
+    [InlineData("::", null, "[::]:1", "127.0.0.1:1")]
+    [InlineData("[::]", "[::1]", "[::]:1", "[::1]:1")]
+    public void Clients_get_an_address_that_they_can_dial(string? bind, string? advertise, string bound, string given)
+    {
+        IReadOnlyDictionary<string, string> settings = DevAddresses.Parse(bind, advertise).Settings(1);
+
+        Assert.Equal((bound, given), (settings["listeners.client.bind"], settings["listeners.client.advertised"]));
+    }
+
+    [Theory]
+    [InlineData("", null, "--bind needs")]
+    [InlineData("9092", null, "--bind needs")]
+    [InlineData("0.0.0.0:9092", null, "--bind needs")]
+    [InlineData("[::]:9092", null, "--bind needs")]
+    [InlineData("0.0.0.0", "", "--advertise needs")]
+    [InlineData("0.0.0.0", "0.0.0.0", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:9092", "--advertise needs")]
+    [InlineData("0.0.0.0", "PLAINTEXT://broker", "--advertise needs")]
+    [InlineData(null, "broker", "Add --bind")]
+    public void A_mistake_names_its_remedy(string? bind, string? advertise, string remedy) =>
+        Assert.Contains(remedy, Assert.Throws<UsageException>(() => DevAddresses.Parse(bind, advertise)).Message);
+}
