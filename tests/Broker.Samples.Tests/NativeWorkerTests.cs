@@ -21,6 +21,7 @@ public sealed class NativeWorkerTests : IDisposable
         [
             "publish", Requires.InRepository("docs/samples/NativeWorker")!, "-p:NativeWorker=true", "-warnaserror",
             "-p:RunAnalyzers=false", "--disable-build-servers", "--artifacts-path", $"{_folder}/a", "-o", $"{_folder}",
+            "-p:NuGetAudit=false", // Its warnings are not about this code.
         ];
         using var build = Process.Start(new ProcessStartInfo("dotnet", publish) { RedirectStandardOutput = true })!;
         string output = await build.StandardOutput.ReadToEndAsync(token);
