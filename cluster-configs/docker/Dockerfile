@@ -1,4 +1,5 @@
 # Build from the repository root: docker build -f cluster-configs/docker/Dockerfile -t broker:1.2.0 .
+# `scripts/package --only image` builds a smaller image, and reads USER, VOLUME, EXPOSE, ENTRYPOINT and CMD from here.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends binutils gcc libc6-dev zlib1g-dev
 WORKDIR /source
@@ -11,7 +12,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf 
     && install -d -o 1654 -g 1654 -m 700 /var/lib/broker \
         /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka
 COPY --from=build /dist/broker /usr/local/bin/
-COPY --from=build /dist/LICENSE /dist/THIRD-PARTY-NOTICES.txt /usr/share/doc/broker/
+COPY --from=build /dist/LICENSE /dist/THIRD-PARTY-NOTICES.txt /dist/broker.cdx.json /usr/share/doc/broker/
 USER 1654:1654
 # Compose files for Kafka's images mount their volumes under /var/lib/kafka or /bitnami.
 VOLUME /var/lib/broker /var/lib/kafka/data

@@ -2,6 +2,8 @@
 name: broker
 
 x-broker: &broker
+  # With BROKER_IMAGE=broker:1.2.0, runs that image instead of building one.
+  image: ${BROKER_IMAGE:-}
   build:
     context: ../..
     dockerfile: cluster-configs/docker/Dockerfile

@@ -133,6 +133,20 @@ need_deployment_tools() {
         || unavailable "helm and docker-compose on the PATH, or micromamba to install them"
 }
 
+# What the container image takes from this machine.
+need_image_files() {
+    need_packages ca-certificates curl tzdata
+    "$ROOT/scripts/lib/package/image.sh" --check
+}
+
+# What ImageTests runs. runc is only unpacked, because installing it would remove Docker's own packages.
+need_container_runtime() {
+    [ "$(id -u)" = 0 ] || unavailable "root, to run a container"
+    need_packages iproute2 nftables jq kcat openssl python3-pika libseccomp2
+    [ -d "$STATE/container-tools" ] || unpack_packages "$STATE/container-tools" download runc umoci
+    need_image_files
+}
+
 # What scripts/with-kubernetes runs. Debian's containerd is only unpacked, because installing it starts a service.
 need_kubernetes() {
     . "$ROOT/scripts/lib/conda.sh"
@@ -143,6 +157,7 @@ need_kubernetes() {
     need_packages iproute2 nftables procps curl openssl libseccomp2
     [ -d "$STATE/containerd" ] \
         || unpack_packages "$STATE/containerd" download containerd runc containernetworking-plugins
+    need_image_files
 }
 
 # What scripts/load is compiled with.

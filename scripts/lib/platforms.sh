@@ -2,7 +2,7 @@
 # The libraries are the same for every platform, so each build compiles only Broker.Cli again.
 
 # package_platform RID NAME OUTPUT [FILE]...: writes OUTPUT/NAME.zip for Windows, or else OUTPUT/NAME.tar.gz. The
-# archive holds the folder NAME with the executable, the .NET runtime, their licence notices and the FILEs.
+# archive holds the folder NAME with the executable, the .NET runtime, their licence notices and SBOM, and the FILEs.
 package_platform() {
     local rid=$1 name=$2 output
     output=$(cd "$3" && pwd)
@@ -15,6 +15,7 @@ package_platform() {
     mv "$work/$rid" "$staging/$name"
     rm -f "$staging/$name"/*.xml
     "$ROOT/scripts/lib/package/notices.sh" "$staging/$name/broker.deps.json" >"$staging/$name/THIRD-PARTY-NOTICES.txt"
+    "$ROOT/scripts/lib/package/sbom.sh" "$staging/$name/THIRD-PARTY-NOTICES.txt" >"$staging/$name/broker.cdx.json"
     [ $# -eq 0 ] || install -m 644 "$@" "$staging/$name"
     case $rid in
         win-*) zip_folder "$staging" "$output/$name.zip" ;;

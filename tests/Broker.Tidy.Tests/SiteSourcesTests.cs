@@ -11,14 +11,11 @@ public sealed class SiteSourcesTests : IDisposable
 
     [Theory]
     [InlineData("https://github.com/OWNER/NAME", "https://github.com/OWNER/NAME/blob/c")]
-    [InlineData("https://user:secret@github.com/OWNER/NAME.git/", "https://github.com/OWNER/NAME/blob/c")]
-    [InlineData("git@github.com:1/NAME.git", "https://github.com/1/NAME/blob/c")]
-    [InlineData("ssh://git@gitlab.com:22/GROUP/TEAM/NAME.git", "https://gitlab.com/GROUP/TEAM/NAME/-/blob/c")]
+    [InlineData("https://gitlab.com/GROUP/TEAM/NAME", "https://gitlab.com/GROUP/TEAM/NAME/-/blob/c")]
     [InlineData("https://git.example/OWNER/NAME", null)]
-    [InlineData("/srv/github.com/OWNER/NAME", null)]
     [InlineData("", null)]
-    public void The_address_comes_from_the_remote(string remote, string? address) =>
-        Assert.Equal(address, RepositoryAddress.OfFiles(remote, "c"));
+    public void Only_known_hosts_show_files(string repository, string? address) =>
+        Assert.Equal(address, RepositoryAddress.OfFiles(repository, "c"));
 
     [Theory]
     [InlineData(null, "../dot-ci/run.md")]

@@ -1,5 +1,5 @@
 image:
-  # Build cluster-configs/docker/Dockerfile and push it to your registry.
+  # Push the image of scripts/package or of cluster-configs/docker/Dockerfile to your registry.
   repository: ""
   # Empty: the chart's appVersion.
   tag: ""

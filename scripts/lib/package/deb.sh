@@ -5,6 +5,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../build.sh"
+. "$ROOT/scripts/lib/repository.sh"
 
 [ $# -eq 4 ] || die "needs the executable, its licence notices, the version and the output folder"
 executable=$1 notices=$2 output=$4
@@ -40,6 +41,7 @@ install -m 644 "$here/debian/broker.json" "$tree/etc/broker/broker.json"
 sed 's|=/usr/local/bin/broker |=/usr/bin/broker |' "$ROOT/cluster-configs/systemd/broker.service" \
     >"$tree/usr/lib/systemd/system/broker.service"
 install -m 644 "$notices" "$docs/THIRD-PARTY-NOTICES.txt"
+"$here/sbom.sh" "$notices" >"$docs/broker.cdx.json"
 # Minimal systems delete everything in /usr/share/doc except this file.
 cat "$ROOT/LICENSE" "$notices" >"$docs/copyright"
 gzip -9n <"$ROOT/CHANGELOG.md" >"$docs/changelog.gz"
@@ -61,6 +63,7 @@ Description: Kafka-compatible message broker
  A distributed message broker that speaks the Kafka wire protocol and
  replicates each partition with Raft, and its command-line tools.
 TEXT
+repository_address | sed 's/^/Homepage: /' >>"$tree/DEBIAN/control"
 
 name="broker_${version}_$architecture.deb"
 dpkg-deb --root-owner-group -Zgzip -z6 --build "$tree" "$output/$name" >/dev/null

@@ -2,7 +2,7 @@
 # usage: scripts/lib/package/notices.sh DEPS_JSON
 #
 # Prints the licences of all third-party code in a build, from its broker.deps.json and the restored packages.
-# Fails on a licence whose text it does not have.
+# Fails on a licence whose text it does not have. sbom.sh reads the list.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../build.sh"
@@ -37,14 +37,15 @@ cite_files() {
 describe_package() {
     local license copyright
     license=$(field 'license type="expression"')
-    # These name their licence only by a link to their repository.
+    # These name their licence only by a link or a file.
     case $license:$1 in
-        :K4os.*) license=MIT ;;
+        :K4os.* | :System.Security.Cryptography.ProtectedData) license=MIT ;;
+        :Apache.Arrow) license=Apache-2.0 ;;
         :HdrHistogram) license=HdrHistogram ;;
     esac
     copyright=$(field copyright)
     echo "  ${copyright:-Copyright $(field authors)}"
-    [ -z "$license" ] || [ "$license" = "$1" ] || echo "  Licence: $license"
+    [ -z "$license" ] || echo "  Licence: ${license/HdrHistogram/CC0-1.0 OR BSD-2-Clause}"
     field projectUrl | sed 's/^/  /'
     if [ -z "$(find "$folder" -maxdepth 1 -type f -iname 'licen[sc]e*')" ]; then
         [ "$license" = Apache-2.0 ] || [ -f "$here/licenses/$license.txt" ] \

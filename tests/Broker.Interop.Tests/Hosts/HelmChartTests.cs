@@ -30,6 +30,12 @@ public sealed class HelmChartTests
             """curl -fsS --noproxy '*' --cacert secrets/ca.crt -u "admin:$(cat secrets/admin.password)" $1""",
             "https://broker-console.default.svc:8080/api/v1/session"));
 
+        await cluster.ShellAsync("""
+            echo 'topics: [{ name: declared }]' >setup.yaml
+            helm upgrade broker ./chart --reuse-values --set-file setup.file=setup.yaml
+            """);
+        Assert.Contains("declared", await release.HookLogAsync("setup"));
+
         // The broker is killed, and its pod cannot be scheduled again.
         await release.Admin.VerifyAsync("broker-3.broker-pods.default.svc.cluster.local:9092", () =>
             cluster.ShellAsync("""

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Broker.Interop.Tests.Clients;
+using Broker.Interop.Tests.Installation;
 
 namespace Broker.Interop.Tests.Hosts;
 
@@ -27,7 +28,8 @@ internal sealed class KubernetesCluster : IAsyncDisposable
         Requires.Namespaces();
         Requires.Installed("need_kubernetes");
         Requires.Programs("nsenter", "kcat");
-        string[] arguments = [Tree.Executable, "sh", "-c", """echo "$CLUSTER"; exec cat"""];
+        string[] arguments =
+            ["--image", await Distribution.Image.Value, Tree.Executable, "sh", "-c", """echo "$CLUSTER"; exec cat"""];
         Process script = Process.Start(new ProcessStartInfo(Path.Combine(Tree.Scripts, "with-kubernetes"), arguments)
         {
             RedirectStandardInput = true,

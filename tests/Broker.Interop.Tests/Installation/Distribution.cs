@@ -16,4 +16,20 @@ internal static class Distribution
         await ChildProcess.RunAsync(Path.Combine(Tree.Scripts, "package"), ["--output", output], "", BuildLimit);
         return output;
     });
+
+    /// <summary>The container image in BROKER_DIST, or else one with the executable under test.</summary>
+    public static readonly Lazy<Task<string>> Image = new(async () =>
+    {
+        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built
+            && Directory.GetFiles(built, $"broker-{PackageVersion}-*.oci.tar") is [string packaged])
+        {
+            return packaged;
+        }
+
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("image-");
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
+        string archive = Path.Combine(folder.FullName, "broker.tar");
+        await ChildProcess.RunAsync($"{Tree.Scripts}/lib/package/image.sh", [Tree.Executable, archive], "", BuildLimit);
+        return archive;
+    });
 }

@@ -158,6 +158,23 @@ public sealed class PackageTests : IDisposable
     }
 
     [Fact]
+    public async Task A_reused_executable_gives_the_same_image_whose_bill_lists_all_kinds_of_component()
+    {
+        Requires.Installed("need_image_files");
+        string[] package = [$"{Tree.Scripts}/package", "--only", "image", "--no-symbols", "--output", "."];
+        await RunAsync([.. package, "--executable", $"{await Dist.Value}/broker"]);
+        string first = await RunAsync("cat", "SHA256SUMS");
+
+        await RunAsync([.. package, "--executable", "broker"]);
+
+        Assert.Contains(".oci.tar", first);
+        Assert.Equal(first, await RunAsync("cat", "SHA256SUMS"));
+        Assert.Matches(
+            @"(?s)pkg:nuget/Microsoft\.NETCore\.App.*pkg:nuget/Azure\.Core@.*pkg:deb/\w+/libc6@",
+            await RunAsync("cat", Directory.GetFiles(_folder, "*.oci.cdx.json").Single()));
+    }
+
+    [Fact]
     public async Task The_debian_package_starts_nothing_and_keeps_the_data_when_purged()
     {
         Requires.That(Environment.IsPrivilegedProcess, "root, to install a package in an overlay file system");

@@ -1,20 +1,13 @@
-using System.Text.RegularExpressions;
-
 namespace SiteSources;
 
 internal static class RepositoryAddress
 {
-    /// <summary>
-    /// The web address below which a git remote shows the files of a commit, without the remote's credentials. Null
-    /// unless the host is one whose addresses are known.
-    /// </summary>
-    public static string? OfFiles(string remote, string commit)
+    /// <summary>The address below which a repository shows a commit's files, or null for an unknown host.</summary>
+    /// <param name="repository">From scripts/lib/repository.sh; may be empty.</param>
+    public static string? OfFiles(string repository, string commit) => (repository.Split('/'), commit) switch
     {
-        Match match = Regex.Match(
-            remote, @"^(\w+://)?([^/]*@)?(?<host>git(hub|lab)\.com)(/|(?(1):\d+/|:/?))(?<path>[\w./-]+?)(\.git)?/?$");
-        string host = match.Groups["host"].Value;
-        return match.Success && commit != ""
-            ? $"https://{host}/{match.Groups["path"]}/{(host == "gitlab.com" ? "-/" : "")}blob/{commit}"
-            : null;
-    }
+        ([_, _, "github.com", ..], not "") => $"{repository}/blob/{commit}",
+        ([_, _, "gitlab.com", ..], not "") => $"{repository}/-/blob/{commit}",
+        _ => null,
+    };
 }
