@@ -15,7 +15,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     # This system supplies the image's libraries, and sets the oldest glibc that the executable runs on.
-    container: buildpack-deps:bookworm
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
     steps:
       - run: apt-get update && apt-get upgrade -y
       - uses: actions/checkout@v5
@@ -24,7 +26,13 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: scripts/release "$GITHUB_REF_NAME"
+      - run: >-
+          BROKER_DIST="$PWD/.build/release/files" BROKER_EXECUTABLE="$PWD/.build/release/files/broker"
+          scripts/test --full --suite Interop --filter ImageTests
       - uses: actions/upload-artifact@v5
         with:
           name: release

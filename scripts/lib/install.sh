@@ -197,7 +197,7 @@ optional() {
 install_test_tools() {
     optional need_packages kcat python3-confluent-kafka python3-kafka python3-snappy python3-lz4 python3-zstandard \
         python3-qpid-proton python3-pika python3-celery python3-psycopg2 python3-avro \
-        librdkafka-dev gcc libc6-dev pkg-config curl jq openssl
+        librdkafka-dev gcc libc6-dev pkg-config curl jq openssl ca-certificates tzdata
     optional need_chromium
     optional need_chaos_tools
     optional need_postgresql

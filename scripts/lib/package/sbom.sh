@@ -59,12 +59,14 @@ type=application address=$(repository_address) references=''
 [ $# -eq 1 ] || type=container components+=$'\n'$(system_packages "${@:2}")
 [ -n "$components" ] || die "$1 lists no libraries"
 [ -z "$address" ] || references="{ \"type\": \"vcs\", \"url\": \"$address\" }"
+committed=$(from_git log -1 --no-show-signature --format=%cI) # Keeps the image reproducible.
 cat <<JSON
 {
   "bomFormat": "CycloneDX",
   "specVersion": "1.6",
   "version": 1,
   "metadata": {
+    "timestamp": "${committed:-$(date -u +%FT%TZ)}",
     "component": {
       "type": "$type",
       "name": "broker",

@@ -27,7 +27,8 @@ internal sealed class BrowserGuard(AllowedHosts hosts)
         {
             throw new ProblemException(
                 403, "FOREIGN_HOST", $"'{host.Host}' is not a known name of this broker.",
-                "Use the broker's own name or address, or add this one to http.api.allowed.hosts.");
+                "Use the broker's own name or address, or add this one to http.api.allowed.hosts. "
+                + "For broker dev, name it with --advertise.");
         }
 
         if (IsCrossSite(http.Request, host) && (isApi || !IsLink(http.Request)))

@@ -95,7 +95,8 @@ internal sealed partial class RestPipeline(
         if (!needsLogin && security.Tls is null && !Hosts.Contains(host, http.Connection.LocalIpAddress))
         {
             throw new RegistryException(
-                403, $"'{host}' is not a known name of this broker. Add it to http.api.allowed.hosts.");
+                403, $"'{host}' is not a known name of this broker. Add it to http.api.allowed.hosts"
+                + " (for broker dev, name it with --advertise).");
         }
     }
 

@@ -1,4 +1,5 @@
 using Broker.Interop.Tests.Clients;
+using Xunit;
 
 namespace Broker.Interop.Tests.Installation;
 
@@ -20,11 +21,8 @@ internal static class Distribution
     /// <summary>The container image in BROKER_DIST, or else one with the executable under test.</summary>
     public static readonly Lazy<Task<string>> Image = new(async () =>
     {
-        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built
-            && Directory.GetFiles(built, $"broker-{PackageVersion}-*.oci.tar") is [string packaged])
-        {
-            return packaged;
-        }
+        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built)
+            return Assert.Single(Directory.GetFiles(built, $"broker-{PackageVersion}-*.oci.tar"));
 
         DirectoryInfo folder = Directory.CreateTempSubdirectory("image-");
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);

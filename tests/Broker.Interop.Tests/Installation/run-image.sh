@@ -120,7 +120,7 @@ check_contents() {
 
 # Takes the arguments and the ports from the manual.
 check_development() {
-    local manual arguments partition
+    local manual arguments partition url
     manual=$(grep -m 1 -A 1 '^docker run' "$ROOT/docs/start/container.md")
     read -ra arguments <<<"dev ${manual#*broker:* dev }"
     publish "$(grep -oP -- '-p 127.0.0.1:\K[0-9-]+' <<<"$manual" | paste -s -d ,)"
@@ -129,12 +129,20 @@ check_development() {
     start broker "${arguments[@]}"
     await grep 'Console: http://127.0.0.1:9292/' container.log
     prints '<title>' browse localhost /
-    await prints greetings browse localhost /api/v1/topics --json '{"name": "greetings", "partitions": 3}'
+    await prints '(201|409)$' browse localhost /api/v1/topics -w '%{http_code}' \
+        --json '{"name": "greetings", "partitions": 4}'
+    await prints '"greetings" with 4 partitions' kcat -L -b localhost:9092
     for partition in 0 1 2; do
         await sh -c "echo hello-$partition | kcat -P -b localhost:9092 -t greetings -p $partition"
     done
-    await prints '^\[\]$' curl -sS http://localhost:8081/subjects
-    await /usr/bin/python3 -c 'import pika; pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1")).close()'
+    await grep Ctrl-C container.log
+    for url in http://127.0.0.1:808{1..3} amqp://127.0.0.1:567{2..4}; do
+        grep -qF "$url" container.log
+        case $url in
+            http*) await prints '^\[\]$' curl -sS "$url/subjects" ;;
+            *) await /usr/bin/python3 -c "import pika; pika.BlockingConnection(pika.URLParameters('$url')).close()" ;;
+        esac
+    done
     prints FOREIGN_HOST browse outside.test /api/v1/topics
     prints refused bash -c ': </dev/tcp/10.253.0.2/9192'
     stop

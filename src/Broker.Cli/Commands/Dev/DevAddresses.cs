@@ -26,6 +26,8 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
                 $"--advertise needs the host name or IP address that clients use, without a port, not '{advertise}'.");
         }
 
+        if (literal?.AddressFamily == AddressFamily.InterNetworkV6 && address.AddressFamily != literal.AddressFamily)
+            throw new UsageException($"{advertise} is an IPv6 address, so use --bind :: with it.");
         if (bind is null && advertise != "localhost" && !address.Equals(literal))
             throw new UsageException($"Clients of {advertise} cannot reach 127.0.0.1. Add --bind 0.0.0.0.");
         return new(address, literal?.ToString() ?? advertise);
@@ -36,13 +38,20 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
     public HostAndPort AdvertiseAt(int port) => new(Advertised, port);
 
     /// <summary>The AMQP and registry ports are chosen at binding, so that a conflict is not an error.</summary>
-    public IReadOnlyDictionary<string, string> Settings(int clientPort) => new Dictionary<string, string>
+    public IReadOnlyDictionary<string, string> Settings(int clientPort)
     {
-        ["listeners.client.bind"] = $"{BindAt(clientPort)}",
-        ["listeners.client.advertised"] = $"{AdvertiseAt(clientPort)}",
-        ["amqp.bind"] = $"{BindAt(0)}",
-        ["schema.registry.bind"] = $"{BindAt(0)}",
-    };
+        Dictionary<string, string> settings = new()
+        {
+            ["listeners.client.bind"] = $"{BindAt(clientPort)}",
+            ["listeners.client.advertised"] = $"{AdvertiseAt(clientPort)}",
+            ["amqp.bind"] = $"{BindAt(0)}",
+        };
+
+        // On loopback, the test cluster has reserved a port.
+        if (!Bind.Equals(IPAddress.Loopback))
+            settings["schema.registry.bind"] = $"{BindAt(0)}";
+        return settings;
+    }
 
     /// <summary>For this process's own clients. In a container, they may not reach the advertised host.</summary>
     public ClientOptions ConnectLocally(ClientOptions options) =>

@@ -23,7 +23,7 @@ internal sealed class DevSchemaRegistry(int firstPort, Func<int, bool> isReserve
         int port = _ports.TryGetValue(broker, out int earlier) ? earlier
             : firstPort == 0 ? free.Port
             : Math.Min(firstPort + broker - 1, ushort.MaxValue);
-        Socket? socket = isReserved(port) ? null : TryListen(free with { Port = port });
+        Socket? socket = port != 0 && isReserved(port) ? null : TryListen(free with { Port = port });
         if (socket is null)
         {
             socket = SchemaRegistryEnvironment.Listen(free);

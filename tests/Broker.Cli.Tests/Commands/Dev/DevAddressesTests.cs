@@ -29,6 +29,7 @@ public sealed class DevAddressesTests
     [InlineData("0.0.0.0", "0.0.0.0", "--advertise needs")]
     [InlineData("0.0.0.0", "broker:9092", "--advertise needs")]
     [InlineData("0.0.0.0", "PLAINTEXT://broker", "--advertise needs")]
+    [InlineData("0.0.0.0", "::1", "--bind ::")]
     [InlineData(null, "broker", "Add --bind")]
     public void A_mistake_names_its_remedy(string? bind, string? advertise, string remedy) =>
         Assert.Contains(remedy, Assert.Throws<UsageException>(() => DevAddresses.Parse(bind, advertise)).Message);
