@@ -329,7 +329,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return bytes[..read];
     }
 
-    // A process that cannot open the parent has not created an entry in it, so there is nothing to flush.
+    // A process that cannot open the parent has not created an entry in it, so there is nothing to flush. Nor has it
+    // created a link or a mount point, whose parent may be read-only, as in a container.
     private static void FlushParent(IFileSystem files, string root)
     {
         if (Path.GetDirectoryName(root) is not { Length: > 0 } parent)
@@ -338,7 +339,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         {
             files.FlushDirectory(parent);
         }
-        catch (StorageException refused) when (refused is not FlushFailedException)
+        catch (StorageException refused) when (refused is not FlushFailedException || files.IsLinkOrMount(root))
         {
         }
     }

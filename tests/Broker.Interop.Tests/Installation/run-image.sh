@@ -95,11 +95,12 @@ browse() {
 }
 
 check_contents() {
-    local root=bundle/rootfs word sbom=bundle/rootfs/usr/share/doc/broker/broker.cdx.json
+    local root=bundle/rootfs word folders sbom=bundle/rootfs/usr/share/doc/broker/broker.cdx.json
     prints '^uid=1654\(app\) gid=1654' run id
     prints '^JST$' run env TZ=Asia/Tokyo date +%Z
     [ -z "$(find $root -type f -perm /6022)" ]
-    for word in $(grep -A 1 'install -d' "$ROOT/cluster-configs/docker/Dockerfile" | sed 's/.*-m 700//; s/\\//'); do
+    folders=$(grep -A 1 'install -d' "$ROOT/cluster-configs/docker/Dockerfile" | sed 's/.*-m 700//; s/\\//')
+    for word in $folders; do
         prints '^1654:1654 700$' stat -c '%u:%g %a' "$root$word"
     done
 
