@@ -1,4 +1,5 @@
 using Broker.Interop.Tests.Clients;
+using Xunit;
 
 namespace Broker.Interop.Tests.Installation;
 
@@ -15,5 +16,18 @@ internal static class Distribution
         string output = Path.Combine(Tree.Root, ".build", "dist");
         await ChildProcess.RunAsync(Path.Combine(Tree.Scripts, "package"), ["--output", output], "", BuildLimit);
         return output;
+    });
+
+    /// <summary>The container image in BROKER_DIST, or else one with the executable under test.</summary>
+    public static readonly Lazy<Task<string>> Image = new(async () =>
+    {
+        if (Environment.GetEnvironmentVariable("BROKER_DIST") is { Length: > 0 } built)
+            return Assert.Single(Directory.GetFiles(built, $"broker-{PackageVersion}-*.oci.tar"));
+
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("image-");
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
+        string archive = Path.Combine(folder.FullName, "broker.tar");
+        await ChildProcess.RunAsync($"{Tree.Scripts}/lib/package/image.sh", [Tree.Executable, archive], "", BuildLimit);
+        return archive;
     });
 }

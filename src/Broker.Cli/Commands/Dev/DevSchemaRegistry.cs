@@ -23,12 +23,12 @@ internal sealed class DevSchemaRegistry(int firstPort, Func<int, bool> isReserve
         int port = _ports.TryGetValue(broker, out int earlier) ? earlier
             : firstPort == 0 ? free.Port
             : Math.Min(firstPort + broker - 1, ushort.MaxValue);
-        Socket? socket = isReserved(port) ? null : TryListen(free with { Port = port });
+        Socket? socket = port != 0 && isReserved(port) ? null : TryListen(free with { Port = port });
         if (socket is null)
         {
             socket = SchemaRegistryEnvironment.Listen(free);
-            Console.Error.WriteLine(
-                $"broker: warning: port {port} is busy, so broker {broker} serves the schema registry at {free}.");
+            Console.Error.WriteLine($"broker: warning: port {port} is busy, so broker {broker} serves the schema "
+                + $"registry at {socket.LocalEndPoint}.");
         }
 
         _ports[broker] = ((IPEndPoint)socket.LocalEndPoint!).Port;
