@@ -110,6 +110,7 @@ internal sealed class GroupOffsets(
     /// <summary>Adds the positions to the open transaction, and returns them.</summary>
     public Task<PartitionOffset[]> AddToTransactionAsync(TransactionProtocol transaction, CancellationToken token)
     {
+        // Only brokers from 1.2.0 on check the topic ids, and the response does not show whether they did.
         return AsMemberAsync(Select, SendAsync, byId: false, token);
 
         PartitionOffset[] Select()

@@ -34,10 +34,10 @@ internal static class OffsetRequests
     public static void Fill(TxnOffsetCommitRequest request, Generation member, PartitionOffset[] offsets)
     {
         (request.MemberId, request.GenerationId, request.GroupInstanceId) = member;
-        foreach (var byTopic in offsets.GroupBy(each => each.Partition.Topic))
+        foreach (var byTopic in offsets.GroupBy(each => (each.Partition.Topic, each.TopicId)))
         {
             var topic = request.Topics.Add();
-            topic.Name = byTopic.Key;
+            (topic.Name, topic.TopicId) = (byTopic.Key.Topic, byTopic.Key.TopicId.GetValueOrDefault());
             foreach (PartitionOffset each in byTopic)
             {
                 var partition = topic.Partitions.Add();

@@ -35,7 +35,7 @@ internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
             {
                 results.Add(entry.Partitions.Add());
                 commits.Add(new OffsetToCommit(
-                    topic.Name,
+                    TopicRef.Of(topic.Name, topic.TopicId, byId: !topic.TopicId.IsEmpty),
                     part.PartitionIndex,
                     part.CommittedOffset,
                     part.CommittedLeaderEpoch,

@@ -226,6 +226,17 @@ public sealed class TransactionHandlersTests : IDisposable
     }
 
     [Fact]
+    public async Task Offsets_of_an_earlier_topic_with_the_same_name_are_refused()
+    {
+        (ProducerId producer, short epoch) = await _bench.InitAsync();
+        TopicId earlier = new(Guid.NewGuid()), current = _bench.Handlers.Cluster.Image.FindTopic("accounts")!.Id;
+
+        await _bench.RefusesAsync(
+            ErrorCode.UnknownTopicId, () => CommitAsync(producer, epoch, version: 5, topicId: earlier));
+        Assert.Equal(ErrorCode.None, await CommitAsync(producer, epoch, version: 5, topicId: current));
+    }
+
+    [Fact]
     public async Task Producers_of_partitions_are_told_with_what_they_have_open()
     {
         using var bench = new HandlerBench();
@@ -263,7 +274,8 @@ public sealed class TransactionHandlersTests : IDisposable
         int generation = -1,
         string metadata = "",
         int partition = 0,
-        short version = 3)
+        short version = 3,
+        TopicId topicId = default)
     {
         var request = new TxnOffsetCommitRequest
         {
@@ -274,7 +286,7 @@ public sealed class TransactionHandlersTests : IDisposable
             GenerationId = generation,
         };
         TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic topic = request.Topics.Add();
-        topic.Name = "accounts";
+        (topic.Name, topic.TopicId) = ("accounts", topicId);
         TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition wanted = topic.Partitions.Add();
         (wanted.PartitionIndex, wanted.CommittedOffset, wanted.CommittedMetadata) = (partition, 7, metadata);
         return (await _bench.AskAsync(request, version)).Topics[0].Partitions[0].ErrorCode;
