@@ -221,9 +221,9 @@ internal sealed class Consumer : IDisposable
     }
 
     /// <summary>For a transaction that consists of this one acknowledgement.</summary>
-    public async Task<RouteError?> AcceptAloneAsync(Delivery enlisted)
+    public async Task<RouteError?> SettleAloneAsync(Delivery enlisted)
     {
-        RouteError? error = (await _source.SettleAsync([enlisted], Settlement.Accept))[0];
+        RouteError? error = (await _source.SettleAsync([enlisted], enlisted.Outcome!.Value))[0];
         OnSubmitted(enlisted);
         return error;
     }

@@ -74,11 +74,11 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         return Array.Find(results, result => result.Error is not null).Error;
     }
 
-    private static async Task<RouteError?> AcceptAsync(
+    private static async Task<RouteError?> SettleAsync(
         ICallerTransaction transaction, Consumer consumer, List<Delivery> deliveries)
     {
-        RouteError? error = await Serial.Outside(
-            () => transaction.AcceptAsync(consumer.Spec.Group!, deliveries.ConvertAll(each => each.Receipt)));
+        RouteError? error = await Serial.Outside(() => transaction.SettleAsync(
+            consumer.Spec.Group!, deliveries.ConvertAll(each => each.Receipt), deliveries[0].Outcome!.Value));
         if (error is null)
             deliveries.ForEach(consumer.OnSubmitted);
         return error;
@@ -103,19 +103,20 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         if (_receives.Exists(each => each.Delivery.IsSuperseded))
             return new(ErrorCode.InvalidRecordState, "A received message was delivered again after a leader change.");
 
-        var accepted =
-            _receives.FindAll(each => each.Delivery.Outcome == Settlement.Accept && each.Consumer.Spec.TakesLocks);
-        if (records.Count + accepted.Count > 1)
-            return await WriteAtomicallyAsync(records, accepted);
+        // Releases follow the commit. If a failure prevents that, their messages return all the same.
+        var settled = _receives.FindAll(
+            each => each.Consumer.Spec.TakesLocks && each.Delivery.Outcome is Settlement.Accept or Settlement.Reject);
+        if (records.Count + settled.Count > 1)
+            return await WriteAtomicallyAsync(records, settled);
 
         // A single operation is atomic by itself.
         if (records is [var (topic, record)])
             return (await Serial.Outside(() => Session.ProduceAsync(topic, [record])))[0].Error;
-        return accepted is [var (consumer, delivery)] ? await consumer.AcceptAloneAsync(delivery) : null;
+        return settled is [var (consumer, delivery)] ? await consumer.SettleAloneAsync(delivery) : null;
     }
 
     private async Task<RouteError?> WriteAtomicallyAsync(
-        List<(Destination Topic, OutgoingRecord Record)> records, List<(Consumer Consumer, Delivery Delivery)> accepted)
+        List<(Destination Topic, OutgoingRecord Record)> records, List<(Consumer Consumer, Delivery Delivery)> settled)
     {
         (ICallerTransaction? transaction, RouteError? error) =
             await Serial.Outside(() => Session.BeginTransactionAsync(CommitTimeout));
@@ -126,8 +127,8 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         [
             .. records.GroupBy(each => each.Topic, each => each.Record)
                 .Select(same => WriteAsync(transaction, same.Key, [.. same])),
-            .. accepted.GroupBy(each => (each.Consumer, each.Delivery.Receipt.Partition), each => each.Delivery)
-                .Select(same => AcceptAsync(transaction, same.Key.Consumer, [.. same])),
+            .. settled.GroupBy(each => (each.Consumer, each.Delivery.Receipt.Partition, each.Delivery.Outcome))
+                .Select(same => SettleAsync(transaction, same.Key.Consumer, [.. same.Select(each => each.Delivery)])),
         ];
         await Waiting.AllAsync(steps);
         foreach (Task<RouteError?> step in steps)

@@ -9,9 +9,9 @@ internal interface ICallerTransaction
     /// <summary>As <see cref="ICallerSession.ProduceAsync"/>, to any topics.</summary>
     Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records);
 
-    /// <summary>Accepts the records on commit. After an abort they are delivered again.</summary>
+    /// <summary>Accepts or rejects the records on commit. After an abort they are delivered again.</summary>
     /// <param name="receipts">From any session of the same caller.</param>
-    Task<RouteError?> AcceptAsync(string group, IReadOnlyList<Receipt> receipts);
+    Task<RouteError?> SettleAsync(string group, IReadOnlyList<Receipt> receipts, Settlement outcome);
 
     /// <summary>Waits for the earlier calls, and then commits or aborts. Call it once.</summary>
     /// <returns>

@@ -245,7 +245,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
     private sealed class Work(MemoryRouter router) : ICallerTransaction
     {
         private readonly List<Action> _writes = [];
-        private readonly List<(string Group, Receipt Receipt)> _accepts = [];
+        private readonly List<(string Group, Receipt Receipt, Settlement Outcome)> _outcomes = [];
 
         public Task<ProduceResult[]> ProduceAsync(Destination topic, IReadOnlyList<OutgoingRecord> records)
         {
@@ -253,10 +253,10 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             return Task.FromResult(records.Select(_ => new ProduceResult(0, 0, router.WriteError)).ToArray());
         }
 
-        public Task<RouteError?> AcceptAsync(string group, IReadOnlyList<Receipt> receipts)
+        public Task<RouteError?> SettleAsync(string group, IReadOnlyList<Receipt> receipts, Settlement outcome)
         {
             RouteError? error = receipts.Select(each => router.Check(group, each)).FirstOrDefault(e => e is not null);
-            _accepts.AddRange(error is null ? receipts.Select(each => (group, each)) : []);
+            _outcomes.AddRange(error is null ? receipts.Select(each => (group, each, outcome)) : []);
             return Task.FromResult(error);
         }
 
@@ -266,8 +266,8 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
             router.Commits += commit ? 1 : 0;
             if (commit)
                 _writes.ForEach(write => write());
-            foreach ((string group, Receipt receipt) in _accepts)
-                router.Settle(group, receipt, commit ? Settlement.Accept : Settlement.Release);
+            foreach ((string group, Receipt receipt, Settlement outcome) in _outcomes)
+                router.Settle(group, receipt, commit ? outcome : Settlement.Release);
             return Task.FromResult(router.CommitError);
         }
     }

@@ -64,7 +64,7 @@ internal sealed class CallerTransaction : ICallerTransaction, IProducerSource
         }
     }
 
-    public async Task<RouteError?> AcceptAsync(string group, IReadOnlyList<Receipt> receipts)
+    public async Task<RouteError?> SettleAsync(string group, IReadOnlyList<Receipt> receipts, Settlement outcome)
     {
         if (!_calls.TryEnter())
             return Ended;
@@ -72,7 +72,7 @@ internal sealed class CallerTransaction : ICallerTransaction, IProducerSource
         {
             if (receipts.Count > 0)
                 _isUsed = true;
-            RouteError?[] errors = await _acknowledger.SendAsync(group, receipts, Settlement.Accept, _lease.Claim);
+            RouteError?[] errors = await _acknowledger.SendAsync(group, receipts, outcome, _lease.Claim);
             RouteError? first = Array.Find(errors, static error => error is not null);
             Fail(first);
 

@@ -134,7 +134,7 @@ public sealed class DeadLetterStateTests : IDisposable
             Receipt[] held = Receipts(Receive(session, seconds: 20));
             ICallerTransaction transaction =
                 Brokers.Run(Entry, () => router.BeginTransactionAsync(Caller, "t", TimeSpan.FromMinutes(1))).Value!;
-            Assert.Null(Brokers.Run(Entry, () => transaction.AcceptAsync(_letters.Name, held)));
+            Assert.Null(Brokers.Run(Entry, () => transaction.SettleAsync(_letters.Name, held, Settlement.Accept)));
             if (delivery == 1)
                 Assert.Equal(ErrorCode.InvalidRecordState, Assert.Throws<AdminException>(() => Redrive()).Code);
             Assert.Null(Brokers.Run(Entry, () => transaction.EndAsync(commit: false)));

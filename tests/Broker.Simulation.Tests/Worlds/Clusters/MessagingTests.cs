@@ -214,6 +214,32 @@ public sealed class MessagingTests
             .Warnings.Where(each => each.Condition == StalledConsumers.Condition);
     }
 
+    [Theory]
+    [InlineData(false, "b")]
+    [InlineData(true, "")]
+    public void A_committed_rejection_survives_a_crash_of_the_consumer_s_broker(bool acceptsOther, string left)
+    {
+        using var world = new QueueWorld();
+        world.Send("a", "b");
+        MessagingClient worker = Consume(world);
+        worker.Run(async () =>
+        {
+            var transaction = new LocalTransaction(worker.Context, worker.Publisher.Session);
+            worker.Consumer.Settle(worker.Received[0].Delivery, Settlement.Reject, "bad", transaction);
+            if (acceptsOther)
+                worker.Consumer.Settle(worker.Received[1].Delivery, Settlement.Accept, transaction: transaction);
+            Assert.Null(await transaction.CommitAsync());
+            Assert.True(worker.Confirmed.GetValueOrDefault(0));
+        });
+
+        world.Brokers.World.Seat(world.Entry).Kill();
+        world.Brokers.Restart(world.Entry);
+        world.Wait(20);
+
+        Assert.Equal(left, world.Drain());
+        Assert.Equal("bad", QueueWorld.HeaderOf(Assert.Single(world.DeadLetters()), "broker-dlq-error"));
+    }
+
     [Fact]
     public void With_a_timeout_only_the_job_that_hangs_its_workers_becomes_a_dead_letter()
     {

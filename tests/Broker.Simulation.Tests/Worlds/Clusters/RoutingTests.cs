@@ -158,7 +158,7 @@ public sealed class RoutingTests
                 Assert.Equal(deliveries, Assert.Single(job.Records).DeliveryCount);
                 ICallerTransaction transaction = (await session.BeginTransactionAsync(TimeSpan.FromMinutes(5))).Value!;
                 Task<ProduceResult[]> writing = transaction.ProduceAsync(done, Records(end));
-                Assert.Null(await transaction.AcceptAsync("jobs", Receipts(job)));
+                Assert.Null(await transaction.SettleAsync("jobs", Receipts(job), Settlement.Accept));
                 Assert.Null((await writing)[0].Error);
                 return end == "close" ? null : await transaction.EndAsync(commit: end == "commit");
             }));
