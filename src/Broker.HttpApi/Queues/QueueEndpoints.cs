@@ -171,7 +171,10 @@ internal static class QueueEndpoints
         {
             return await call.RunAsync(
                 QueueOperations.RedriveRecord,
-                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun));
+                new(group, partition, offset, request.DeadLetterTopic, request.TargetTopic, request.DryRun)
+                {
+                    OnlyIfWaiting = request.OnlyIfWaiting,
+                });
         }
         catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
         {
@@ -190,7 +193,8 @@ internal sealed record CreatedQueue(string Name, bool Created);
 internal sealed record RedriveRequest(
     long? Limit = null, string? TargetTopic = null, bool DryRun = false, string? DeadLetterTopic = null,
     [property: Description("With offset: redrives only this record of the dead-letter topic.")] int? Partition = null,
-    long? Offset = null);
+    long? Offset = null,
+    [property: Description("With offset: skips a record that was redriven or handled.")] bool OnlyIfWaiting = false);
 
 internal sealed record RedriveResult(string DeadLetterTopic, long Redriven, long Skipped, bool IsComplete);
 

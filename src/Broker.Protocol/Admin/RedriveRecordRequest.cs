@@ -7,4 +7,8 @@ public sealed record RedriveRecordRequest(
     long Offset,
     string? DeadLetterTopic = null,
     string? TargetTopic = null,
-    bool DryRun = false);
+    bool DryRun = false)
+{
+    /// <summary>Skips a dead letter that was redriven or handled. Brokers before 1.2.0 ignore it.</summary>
+    public bool OnlyIfWaiting { get; init; }
+}

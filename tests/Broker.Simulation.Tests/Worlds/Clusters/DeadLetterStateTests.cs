@@ -124,6 +124,19 @@ public sealed class DeadLetterStateTests : IDisposable
     }
 
     [Fact]
+    public void A_single_redrive_can_skip_a_finished_dead_letter()
+    {
+        Assert.Equal("a", Redrive(limit: 1));
+        ICallerSession session = _world.Open(LockLifetime.Timed);
+        Settle(session, Settlement.Accept, Receipts(Receive(session, count: 1)));
+
+        Assert.Equal([1, 1, 0, 1], Array.ConvertAll<long, long>([0, 1, 2, 2], offset =>
+            Run(QueueOperations.RedriveRecord, new("jobs", 0, offset) { OnlyIfWaiting = true }).Skipped));
+        Assert.Equal("c", _world.Drain(seconds: 1));
+        Assert.Equal("c", RedriveRecord(2));
+    }
+
+    [Fact]
     public void A_transaction_delays_the_redrive_and_its_last_abort_leaves_the_dead_letter_waiting()
     {
         ICallerSession session = _world.Open(LockLifetime.Timed);

@@ -109,6 +109,8 @@ internal sealed class Redriver(
                 ErrorCode.InvalidRequest,
                 $"The record in {position} is not a dead letter of '{group}', or it has only its origin. "
                 + "Check its broker-dlq-group and broker-dlq-omitted headers."));
+            if (request.OnlyIfWaiting && !await IsWaitingAsync(call, group, source, partition, offset))
+                return new RedriveResponse(source.Name, Redriven: 0, Skipped: 1, IsComplete: true);
             if (!request.DryRun)
             {
                 audit.Changed(call, "StartRedrive", $"{Resource.Group(group)}", position);
@@ -123,15 +125,27 @@ internal sealed class Redriver(
     private static RedriveResponse ResponseOf(Destination source, RedriveCursor cursor, bool continues) => new(
         source.Name, cursor.Redriven, cursor.Skipped, cursor.NextPartition() < 0, continues ? cursor.Encode() : null);
 
-    /// <summary>A request that names a record copies it in any state.</summary>
+    private async Task<bool> IsPassedAsync(
+        CallContext call, string group, Destination source, int partition, long offset, bool requireStable)
+    {
+        var committed = await groups.FetchOffsetsAsync(call with { IsAuthorized = true }, IdOf(group), requireStable);
+        return offset < committed.GetValueOrDefault(new(source.Name, partition)).Offset;
+    }
+
+    private async Task<bool> IsWaitingAsync(
+        CallContext call, string group, Destination source, int partition, long offset)
+    {
+        LetterRange letter = new(offset, offset + 1);
+        return !await IsPassedAsync(call, group, source, partition, offset, requireStable: true)
+            && (await contents.Letters.SendAsync(call, source, partition, LetterAction.Count, letter)).Unsettled > 0;
+    }
+
     private async Task CopyOneAsync(
         CallContext call, ICallerSession session, string group, Destination source, int partition, RedriveBatch batch)
     {
         LetterRange[] letter = batch.Ranges();
-        var committed = contents.Letters.AreKeptFor(source)
-            ? await groups.FetchOffsetsAsync(call with { IsAuthorized = true }, IdOf(group), requireStable: false)
-            : [];
-        bool isPassed = letter[0].First < committed.GetValueOrDefault(new(source.Name, partition)).Offset;
+        bool isPassed = contents.Letters.AreKeptFor(source)
+            && await IsPassedAsync(call, group, source, partition, letter[0].First, requireStable: false);
 
         // Unlike a step, this write can be refused by a full queue, so a claim would often be left behind.
         await batch.WriteAsync(session.ProduceAsync);
