@@ -31,7 +31,8 @@ public interface IQueueClient
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ReleaseAsync)}.");
 
     /// <inheritdoc cref="QueueClient.PurgeAsync"/>
-    Task<long> PurgeAsync(string group, string? topic = null, CancellationToken token = default) =>
+    Task<long> PurgeAsync(
+        string group, string? topic = null, DateTimeOffset? before = null, CancellationToken token = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PurgeAsync)}.");
 
     /// <inheritdoc cref="QueueClient.PeekAsync"/>

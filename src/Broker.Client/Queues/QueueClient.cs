@@ -115,18 +115,23 @@ public sealed class QueueClient : IQueueClient
     /// purge <c>NAME.dlq</c> for those. Workers may keep running. Needs Read on the group and its topics.
     /// </summary>
     /// <param name="topic">Null for a queue's own topic, or for all topics of another share group.</param>
+    /// <param name="before">
+    /// Ends each partition's purge at its first job with at least this timestamp, so that it can be repeated.
+    /// </param>
     /// <returns>The number of discarded jobs.</returns>
     /// <exception cref="RequestException">It is not authorized, or the feature level is below 11.</exception>
     /// <remarks>
-    /// It is never retried, because that would discard later jobs. After a timeout or a lost connection, some or all
+    /// It is never retried, because that could discard later jobs. After a timeout or a lost connection, some or all
     /// partitions may have been purged.
     /// </remarks>
-    public async Task<long> PurgeAsync(string group, string? topic = null, CancellationToken token = default)
+    public async Task<long> PurgeAsync(
+        string group, string? topic = null, DateTimeOffset? before = null, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
         string failed = $"purging '{group}' failed";
+        PurgeJobsRequest request = new(group, topic, before?.ToUnixTimeMilliseconds());
         PurgeJobsResponse? response =
-            await Operations.TryRunAsync(QueueOperations.Purge, new(group, topic), failed, token).ConfigureAwait(false);
+            await Operations.TryRunAsync(QueueOperations.Purge, request, failed, token).ConfigureAwait(false);
         return response?.Purged ?? throw TooOld(failed);
     }
 

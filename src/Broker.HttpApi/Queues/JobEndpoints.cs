@@ -29,7 +29,7 @@ internal static class JobEndpoints
     internal static async Task<PurgeJobsResponse> PurgeAsync(ApiCall call, string group)
     {
         QueuePurge request = await JsonBody.ReadAsync(call, ApiJson.Default.QueuePurge);
-        return await call.RunAsync(QueueOperations.Purge, new(group, request.Topic));
+        return await call.RunAsync(QueueOperations.Purge, new(group, request.Topic, request.BeforeTimestamp));
     }
 
     internal static async Task<ReleaseJobsResponse> ReleaseAsync(ApiCall call, string group)
@@ -71,7 +71,8 @@ internal static class JobEndpoints
 }
 
 internal sealed record QueuePurge(
-    [property: Description("Default: a queue's own topic, or all topics of another group.")] string? Topic = null);
+    [property: Description("Default: a queue's own topic, or all topics of another group.")] string? Topic = null,
+    [property: Description("Keeps the jobs from this time on, in Unix milliseconds.")] long? BeforeTimestamp = null);
 
 internal sealed record QueueRelease(
     [property: Description("How long a receiver must have left its oldest job unsettled.")] long HeldMs = 600_000);

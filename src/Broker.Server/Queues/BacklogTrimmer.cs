@@ -1,5 +1,6 @@
 using Broker.Protocol;
 using Broker.Server.Configuration;
+using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 
@@ -10,11 +11,19 @@ internal static class BacklogTrimmer
 {
     /// <summary>Completes once the purge is committed.</summary>
     /// <param name="earlier">The last purge. If it is still running, this call is probably its retry.</param>
-    public static async Task<ShareStateResult> PurgeAsync(SharePartition share, Task<ShareStateResult>? earlier)
+    public static async Task<ShareStateResult> PurgeAsync(
+        SharePartition share, long? before, Task<ShareStateResult>? earlier)
     {
         // Records that arrive later must stay, even if the caller stops waiting.
         long end = share.Partition.HighWatermark.Value;
         long purged = earlier is { IsCompleted: false } ? (await earlier).Purged : 0;
+        if (before is { } time)
+        {
+            OffsetOutcome first = await share.Partition.LookUpAsync(time, share.Term, false);
+            if (first.Fault != PartitionFault.None)
+                return new(ErrorCode.NotLeaderOrFollower);
+            end = first.Offset.Value < 0 ? end : Math.Min(end, first.Offset.Value);
+        }
 
         // A stale config may have another isolation level or start.
         if (!await share.Reader.RefreshConfigAsync())
@@ -25,7 +34,7 @@ internal static class BacklogTrimmer
             if (share.Describe() is { StartOffset: >= 0, TakesDeadLetters: false })
                 return new(ErrorCode.PolicyViolation);
             share.ProvideLetterState();
-            purged += LetterService.PurgeGivenUp(share);
+            purged += LetterService.PurgeGivenUp(share, end);
         }
 
         if (!share.ProvideState() && !share.IsQueue && share.Config.OffsetReset == ShareOffsetReset.Earliest)

@@ -27,8 +27,13 @@ internal interface IShareStates
         CancellationToken cancellation);
 
     /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    /// <param name="before">Ends at the first record with at least this timestamp.</param>
     Task<ShareStateResult[]> PurgeAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+        string group,
+        IReadOnlyList<PartitionId> partitions,
+        long? before,
+        TimeSpan timeout,
+        CancellationToken cancellation);
 
     /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
     Task<ShareStateResult[]> LettersAsync(

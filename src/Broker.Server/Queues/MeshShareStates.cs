@@ -59,8 +59,14 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             cancellation);
 
     public Task<ShareStateResult[]> PurgeAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true), timeout, cancellation);
+        string group,
+        IReadOnlyList<PartitionId> partitions,
+        long? before,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true, Before: before),
+            timeout,
+            cancellation);
 
     public Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
@@ -173,7 +179,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         if (target.Offsets is { } offsets)
             return DescribeJobs(share, offsets);
         if (call.Purges)
-            return await (share.Purge = BacklogTrimmer.PurgeAsync(share, share.Purge));
+            return await (share.Purge = BacklogTrimmer.PurgeAsync(share, call.Before, share.Purge));
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);
@@ -201,7 +207,8 @@ internal sealed record ShareStateCall(
     bool Replaces,
     ShareStateTarget[] Targets,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Before = null);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 /// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>

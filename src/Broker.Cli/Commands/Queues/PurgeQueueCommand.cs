@@ -15,17 +15,23 @@ internal sealed class PurgeQueueCommand : ClientCommand
         Description = "Default: a queue's own topic, or all topics of another share group",
     };
 
+    private readonly Option<string?> _before = new("--before")
+    {
+        Description = $"Keep the jobs from this time on: {PositionText.TimeForms}",
+    };
+
     public PurgeQueueCommand()
         : base("purge", "Discard the waiting and delayed jobs; those that workers hold, and dead letters, stay")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _format);
+        Options.AddAll(_topic, _before, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
-        long purged = await client.Queues.PurgeAsync(group, parsed.GetValue(_topic), token);
+        DateTimeOffset? before = parsed.GetValue(_before) is { } time ? PositionText.ParseTime("--before", time) : null;
+        long purged = await client.Queues.PurgeAsync(group, parsed.GetValue(_topic), before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["purged"] = purged });
         else

@@ -72,7 +72,7 @@ internal sealed class QueueDirectory(
         if (queue.Owner is null)
         {
             PartitionId[] all = [.. Enumerable.Range(0, queue.Partitions).Select(at => new PartitionId(queue.Id, at))];
-            foreach (ShareStateResult each in await states.PurgeAsync(queue.Name, all, call.Timeout, default))
+            foreach (ShareStateResult each in await states.PurgeAsync(queue.Name, all, null, call.Timeout, default))
                 (code, purged) = (each.Error == ErrorCode.None ? code : each.Error, purged + each.Purged);
         }
         else

@@ -33,13 +33,13 @@ internal static class LetterService
         return await share.Flush() && await share.ConfirmLeadershipAsync() ? report : null;
     }
 
-    /// <summary>Finishes the letters that wait only for a redrive, and returns their number.</summary>
-    public static long PurgeGivenUp(SharePartition share)
+    /// <summary>Finishes the letters below an offset that wait only for a redrive, and returns their number.</summary>
+    public static long PurgeGivenUp(SharePartition share, long end)
     {
         long purged = 0;
         share.Update(machine =>
         {
-            foreach (OffsetRun<RecordState> run in machine.Ledger.Unfinished(0, long.MaxValue))
+            foreach (OffsetRun<RecordState> run in machine.Ledger.Unfinished(0, end))
             {
                 if (run.Value != LetterLedger.GivenUp)
                     continue;

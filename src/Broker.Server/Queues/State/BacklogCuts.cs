@@ -18,7 +18,7 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         OffsetSet waiting = WaitingBelow(limit);
 
         // Indexing the few records that remain is cheaper than unlinking all others.
-        long before = NotWaiting;
+        long before = NotWaiting - GapsFrom(limit);
         machine.ResetIndex();
         foreach (OffsetRun<bool> run in waiting.Within(0, limit))
             machine.Withdraw(run.First, run.End, RecordState.Finished);
@@ -85,6 +85,21 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         }
 
         return DropOldest(end - NotWaiting - records, end);
+    }
+
+    /// <summary>The indexed markers and aborted records that a purge up to this offset leaves.</summary>
+    private long GapsFrom(long first)
+    {
+        if (machine.Index is not { Gaps: > 0 } index || first >= index.End)
+            return 0;
+        long gaps = 0;
+        foreach (OffsetRun<bool> run in WaitingBelow(index.End).Within(first, index.End))
+        {
+            for (long at = index.FindGap(run.First, run.End); at < run.End; at = index.FindGap(at + 1, run.End))
+                gaps++;
+        }
+
+        return gaps;
     }
 
     private OffsetSet WaitingBelow(long limit)

@@ -135,7 +135,7 @@ public sealed class BacklogPolicyTests
 
         world.Wait(0.3);
         ShareStateResult purge =
-            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], Caller.Timeout, default));
+            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], null, Caller.Timeout, default));
         Assert.Equal(5, purge.Purged);
         world.Send("next broker-group-id=x");
         world.Wait(3);

@@ -155,9 +155,33 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
     }
 
     [Fact]
+    public void A_purge_with_a_time_can_be_repeated_and_keeps_later_jobs()
+    {
+        Send(0, "a", "b");
+        Send(1, "c");
+        PurgeJobsRequest purge = new(Name, Before: Run(QueueOperations.Peek, new(Name)).Jobs[^1].Timestamp + 1);
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Null(_world.Run(_entry, async () =>
+        {
+            ICallerTransaction transaction = (await _world.Open(_entry).BeginTransactionAsync(Caller.Timeout)).Value!;
+            await transaction.ProduceAsync(_queue, [Records("d")[0] with { Partition = 0 }]);
+            return await transaction.EndAsync(commit: true);
+        }));
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Equal(3, Run(QueueOperations.Purge, purge).Purged);
+
+        _world.EndLeader(_queue, isPlanned: false);
+        Send(1, "e");
+
+        Assert.Equal(0, Run(QueueOperations.Purge, purge).Purged);
+        Assert.Equal(["d", "e"], Run(QueueOperations.Peek, new(Name)).Jobs.Select(TextOf));
+    }
+
+    [Fact]
     public void Bad_requests_are_refused()
     {
         Assert.Equal(ErrorCode.GroupIdNotFound, CodeOf(() => Run(QueueOperations.Purge, new("typo"))));
+        Assert.Equal(ErrorCode.InvalidRequest, CodeOf(() => Run(QueueOperations.Purge, new(Name, Before: -1))));
         Assert.Equal(ErrorCode.InvalidGroupId, CodeOf(() => Run(QueueOperations.Purge, new(" "))));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, CodeOf(() => Run(QueueOperations.Purge, new(Name, "x"))));
         Assert.Equal(ErrorCode.InvalidRequest, CodeOf(() => Run(QueueOperations.Peek, new(Name, Limit: 0))));

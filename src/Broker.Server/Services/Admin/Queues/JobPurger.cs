@@ -21,6 +21,9 @@ internal sealed class JobPurger(
         if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.QueuePolicies, "Purging jobs") is { } old)
             throw new AdminException(ErrorCode.UnsupportedVersion, old.Message);
 
+        if (request.Before < 0)
+            throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
+
         // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
         if (found is [{ Settings.IsQueue: false } letters] && letters.Name == group)
         {
@@ -29,7 +32,8 @@ internal sealed class JobPurger(
         }
 
         PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
-        ShareStateResult[] results = await states.PurgeAsync(group, partitions, call.Timeout, AuditLog.Uncancelled);
+        ShareStateResult[] results =
+            await states.PurgeAsync(group, partitions, request.Before, call.Timeout, AuditLog.Uncancelled);
         long purged = results.Sum(each => each.Purged);
         int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
         if (purged == 0 && found is [var watched] && watched.Name == group
@@ -51,6 +55,7 @@ internal sealed class JobPurger(
         throw new AdminException(
             results[failed].Error,
             $"{purged} job(s) were purged, but {name}-{partitions[failed].Index} did not confirm its purge "
-            + $"({ErrorText.NameOf(results[failed].Error)}). Purging again also discards the jobs sent since.");
+            + $"({ErrorText.NameOf(results[failed].Error)}). Purge again; to keep jobs with later timestamps, "
+            + "give the time of this attempt (--before).");
     }
 }
