@@ -20,6 +20,7 @@ public static class ShareConfigTable
     public const string PriorityEnable = "share.priority.enable";
     public const string LockDurationMs = "share.record.lock.duration.ms";
     public const string RecordTtlMs = "share.record.ttl.ms";
+    public const string RemoteIndexEnable = "share.remote.index.enable";
     public const string RenewEnable = "share.renew.acknowledge.enable";
     public const string MaxRetryBackoffMs = "share.retry.backoff.max.ms";
     public const string RetryBackoffMs = "share.retry.backoff.ms";
@@ -74,6 +75,7 @@ public static class ShareConfigTable
         Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first."),
         Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
         Whole(RecordTtlMs, 0, 0, long.MaxValue / 4, "A record expires this long after it was due; 0: never."),
+        Flag(RemoteIndexEnable, false, "Whether a backlog in remote storage is downloaded for priority and expiry."),
         Flag(RenewEnable, true, "Whether consumers may renew their locks."),
         Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),
         Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one."),

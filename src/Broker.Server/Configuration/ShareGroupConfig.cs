@@ -57,6 +57,8 @@ internal sealed record ShareGroupConfig
 
     public bool HasPriorities { get; init; }
 
+    public bool IndexesRemoteRecords { get; init; }
+
     /// <summary>Whether the next record to deliver may not be the oldest available one.</summary>
     public bool Reorders => HasPriorities || Ordering != ShareOrdering.None;
 }

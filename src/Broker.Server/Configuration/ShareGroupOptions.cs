@@ -62,6 +62,7 @@ internal sealed record ShareGroupOptions
             DeadLetterTopic = Text(ShareConfigTable.DeadLetterTopic) is { Length: > 0 } topic ? topic : null,
             CopiesDeadLetters = Text(ShareConfigTable.DeadLetterCopy) != "false",
             Ordering = Enum.TryParse(Text(ShareConfigTable.Ordering), true, out ShareOrdering order) ? order : default,
+            IndexesRemoteRecords = Text(ShareConfigTable.RemoteIndexEnable) == "true",
             HasPriorities = Text(ShareConfigTable.PriorityEnable) == "true",
         };
 

@@ -54,8 +54,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     /// <summary>Whether the last background run threw. The cleaner's next pass repeats it.</summary>
     public bool HasFailed { get; private set; }
 
-    /// <summary>Whether jobs must be dropped or expire without a consumer, even if that takes downloads.</summary>
-    private bool HasPolicy => share.DropsOldest || share.Config is { RecordTtlMs: > 0 } or { Rules: not null };
+    /// <summary>Whether jobs must be indexed without a consumer, even if that takes downloads.</summary>
+    private bool HasPolicy => share.DropsOldest
+        || share.Config is { RecordTtlMs: > 0 } or { Rules: not null } or { IndexesRemoteRecords: true };
 
     public void Schedule(long withinMs = FollowMs)
     {

@@ -193,6 +193,29 @@ public sealed class BacklogPolicyTests
     }
 
     [Theory]
+    [InlineData("false", "0", 0)]
+    [InlineData("true", "urgent", 1)]
+    public void Priority_and_expiry_reach_remote_storage_on_request(string indexes, string first, int expired)
+    {
+        using var world = new QueueWorld(
+            1, "remote.storage.enable=true", "segment.bytes=2048", "local.retention.bytes=0",
+            $"share.remote.index.enable={indexes}");
+        for (int i = 0; i < 20; i++)
+        {
+            world.Send($"{i} padding={new string('x', 20_000)}");
+            if (i == 16)
+                world.Send("urgent broker-priority=9", "brief broker-ttl-ms=70000");
+        }
+
+        world.Wait(40);
+        world.EndLeader(isPlanned: true);
+        world.Wait(70);
+
+        Assert.Equal(expired, Letters(world).Count);
+        Assert.Equal([first], Values(world.Receive(world.Open(), count: 1, seconds: 10)));
+    }
+
+    [Theory]
     [InlineData(6000)]
     [InlineData(1000, "share.partition.max.record.locks=2000")]
     public void Only_memory_limits_the_locks_of_a_new_queue(int expected, params string[] configs)
