@@ -64,7 +64,7 @@ public static class GroupConfigPlanner
     {
         ShareConfigTable.RecordTtlMs or ShareConfigTable.RetryOvertaking or ShareConfigTable.SingleActiveConsumer =>
             true,
-        ShareConfigTable.RemoteIndexEnable => true,
+        ShareConfigTable.RemoteIndexEnable or ShareConfigTable.DeadLetterLoopAction => true,
         ShareConfigTable.MaxRecordLocks => change.Value?.Trim().StartsWith('-') == true,
         _ => false,
     };

@@ -9,6 +9,7 @@ namespace Broker.Metadata;
 public static class ShareConfigTable
 {
     public const string DeadLetterCopy = "errors.deadletterqueue.copy.record.enable";
+    public const string DeadLetterLoopAction = "errors.deadletterqueue.loop.action";
     public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
     public const string AutoOffsetReset = "share.auto.offset.reset";
     public const string ConsumerTimeoutMs = "share.consumer.timeout.ms";
@@ -39,6 +40,7 @@ public static class ShareConfigTable
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
         Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin."),
+        Choice(DeadLetterLoopAction, ["discard", "hold"], "What happens to a record that was dead-lettered 16 times."),
         Custom(
             DeadLetterTopic,
             TopicConfigType.String,

@@ -48,6 +48,9 @@ internal sealed record ShareGroupConfig
 
     public bool CopiesDeadLetters { get; init; } = true;
 
+    /// <summary>A dead letter at the hop limit stays pending, instead of being discarded.</summary>
+    public bool HoldsLoopingLetters { get; init; }
+
     /// <summary>Null unless the group belongs to a queue that was declared with AMQP 0-9-1 arguments.</summary>
     public QueueRules? Rules { get; init; }
 

@@ -60,6 +60,7 @@ internal sealed record ShareGroupOptions
             RetryBackoff = backoff,
             MaxRetryBackoff = maxBackoff > backoff ? maxBackoff : backoff,
             DeadLetterTopic = Text(ShareConfigTable.DeadLetterTopic) is { Length: > 0 } topic ? topic : null,
+            HoldsLoopingLetters = Text(ShareConfigTable.DeadLetterLoopAction) == "hold",
             CopiesDeadLetters = Text(ShareConfigTable.DeadLetterCopy) != "false",
             Ordering = Enum.TryParse(Text(ShareConfigTable.Ordering), true, out ShareOrdering order) ? order : default,
             IndexesRemoteRecords = Text(ShareConfigTable.RemoteIndexEnable) == "true",

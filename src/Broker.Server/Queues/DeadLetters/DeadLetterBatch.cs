@@ -35,6 +35,12 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
     /// <summary>False for a dead-letter exchange, which detects cycles itself.</summary>
     public bool LimitsHops { get; init; } = true;
 
+    /// <summary>The batch ends before a record at <see cref="MaxHops"/>, instead of leaving it out.</summary>
+    public bool HoldsLooping { get; init; }
+
+    /// <summary>The offset of that record.</summary>
+    public long? Held { get; private set; }
+
     public int Count => _letters.Count;
 
     /// <summary>The records that were left out because they reached <see cref="MaxHops"/>.</summary>
@@ -173,6 +179,12 @@ internal sealed class DeadLetterBatch(TopicPartition origin, string group, Range
 
         if (hops >= MaxHops && LimitsHops)
         {
+            if (HoldsLooping)
+            {
+                Held = offset;
+                return false;
+            }
+
             Lost.Set(offset, offset + 1, true);
             (Looping, End) = (Looping + 1, offset + 1);
             return true;

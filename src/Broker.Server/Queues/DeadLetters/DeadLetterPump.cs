@@ -169,7 +169,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             Errors = errors,
             Selection = selection,
-            LimitsHops = config.DeadLetterTopic is not null,
+            LimitsHops = config.DeadLetterTopic is { } target && !(config.HoldsLoopingLetters && EndsLoop(target)),
+            HoldsLooping = config.HoldsLoopingLetters,
         };
         byte[]? bytes;
         using (var read = new LogSlices())
@@ -194,8 +195,15 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
         share.Counts.Add(DeliveryEvent.DeadLettered, batch.Count);
         Finish(pending, batch.End, batch.Looping, batch.Lost);
-        return null;
+        return batch is { Count: 0, Held: { } held }
+            ? $"Offset {held} was dead-lettered {DeadLetterBatch.MaxHops} times. To end the loop, set "
+                + $"{ShareConfigTable.DeadLetterTopic} to a topic that ends in .dlq and is no queue."
+            : null;
     }
+
+    /// <summary>The own group of such a topic keeps the letters that fail again.</summary>
+    private bool EndsLoop(string topic) => DeadLetterTopics.IsDefaultName(topic)
+        && resources.Cluster.Image.FindTopic(topic) is not { Settings.IsQueue: true };
 
     /// <summary>A durable subscription's selector. Null if it has none, or this broker's may be outdated.</summary>
     private RecordClassifier? SelectionOf(ClusterImage image, ShareGroupConfig config) =>

@@ -216,6 +216,26 @@ public sealed class BacklogPolicyTests
     }
 
     [Theory]
+    [InlineData("discard", "queue_discards", "")]
+    [InlineData("hold", "dead_letters_blocked", "looping rejected")]
+    public void A_job_at_the_hop_limit_can_wait_until_its_loop_is_ended(string action, string warning, string kept)
+    {
+        using var world = new QueueWorld(1, $"errors.deadletterqueue.loop.action={action}");
+        Destination other = world.Brokers.Create("other");
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, other.Name);
+        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16");
+        world.Brokers.Work(world.Entry, world.Queue, Settlement.Reject);
+        Assert.Equal(["first"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
+        Assert.True(world.Warns(warning));
+
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "jobs.dlq");
+        world.Wait(5);
+
+        Assert.Equal(kept, string.Concat(Letters(world)));
+        Assert.False(world.Warns("dead_letters_blocked"));
+    }
+
+    [Theory]
     [InlineData(6000)]
     [InlineData(1000, "share.partition.max.record.locks=2000")]
     public void Only_memory_limits_the_locks_of_a_new_queue(int expected, params string[] configs)
