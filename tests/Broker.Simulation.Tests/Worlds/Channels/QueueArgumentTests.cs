@@ -204,6 +204,15 @@ public sealed class QueueArgumentTests : IDisposable
         _client.Expect("a b");
     }
 
+    [Fact]
+    public void A_quorum_queue_has_priorities_without_an_argument()
+    {
+        _owner.Declare("q", true, ("x-queue-type", "quorum"));
+        foreach (byte? priority in new byte?[] { 0, null, 4, 5, 9, 200 })
+            _client.Send("q", $"p{priority}", new() { Priority = priority });
+        Assert.Equal("p9 p200 p5 p p4 p0", _client.Drain("q"));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -170,6 +170,10 @@ internal sealed class ReplicatedQueues(
             topic[TopicConfigTable.MaxMessageBytes] = $"{MaxMessageBytes}";
         if (options.Own.Groups.Share.HasDefaultLockLimits)
             group[ShareConfigTable.MaxRecordLocks] = ShareConfigTable.LocksByMemory;
+
+        // A quorum queue has priorities without an argument.
+        if (arguments.IsQuorum)
+            group[ShareConfigTable.PriorityEnable] = "true";
         foreach ((_, string config, string value) in arguments.ToConfigs())
             (GroupConfigTable.Find(config) is null ? topic : group)[config] = value;
 
