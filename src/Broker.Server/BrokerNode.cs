@@ -454,6 +454,7 @@ public sealed class BrokerNode
         work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
+        NodeSweeps.Start(services, router, consumers);
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);

@@ -261,7 +261,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
         }
 
         // A name cannot contain the separator, so different subscriptions never share a group.
-        string group = (isDurable ? SubscriptionConfigs.DurablePrefix : "amqp-volatile.")
+        string group = (isDurable ? SubscriptionConfigs.DurablePrefix : SubscriptionConfigs.NonDurablePrefix)
             + (isGlobal ? name : $"{Connection.ContainerId}|{name}");
         AmqpFault.ThrowIf(Caller.AuthorizeGroup(group));
         return new(Caller, Services.Consumers, group, isDurable);

@@ -12,6 +12,9 @@ public static class SubscriptionConfigs
 {
     public const string DurablePrefix = "amqp.";
 
+    /// <summary>Starts the id of a shared subscription that ends with its last consumer.</summary>
+    public const string NonDurablePrefix = "amqp-volatile.";
+
     /// <summary>A hash of the filter with which the subscription was made. It is stored, but not described.</summary>
     public const string Filter = "share.subscription.filter";
 

@@ -34,6 +34,8 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     public List<(string Group, TopicPartition Partition, long Offset)> Commits() =>
         [.. table.Ids.SelectMany(table.OffsetsOf, (group, commit) => (group, commit.Key, commit.Value.Offset))];
 
+    public List<ShareGroup> ShareGroups() => [.. table.Ids.Select(table.ShareOf).OfType<ShareGroup>()];
+
     /// <summary>Every topic that a share group reads.</summary>
     public List<(string Group, string Topic)> SharedTopics() =>
         [.. table.Ids.Select(table.ShareOf).SelectMany(each => each?.Topics ?? [], (each, topic) => (each!.Id, topic))];

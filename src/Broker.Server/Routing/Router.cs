@@ -62,6 +62,9 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 
     public required TransientQueues Transient { get; init; }
 
+    /// <summary>Periodic work of other components, which runs in turn. Set it during startup.</summary>
+    public Func<CancellationToken, Task>[] Sweeps { get; set; } = [];
+
     /// <summary>The writes in flight, which a stopping broker lets finish.</summary>
     public ActiveCalls Writes { get; } = new();
 
@@ -108,6 +111,8 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
                 Producers.Expire(Leaders.Cluster.Image);
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);
+                foreach (Func<CancellationToken, Task> sweep in Sweeps)
+                    await sweep(stop).OrCancelledAsync(stop);
             }
         }
         finally

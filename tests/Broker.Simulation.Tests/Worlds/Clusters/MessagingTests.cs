@@ -241,6 +241,28 @@ public sealed class MessagingTests
     }
 
     [Fact]
+    public void A_non_durable_subscription_is_deleted_after_its_last_consumer_s_broker_crashes()
+    {
+        using var world = new RoutedWorld();
+        Destination topic = world.Create("news", isQueue: false);
+        (BrokerId crashing, BrokerId running) = world.FollowersOf(topic);
+        string[] groups = ["amqp-volatile.crashed", "amqp.durable", "amqp-volatile.live"];
+        foreach (string group in groups)
+        {
+            MessagingClient client = new(world, group == groups[2] ? running : crashing);
+            Subscription subscription =
+                new(client.Publisher.Session, client.Context.Consumers, group, isDurable: group == groups[1]);
+            client.Run(() => subscription.JoinAsync(topic, new("", null), isShared: true));
+        }
+
+        world.World.Seat(crashing).Kill();
+        world.World.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.Equal([ErrorCode.GroupIdNotFound, null, null], groups.Select(
+            group => world.Run(running, () => world.Open(running).FindSubscriptionAsync(group)).Error?.Code));
+    }
+
+    [Fact]
     public void With_a_timeout_only_the_job_that_hangs_its_workers_becomes_a_dead_letter()
     {
         using var world = new QueueWorld(1, "share.consumer.timeout.ms=5000", "share.delivery.count.limit=2");

@@ -1,0 +1,13 @@
+using Broker.Server.Messaging;
+using Broker.Server.Routing;
+
+namespace Broker.Server.Node;
+
+/// <summary>Composes the periodic work for the share groups that this broker coordinates.</summary>
+internal static class NodeSweeps
+{
+    public static void Start(NodeServices services, Router router, ConsumerRegistry consumers) => router.Sweeps =
+    [
+        new AbandonedSubscriptions(services.Groups, consumers, router, services.Time).SweepAsync,
+    ];
+}
