@@ -14,6 +14,9 @@ internal sealed partial class GroupCoordinator
     // The share groups whose delivery state is being reset or deleted.
     private readonly HashSet<string> _reserved = [];
 
+    // The share groups for which delivery state is being created.
+    private readonly HashSet<string> _starting = [];
+
     // When each empty share group was first seen without any of its topics.
     private Dictionary<string, long> _orphans = [];
 
@@ -58,7 +61,7 @@ internal sealed partial class GroupCoordinator
     {
         lock (_gate)
         {
-            if (!_reserved.Add(group))
+            if (_starting.Contains(group) || !_reserved.Add(group))
                 return Reserved(group);
         }
 
@@ -81,6 +84,31 @@ internal sealed partial class GroupCoordinator
         {
             lock (_gate)
                 _reserved.Remove(group);
+        }
+    }
+
+    /// <summary>Creates delivery state while no deletion runs, because it would outlive the group.</summary>
+    /// <param name="work">Does not run if the group is missing or busy.</param>
+    public async Task WhilePresentAsync(string group, Func<ShareGroup, Task> work)
+    {
+        lock (_gate)
+        {
+            if (_reserved.Contains(group) || !_starting.Add(group))
+                return;
+        }
+
+        try
+        {
+            if (await _partition.Replica.ReadBarrierAsync(CancellationToken.None)
+                && DescribeShare(group) is { Error: ErrorCode.None } found)
+            {
+                await work(found.Group);
+            }
+        }
+        finally
+        {
+            lock (_gate)
+                _starting.Remove(group);
         }
     }
 

@@ -1,3 +1,4 @@
+using Broker.Server.Groups.Share;
 using Broker.Server.Messaging;
 using Broker.Server.Routing;
 
@@ -8,6 +9,8 @@ internal static class NodeSweeps
 {
     public static void Start(NodeServices services, Router router, ConsumerRegistry consumers) => router.Sweeps =
     [
+        new AddedPartitions(services.Cluster, services.Groups, services.ShareStates!, services.Options.Groups.Share)
+            .SweepAsync,
         new AbandonedSubscriptions(services.Groups, consumers, router, services.Time).SweepAsync,
     ];
 }

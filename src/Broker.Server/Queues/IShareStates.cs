@@ -19,6 +19,10 @@ internal interface IShareStates
         TimeSpan timeout,
         CancellationToken cancellation);
 
+    /// <summary>Starts the group at the first offset wherever it has no state. From level 11.</summary>
+    Task<ShareStateResult[]> StartAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
     Task<ShareStateResult[]> DescribeJobsAsync(
         string group,

@@ -41,6 +41,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    public Task<ShareStateResult[]> StartAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Starts: true), timeout, cancellation);
+
     public Task<ShareStateResult[]> DeleteAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, Replaces: true, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
@@ -166,7 +170,11 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
                 : NotLeader;
         }
 
-        bool creates = target.Start is not null || call.Purges;
+        // New state records that this broker's group config is current.
+        if (call.Starts && !await cluster.BarrierAsync(AttemptTimeout / 2, CancellationToken.None))
+            return NotLeader;
+
+        bool creates = target.Start is not null || call.Purges || call.Starts;
         ErrorCode error = replica.Find(call.Group, creates, out SharePartition? share);
         if (share is null)
         {
@@ -178,6 +186,8 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
 
         if (target.Offsets is { } offsets)
             return DescribeJobs(share, offsets);
+        if (call.Starts)
+            return await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader;
         if (call.Purges)
             return await (share.Purge = BacklogTrimmer.PurgeAsync(share, call.Before, share.Purge));
         if (!call.Replaces)
@@ -208,7 +218,8 @@ internal sealed record ShareStateCall(
     ShareStateTarget[] Targets,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Before = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Before = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Starts = false);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 /// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>
