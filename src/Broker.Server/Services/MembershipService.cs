@@ -89,6 +89,8 @@ internal sealed class MembershipService(
         if (coordinator is null)
             return HeartbeatResult.Refuse(error, request.MemberId, message);
 
+        if (authorizer.Version is { } acls)
+            request = request with { Access = new((call.Principal, call.Address), acls, CanSee) };
         HeartbeatResult result = await coordinator.HeartbeatAsync(
             group,
             request.MemberId.Length > 0 ? request : request with { MemberId = groups.NewMemberId() },
@@ -97,8 +99,9 @@ internal sealed class MembershipService(
         // A pattern may match topics that the member must not learn of.
         return authorizer.IsEnabled ? result with { Assigned = result.Assigned?.Where(IsVisible) } : result;
 
-        bool IsVisible(PartitionId id) =>
-            cluster.Image.FindTopic(id.Topic) is not { } topic || authorizer.CanSeeTopic(call, topic.Name);
+        bool IsVisible(PartitionId id) => cluster.Image.FindTopic(id.Topic) is not { } topic || CanSee(topic.Name);
+
+        bool CanSee(string topic) => authorizer.CanSeeTopic(call, topic);
     }
 
     /// <summary>Waits for a rebalance. Returns null, and removes the member, if its access is revoked.</summary>

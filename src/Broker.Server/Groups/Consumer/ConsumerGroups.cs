@@ -148,6 +148,8 @@ internal sealed partial class ConsumerGroups(
 
         KnownTopics known = topics.Current;
         ConsumerGroup before = table.ConsumerOf(live.Id) ?? new ConsumerGroup(live.Id);
+        if (live.Access.Update(before, asks.Select(each => each.Ask)))
+            live.Seen = null;
         (ConsumerGroup after, IReadOnlyList<HeartbeatResult> answers) = Round.Decide(
             live.Moved ?? before,
             lost,
@@ -155,7 +157,8 @@ internal sealed partial class ConsumerGroups(
             known,
             areTopicsNew: !ReferenceEquals(known.Shapes, live.Seen),
             resources.Groups.Consumers,
-            PolicyOf(live, before));
+            PolicyOf(live, before),
+            live.Access);
         live.Moved = null;
         GroupRecord[] records = RecordsOf(before, after);
         void Tell(ErrorCode error)

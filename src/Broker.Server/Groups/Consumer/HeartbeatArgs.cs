@@ -41,6 +41,9 @@ internal sealed record HeartbeatArgs
     /// <summary>Set for a StreamsGroupHeartbeat request.</summary>
     public StreamsHeartbeat? Streams { get; init; }
 
+    /// <summary>Null without an authorizer.</summary>
+    public TopicAccess? Access { get; init; }
+
     public bool IsJoin => Epoch == Joins;
 
     public bool IsLeave => Epoch is Leaves or CurrentAssignment.Away;

@@ -9,6 +9,8 @@ internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Acti
 
     public Sessions Sessions { get; } = new(sessionTimeout);
 
+    public PatternAccess Access => field ??= new(Sessions);
+
     /// <summary>Heartbeats that arrive while a round is being written. The next round handles them together.</summary>
     public Queue<(HeartbeatArgs Ask, Action<HeartbeatResult> Answer)> Waiting { get; } = new();
 
@@ -21,7 +23,7 @@ internal sealed class LiveConsumerGroup(string id, TimeSpan sessionTimeout, Acti
     /// <summary>The state converted from a classic group, until a round writes it. Otherwise null.</summary>
     public ConsumerGroup? Moved { get; set; }
 
-    /// <summary>The topic metadata of the last successful round. Null before this coordinator's first.</summary>
+    /// <summary>The topic metadata of the last successful round. Null makes the next one check the topics.</summary>
     public IReadOnlyDictionary<string, TopicShape>? Seen { get; set; }
 
     /// <summary>The end of a streams group's initial rebalance delay. A new coordinator does not delay.</summary>

@@ -18,6 +18,7 @@ internal static class Round
     /// <param name="areTopicsNew">The topics may have changed since the last round.</param>
     /// <param name="options">The broker's group settings.</param>
     /// <param name="streams">Applies to a streams group, and to heartbeats of that protocol.</param>
+    /// <param name="access">The topics that pattern subscribers may see.</param>
     public static (ConsumerGroup Group, IReadOnlyList<HeartbeatResult> Answers) Decide(
         ConsumerGroup group,
         IReadOnlyList<string> lost,
@@ -25,7 +26,8 @@ internal static class Round
         KnownTopics topics,
         bool areTopicsNew,
         ConsumerGroupOptions options,
-        StreamsPolicy streams = default)
+        StreamsPolicy streams = default,
+        PatternAccess? access = null)
     {
         ConsumerGroup now = lost.Aggregate(group, (left, member) => left.Without(member));
         bool isReplaced = false;
@@ -46,20 +48,20 @@ internal static class Round
         if (now.Topology is not null)
             now = StreamsTarget.Update(now, topics, mustShare, areTopicsNew, streams);
         else if (mustShare || areTopicsNew)
-            now = TargetAssignment.Share(now, topics, mustShare, options.Assignors);
+            now = TargetAssignment.Share(now, topics, mustShare, options.Assignors, access);
 
         var holders = new Holders(now);
         for (int i = 0; i < answers.Length; i++)
         {
             if (answers[i] is null)
-                (now, answers[i]) = Reconcile(now, asks[i], holders);
+                (now, answers[i]) = Reconcile(now, asks[i], holders, access);
         }
 
         return (now.Topology is null ? now : EndpointPartitions.Track(group, now), answers!);
     }
 
     private static (ConsumerGroup Group, HeartbeatResult Answer) Reconcile(
-        ConsumerGroup group, HeartbeatArgs ask, Holders holders)
+        ConsumerGroup group, HeartbeatArgs ask, Holders holders, PatternAccess? access)
     {
         // A later heartbeat of the same round may have replaced or removed the member.
         if (!group.Members.TryGetValue(ask.MemberId, out ConsumerMember? member))
@@ -68,7 +70,8 @@ internal static class Round
         Predicate<PartitionId> isFree = group.Topology is null
             ? partition => holders.IsFreeFor(partition, member.Id)
             : TaskIds.FreeFor(group, member);
-        CurrentAssignment next = Reconciliation.Next(member, ask.Owned, group.TargetEpoch, isFree);
+        PartitionSet? owned = ask.Owned ?? access?.MayOwn(group, member);
+        CurrentAssignment next = Reconciliation.Next(member, owned, group.TargetEpoch, isFree);
         var answer = new HeartbeatResult(ErrorCode.None, null, member.Id, next.Epoch, next.Assigned);
         if (next.Equals(member.Current))
             return (group, answer);

@@ -10,15 +10,18 @@ internal static class TargetAssignment
     /// <param name="topics">The cluster's current topics.</param>
     /// <param name="mustShare">Members have joined, left or changed their subscriptions.</param>
     /// <param name="assignors">The permitted assignors, with the default first.</param>
+    /// <param name="access">The topics that pattern subscribers may see.</param>
     /// <returns>The same instance if no new assignment is needed.</returns>
     public static ConsumerGroup Share(
-        ConsumerGroup group, KnownTopics topics, bool mustShare, IReadOnlyList<string> assignors)
+        ConsumerGroup group, KnownTopics topics, bool mustShare, IReadOnlyList<string> assignors,
+        PatternAccess? access = null)
     {
         var matches = new Dictionary<string, IReadOnlyList<string>>();
         Reader[] readers = [.. group.Members.Values.Select(member => ReaderOf(member, topics, matches))];
         ImmutableSortedDictionary<string, TopicShape> read = ConsumerGroup.NoTopics.AddRange(readers
             .SelectMany(reader => reader.Topics).Distinct()
             .Select(topic => KeyValuePair.Create(topic, topics.Shapes[topic])));
+        mustShare |= access?.Restrict(group, readers, topics) == true;
         if (!mustShare && read.SequenceEqual(group.Topics))
             return group;
 
