@@ -32,6 +32,9 @@ public sealed record ExchangeTopology
     public ImmutableSortedDictionary<string, string> Hosts { get; private init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Null until a message has a user-id. It never changes afterwards.</summary>
+    public MessageKeyCreated? MessageKey { get; private init; }
+
     /// <summary>The sum of <see cref="SizeOf"/> over <see cref="ToRecords"/>.</summary>
     public long Bytes { get; private init; }
 
@@ -97,6 +100,7 @@ public sealed record ExchangeTopology
         .. Exchanges.Select(each => each.Declaration).Where(each => !each.IsBuiltIn),
         .. Queues,
         .. Exchanges.SelectMany(each => each.Bindings),
+        .. new[] { MessageKey }.OfType<TopologyRecord>(),
     ];
 
     internal QueueDeclaration? FindDeclared(string host, string name) => QueuesByName.GetValueOrDefault((host, name));
@@ -112,6 +116,7 @@ public sealed record ExchangeTopology
             QueuesById = QueuesById.Add(queue.Id, queue),
         },
         BindingDeclaration binding => Set(binding, isBound: true),
+        MessageKeyCreated key => this with { MessageKey = key },
         DeclarationRemoved { Declaration: VirtualHostDeclaration host } => RemoveHost(host),
         DeclarationRemoved { Declaration: QueueDeclaration queue } => RemoveTarget(queue.Id),
         DeclarationRemoved { Declaration: ExchangeDeclaration or BindingDeclaration } removed =>

@@ -34,6 +34,7 @@ public static class TopologyPlanner
         ExchangeDeclaration exchange => topology.FindExchange(exchange.VirtualHost, exchange.Name) is not null,
         QueueDeclaration queue => topology.FindQueue(queue.Id) is not null,
         BindingDeclaration binding => topology.Contains(binding),
+        MessageKeyCreated => topology.MessageKey is not null,
         DeclarationRemoved removed => !IsDone(topology, removed.Declaration),
         _ => false,
     };

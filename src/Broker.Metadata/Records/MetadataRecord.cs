@@ -39,6 +39,7 @@ namespace Broker.Metadata;
 [Union(39, typeof(QueueDeclaration))]
 [Union(40, typeof(BindingDeclaration))]
 [Union(41, typeof(DeclarationRemoved))]
+[Union(42, typeof(MessageKeyCreated))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -22,6 +22,7 @@ public sealed class RecordCodecTests
             new TeamRemoved("red."),
             new VirtualHostDeclaration("v"),
             new ExchangeDeclaration("v", "x", "topic"),
+            new MessageKeyCreated("00FF"),
             new QueueDeclaration("v", "q") { Id = Cluster.Topic(1), Policy = FieldTable.Of(("a", FieldValue.Of(1))) },
             new BindingDeclaration("v", "x", BindingKind.Topic, "t", "#"),
             new DeclarationRemoved(new VirtualHostDeclaration("v")),

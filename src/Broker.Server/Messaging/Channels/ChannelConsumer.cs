@@ -170,7 +170,7 @@ internal sealed class ChannelConsumer(
 
     int? IDeliverySink.Encode(IncomingRecord record, int failures)
     {
-        _encoded = BasicRecord.Read(record, queue.Name, connection.Refine);
+        _encoded = BasicRecord.Read(record, queue.Name, connection.Refine, connection.Topology.MessageKey);
         if (failures > 0 && queue.Settings.IsQuorum)
         {
             var properties = BasicProperties.Parse(_encoded.Properties);

@@ -60,7 +60,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
             message = message with { Properties = stored.ToBytes(), HiddenKeys = headers["BCC"] };
         int bytes = message.Body.Length + message.Properties.Length;
         connection.Window.Throttle(Writer.Session.Charge(ClientQuota.ProducerByteRate, bytes));
-        return new(message, headers, BasicRecord.Write(message, stored), isMandatory);
+        return new(message, headers, BasicRecord.Write(message, stored, connection.Topology.MessageKey), isMandatory);
     }
 
     /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>

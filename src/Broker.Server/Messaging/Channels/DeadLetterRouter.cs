@@ -36,8 +36,8 @@ internal sealed class DeadLetterRouter(
         {
             try
             {
-                pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
                 await topology.RefreshAsync(self);
+                pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
                 var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
                 foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
                     await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
@@ -74,6 +74,7 @@ internal sealed class DeadLetterRouter(
     private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)
     {
         List<Letter> decoded = [];
+        MessageKeyCreated? signer = Topology.MessageKey;
         long now = router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeSeconds();
         using var reader = new RecordBatchReader(4 * router.Options.Own.Resources.DecompressionBytes);
         foreach ((byte[] batch, string? reason) in letters.Batches)
@@ -86,9 +87,10 @@ internal sealed class DeadLetterRouter(
                 if (reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
                     continue;
                 string cause = reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
-                BasicMessage message = DeathHistory.Add(BasicRecord.Read(dead, queue.Name), queue, cause, now);
+                BasicMessage message =
+                    DeathHistory.Add(BasicRecord.Read(dead, queue.Name, signer: signer), queue, cause, now);
                 var properties = BasicProperties.Parse(message.Properties);
-                OutgoingRecord record = BasicRecord.Write(message, properties) with { Key = dead.Key };
+                OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
                 decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
             }
         }

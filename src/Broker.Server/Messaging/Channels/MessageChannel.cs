@@ -41,10 +41,18 @@ internal sealed class MessageChannel
     /// <summary>Returns once the message is routed, which waits only if the bindings may be outdated.</summary>
     public async ValueTask PublishAsync(BasicMessage message, bool mandatory)
     {
-        if (!_connection.Topology.IsCurrent)
+        if (BasicProperties.Has(message.Properties.Span, BasicField.UserId) && _connection.Topology.MessageKey is null)
+            await (_current = RefreshAndRunAsync(PublishWithNewKeyAsync));
+        else if (!_connection.Topology.IsCurrent)
             await (_current = RefreshAndRunAsync(Publish));
         else
             await Publish();
+
+        async Task PublishWithNewKeyAsync()
+        {
+            await Serial.Outside(() => _connection.Topology.ProvideMessageKeyAsync());
+            await RefreshAndRunAsync(Publish);
+        }
 
         Task Publish()
         {

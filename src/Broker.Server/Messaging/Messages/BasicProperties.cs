@@ -120,6 +120,10 @@ internal sealed record BasicProperties
     /// <summary>Without its length; null if it is not set.</summary>
     public ReadOnlyMemory<byte>? this[BasicField name] => _fields[(int)name];
 
+    /// <summary>Whether the flags of a property list name a field.</summary>
+    public static bool Has(ReadOnlySpan<byte> bytes, BasicField name) =>
+        BinaryPrimitives.TryReadUInt16BigEndian(bytes, out ushort flags) && (flags & (FirstFlag >> (int)name)) != 0;
+
     /// <exception cref="ReplyException">The bytes are malformed.</exception>
     public static BasicProperties Parse(ReadOnlyMemory<byte> bytes) => TryParse(bytes) ?? throw new ReplyException(
         ReplyCode.SyntaxError, $"the message properties are malformed, or nested beyond {FieldTable.MaxDepth} levels");

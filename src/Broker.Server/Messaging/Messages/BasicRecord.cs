@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
+using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
 using Broker.Server.Routing;
@@ -11,14 +13,17 @@ namespace Broker.Server.Messaging.Messages;
 
 /// <summary>
 /// Stores a message as a record (decision 0106). The body is the value. Other protocols see the properties as text
-/// headers, and a last header keeps them byte for byte: a version, the dead-letter flag, the exchange and the routing
-/// key with one byte of length each, the hidden keys with four, and the property list.
+/// headers, and a last header keeps them byte for byte: a version, flags, the exchange and the routing key with one
+/// byte of length each, the hidden keys with four, the property list, and with a user-id a signature (decision 0119).
 /// </summary>
 internal static class BasicRecord
 {
     public const string Envelope = "amqp.basic";
 
     private const byte Version = 1;
+    private const byte DeadLetterFlag = 1;
+    private const byte SignedFlag = 2;
+    private const int SignatureBytes = HMACSHA256.HashSizeInBytes;
     private const long MaxExpirationMs = 315_360_000_000;
 
     /// <summary>Bounds the objects that one message needs. Further headers are only in the envelope.</summary>
@@ -35,8 +40,10 @@ internal static class BasicRecord
         header is QueueHeaders.DeliverAt or QueueHeaders.Delay or QueueHeaders.TimeToLive or QueueHeaders.ExpiresAt;
 
     /// <param name="properties">Those of the message.</param>
+    /// <param name="signer">Signs a message with a user-id, which the caller must have validated.</param>
     /// <exception cref="ReplyException">The expiration is invalid, or a name is too long.</exception>
-    public static OutgoingRecord Write(BasicMessage message, BasicProperties properties)
+    public static OutgoingRecord Write(
+        BasicMessage message, BasicProperties properties, MessageKeyCreated? signer = null)
     {
         List<KeyValuePair<string, byte[]?>> headers = [];
         foreach ((string name, FieldValue value) in properties.Headers?.Fields.Take(MaxHeaders) ?? [])
@@ -62,11 +69,15 @@ internal static class BasicRecord
 
         Span<byte> length = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(length, message.HiddenKeys.Payload.Length);
+        signer = properties[BasicField.UserId] is null ? null : signer;
+        int flags = (message.IsDeadLetter ? DeadLetterFlag : 0) | (signer is null ? 0 : SignedFlag);
         byte[] envelope =
         [
-            Version, (byte)(message.IsDeadLetter ? 1 : 0), (byte)exchange.Length, .. exchange, (byte)key.Length, .. key,
+            Version, (byte)flags, (byte)exchange.Length, .. exchange, (byte)key.Length, .. key,
             .. length, .. message.HiddenKeys.Payload.Span, .. message.Properties.Span,
         ];
+        if (signer is not null)
+            envelope = [.. envelope, .. SignatureOf(envelope, message.Body.Span, signer)];
         headers.Add(new(Envelope, envelope));
         return new(null, message.Body) { Headers = headers };
 
@@ -84,16 +95,24 @@ internal static class BasicRecord
     /// <summary>Returns a valid message, whatever the record.</summary>
     /// <param name="queue">The routing key of a record that another protocol wrote.</param>
     /// <param name="refine">Improves the properties of such a record.</param>
+    /// <param name="signer">The message keeps its user-id only if this key has signed it.</param>
     public static BasicMessage Read(
-        IncomingRecord record, string queue, Func<IncomingRecord, BasicProperties, BasicProperties>? refine = null)
+        IncomingRecord record, string queue, Func<IncomingRecord, BasicProperties, BasicProperties>? refine = null,
+        MessageKeyCreated? signer = null)
     {
         if (Restore(record) is { } stored)
-            return stored;
+        {
+            if (!BasicProperties.Has(stored.Properties.Span, BasicField.UserId) || IsSigned(record, signer))
+                return stored;
+            BasicProperties anonymous = BasicProperties.Parse(stored.Properties) with { UserId = null };
+            return stored with { Properties = anonymous.ToBytes() };
+        }
+
         BasicProperties properties = Merge(new() { DeliveryMode = 2 }, record, first: 0);
         return new("", queue, (refine?.Invoke(record, properties) ?? properties).ToBytes(), record.Value ?? default);
     }
 
-    /// <summary>Null if another protocol wrote the record.</summary>
+    /// <summary>Null if another protocol wrote the record. The user-id is not verified.</summary>
     public static BasicProperties? StoredProperties(IncomingRecord record) =>
         Restore(record) is { } message ? BasicProperties.Parse(message.Properties) : null;
 
@@ -110,6 +129,29 @@ internal static class BasicRecord
         ? bytes
         : throw new ReplyException(ReplyCode.PreconditionFailed, "a routing key has at most 255 bytes of UTF-8");
 
+    private static byte[] SignatureOf(ReadOnlySpan<byte> envelope, ReadOnlySpan<byte> body, MessageKeyCreated key)
+    {
+        byte[] content = [.. SHA256.HashData(envelope), .. SHA256.HashData(body)];
+        return HMACSHA256.HashData(Convert.FromHexString(key.Secret), content);
+    }
+
+    /// <summary>A header after the envelope changes the message, so only those of a dead letter may follow.</summary>
+    private static bool IsSigned(IncomingRecord record, MessageKeyCreated? key)
+    {
+        scoped ReadOnlySpan<byte> envelope = default;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Ascii.Equals(header.Key, Envelope))
+                envelope = header.Value;
+            else if (!header.Key.StartsWith("broker-dlq-"u8))
+                envelope = default;
+        }
+
+        return key is not null && envelope.Length > SignatureBytes && CryptographicOperations.FixedTimeEquals(
+            envelope[^SignatureBytes..],
+            SignatureOf(envelope[..^SignatureBytes], record.Value.GetValueOrDefault().Span, key));
+    }
+
     /// <summary>Any Kafka producer can write the envelope, or copy it and add headers of its own.</summary>
     private static BasicMessage? Restore(IncomingRecord record)
     {
@@ -122,9 +164,9 @@ internal static class BasicRecord
                 (rest, firstAdded) = (record.HeaderBytes.Slice(at, header.Value.Length), seen);
         }
 
-        if (rest.Span is not [Version, var isDeadLetter, ..])
+        if (rest.Span is not [Version, var flags, ..])
             return null;
-        rest = rest[2..];
+        rest = rest[2..Math.Max(2, rest.Length - ((flags & SignedFlag) == 0 ? 0 : SignatureBytes))];
         if (ReadName(ref rest) is not { } exchange || ReadName(ref rest) is not { } key
             || !BinaryPrimitives.TryReadInt32BigEndian(rest.Span, out int length)
             || length < 0 || length > rest.Length - sizeof(int)
@@ -138,7 +180,7 @@ internal static class BasicRecord
         return new(exchange, key, list, record.Value ?? default)
         {
             HiddenKeys = length == 0 ? default : FieldValue.From(FieldKind.Array, rest.Slice(sizeof(int), length)),
-            IsDeadLetter = isDeadLetter == 1,
+            IsDeadLetter = (flags & DeadLetterFlag) != 0,
         };
     }
 

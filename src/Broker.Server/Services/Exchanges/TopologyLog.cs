@@ -129,6 +129,7 @@ internal sealed class TopologyLog(
                 isRemoval ? "Unbind" : "Bind",
                 TopologyAccess.ResourceOf(binding.VirtualHost, binding.Source),
                 $"to={binding.Kind}:{binding.Destination} key={binding.RoutingKey} {binding.Arguments}".TrimEnd()),
+            MessageKeyCreated => ("CreateMessageKey", Resource.Cluster, ""),
             var host => ($"{verb}VirtualHost", Resource.Cluster, ((VirtualHostDeclaration)host).Name),
         };
     }

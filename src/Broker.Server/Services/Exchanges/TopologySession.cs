@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
@@ -34,6 +35,12 @@ internal sealed class TopologySession(
 
     /// <summary>The user whom budgets charge; null for an anonymous one.</summary>
     public string? Charged => TopicService.ChargedPrincipal(caller, log.Image);
+
+    public MessageKeyCreated? MessageKey => log.Image.Topology.MessageKey;
+
+    /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
+    public Task ProvideMessageKeyAsync() =>
+        log.ChangeAsync(caller, new MessageKeyCreated(RandomNumberGenerator.GetHexString(64)));
 
     /// <inheritdoc cref="TopologyService.RefreshAsync"/>
     public ValueTask RefreshAsync() => log.RefreshAsync(caller);
