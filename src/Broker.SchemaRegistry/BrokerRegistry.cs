@@ -85,6 +85,10 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         host.Health.Add("schema_registry_unavailable", Severity.Warning, () => view.Problem is { } problem
             ? $"the schema registry cannot read its log, so new schemas cannot be registered or validated: {problem}"
             : null);
+        host.Health.Add("schema_import_idle", Severity.Warning, () => view.HasIdleImport
+            ? "the schema registry refuses registrations, because it is in IMPORT mode, but nothing is being imported. "
+                + "Finish the import, and run `broker schema configure --mode readwrite`"
+            : null);
         Validator = validator;
     }
 

@@ -16,11 +16,15 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
     /// <summary>Longer than an election.</summary>
     private static readonly TimeSpan HealthDelay = TimeSpan.FromSeconds(30);
 
+    /// <summary>An import that is running writes far more often.</summary>
+    private static readonly TimeSpan ImportIdleTime = TimeSpan.FromMinutes(5);
+
     private volatile RegistryState _state = RegistryState.Empty;
     private volatile Failure? _failure;
     private volatile WatchedBatch? _watched;
     private TaskCompletionSource _published = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isFollowing;
+    private long _changedAt;
 
     /// <summary>Receives the estimated memory of each new state.</summary>
     public Action<long>? Resized { get; init; }
@@ -31,6 +35,10 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
     /// <summary>Why the copy has not been updated for a while, or null.</summary>
     public string? Problem =>
         _failure is { } failure && time.GetElapsedTime(failure.Since) >= HealthDelay ? failure.Reason : null;
+
+    /// <summary>Whether the global mode is IMPORT, and nothing has been written for a while.</summary>
+    public bool HasIdleImport => _state.OwnConfig("").Mode == RegistryMode.Import
+        && time.GetElapsedTime(Volatile.Read(ref _changedAt)) >= ImportIdleTime;
 
     /// <summary>Returns a state that has all that was committed before the call.</summary>
     /// <param name="maxOutage">Gives up early if the log has had no reachable leader for this long.</param>
@@ -137,6 +145,7 @@ internal sealed partial class RegistryView(ISchemaLog log, TimeProvider time, IL
             (wasConsistent, _failure) = (true, null);
             if (next.Offset > _state.Offset)
             {
+                Volatile.Write(ref _changedAt, time.GetTimestamp());
                 _state = next;
                 Resized?.Invoke(next.Bytes);
                 Interlocked.Exchange(ref _published, new(TaskCreationOptions.RunContinuationsAsynchronously))

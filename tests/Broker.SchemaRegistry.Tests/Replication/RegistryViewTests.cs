@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.SchemaRegistry.State;
 using Broker.SchemaRegistry.Tests.Support;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
@@ -48,6 +49,22 @@ public sealed class RegistryViewTests
     }
 
     [Fact]
+    public async Task An_import_mode_without_writes_is_reported()
+    {
+        var clock = new ManualClock();
+        using var broker = new RegistryBench(time: clock);
+        foreach (RegistryMode mode in (RegistryMode[])[RegistryMode.Import, RegistryMode.ReadWrite])
+        {
+            clock.Minutes += 60;
+            await broker.Service.SetModeAsync(Caller, null, mode, force: false);
+            await broker.View.SyncAsync(TimeSpan.FromMinutes(2));
+            Assert.False(broker.View.HasIdleImport);
+            clock.Minutes += 6;
+            Assert.Equal(mode == RegistryMode.Import, broker.View.HasIdleImport);
+        }
+    }
+
+    [Fact]
     public async Task The_broker_that_makes_the_first_registration_follows_the_log_without_another_request()
     {
         using var broker = new RegistryBench();
@@ -83,5 +100,12 @@ public sealed class RegistryViewTests
 
         public Task<RouteError?> AppendAsync(long expectedEnd, IReadOnlyList<(byte[] Key, byte[]? Value)> records) =>
             log.AppendAsync(expectedEnd, records);
+    }
+
+    private sealed class ManualClock : TimeProvider
+    {
+        public int Minutes { get; set; }
+
+        public override long GetTimestamp() => Minutes * 60 * TimestampFrequency;
     }
 }

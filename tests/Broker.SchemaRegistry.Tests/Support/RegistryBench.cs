@@ -17,10 +17,11 @@ internal sealed class RegistryBench : IDisposable
     private readonly Worker _worker;
 
     public RegistryBench(
-        MemoryLog? log = null, long maxBytes = long.MaxValue, ISchemaLog? view = null, IScheduler? scheduler = null)
+        MemoryLog? log = null, long maxBytes = long.MaxValue, ISchemaLog? view = null, IScheduler? scheduler = null,
+        TimeProvider? time = null)
     {
         _worker = new(scheduler ?? new ThreadScheduler());
-        TimeProvider time = TimeProvider.System;
+        time ??= TimeProvider.System;
         var audit = new AuditLog(NullLogger.Instance);
         Log = log ?? new MemoryLog();
         View = new RegistryView(view ?? Log, time, NullLogger.Instance, _stop.Token);
