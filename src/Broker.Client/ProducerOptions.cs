@@ -43,6 +43,12 @@ public sealed record ProducerOptions
     public long BufferBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
+    /// The part of <see cref="BufferBytes"/> that one partition may use. Beyond it only that partition's sends wait, so
+    /// an offline partition does not hold up the others. At least <see cref="BatchBytes"/>; default: no limit.
+    /// </summary>
+    public long? MaxBufferBytesPerPartition { get; init; }
+
+    /// <summary>
     /// How long a record is retried before it fails, counted from the send call (<c>delivery.timeout.ms</c>). A request
     /// in flight can extend this by up to <see cref="ClientOptions.RequestTimeout"/>. Positive; default 2 min.
     /// </summary>
@@ -104,6 +110,8 @@ public sealed record ProducerOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxInFlightPerPartition, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxInFlightPerPartition, SendWindow.MaxSize);
         ArgumentOutOfRangeException.ThrowIfLessThan(BufferBytes, BatchBytes);
+        if (MaxBufferBytesPerPartition is { } partitionBytes)
+            ArgumentOutOfRangeException.ThrowIfLessThan(partitionBytes, BatchBytes, nameof(MaxBufferBytesPerPartition));
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(DeliveryTimeout, TimeSpan.Zero);
         OptionChecks.WarnIfDays(log, Linger);
         OptionChecks.WarnIfDays(log, DeliveryTimeout);

@@ -13,6 +13,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, PartitionQueue> _queues = [];
+    private readonly ConcurrentDictionary<TopicPartition, BufferBudget> _partitionBudgets = [];
     private readonly ILogger _log = options.CreateLogger();
     private readonly ConcurrentQueue<(int Records, Exception Error)> _unlogged = [];
     private readonly SemaphoreSlim _changed = new(0);
@@ -33,6 +34,11 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
 
     /// <summary>Ends the requests in flight after <see cref="Abort"/>.</summary>
     public CancellationToken Aborted => _aborted.Token;
+
+    /// <summary>Null without <see cref="ProducerOptions.MaxBufferBytesPerPartition"/>.</summary>
+    public BufferBudget? BudgetOf(TopicPartition partition) => settings.MaxBufferBytesPerPartition is { } limit
+        ? _partitionBudgets.GetOrAdd(partition, static (_, bytes) => new(bytes), limit)
+        : null;
 
     public ProducerBatch Append(TopicPartition partition, in OutgoingRecord record, int size)
     {
@@ -199,7 +205,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
     {
         long now = options.Clock.GetTimestamp();
         SendPlan plan = default;
-        bool flushing = Volatile.Read(ref _flushing) > 0 || budget.HasWaiters;
+        bool flushesAll = Volatile.Read(ref _flushing) > 0 || budget.HasWaiters;
         lock (_lock)
         {
             ProducerIdentity identity = currentIdentity();
@@ -210,6 +216,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
                 Expire(queue, now, snapshot);
                 queue.ExpirePipelining(now);
                 queue.FollowCluster(snapshot);
+                bool flushing = flushesAll || BudgetOf(queue.Partition) is { HasWaiters: true };
                 PartitionLeader? leader = snapshot.LeaderOf(queue.Partition);
                 if (queue.ReadyAt(_linger, flushing, leader?.Epoch ?? Term.Zero) is not { } at)
                 {
@@ -256,7 +263,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         // Before the batch leaves its queue, so that a flush never returns ahead of the records' tasks.
         (PartitionQueue queue, ProducerBatch batch) = sent;
         ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), null);
-        budget.Release(batch.ReservedBytes);
+        Release(queue.Partition, batch.ReservedBytes);
         batch.Complete(queue.Partition, baseOffset);
         lock (_lock)
         {
@@ -372,6 +379,12 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         Wake();
     }
 
+    private void Release(TopicPartition partition, long bytes)
+    {
+        budget.Release(bytes);
+        BudgetOf(partition)?.Release(bytes);
+    }
+
     private void Expire(PartitionQueue queue, long now, ClusterSnapshot snapshot)
     {
         long deadline = now - Deadlines.Ticks(options, settings.DeliveryTimeout);
@@ -421,7 +434,7 @@ internal sealed class BatchQueues(ClientOptions options, ProducerOptions setting
         RecordFailure(error, batch.HasPostedRecords);
         _unlogged.Enqueue((batch.RecordCount, error));
         ClientMetrics.Sent(queue.Partition, batch.RecordCount, options.Clock.GetElapsedTime(batch.CreatedAt), error);
-        budget.Release(batch.ReservedBytes);
+        Release(queue.Partition, batch.ReservedBytes);
         batch.Fail(error, invalid);
     }
 

@@ -60,10 +60,10 @@ internal sealed class Partitioner(ProducerOptions settings)
         return (int)(turn.Number % partitions);
     }
 
-    /// <summary>Reports the batch that received the last record.</summary>
-    public void Appended(ProducerBatch batch)
+    /// <summary>Reports the batch that received the last record; null if the record waits.</summary>
+    public void Appended(ProducerBatch? batch)
     {
-        _chosen?.FirstBatch ??= batch.Done;
+        _chosen?.FirstBatch ??= batch?.Done;
         _chosen = null;
     }
 

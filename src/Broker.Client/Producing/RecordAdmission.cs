@@ -9,17 +9,21 @@ namespace Broker.Client.Producing;
 
 /// <summary>
 /// Puts records into batches in call order. A record that must wait for a serde, metadata or buffer space is copied,
-/// and later records of its topic queue behind it. Other records are appended at once, without allocating. Thread-safe.
+/// and later records of its topic queue behind it. One that waits for its partition's budget holds up only that
+/// partition. Other records are appended at once, without allocating. Thread-safe.
 /// </summary>
 internal sealed class RecordAdmission(
     ClientOptions options, ProducerOptions settings, MetadataCache metadata, BufferBudget budget, BatchQueues queues)
 {
     private const long MaxWaitTicks = 24 * TimeSpan.TicksPerDay;
 
+    /// <summary>The partition number of a topic's line, whose records are not placed yet.</summary>
+    private const int Unplaced = -1;
+
     private readonly Lock _lock = new();
     private readonly Partitioner _partitioner = new(settings);
     private readonly ILogger _log = options.CreateLogger();
-    private readonly Dictionary<string, Queue<Waiting>> _waiting = [];
+    private readonly Dictionary<TopicPartition, Queue<Waiting>> _waiting = [];
     private bool _needsTransaction = settings.TransactionalId is not null;
     private int _transactionChanges;
     private bool _isClosed;
@@ -73,7 +77,7 @@ internal sealed class RecordAdmission(
             return
             [
                 .. _waiting
-                    .Select(line => (Topic: line.Key, Count: line.Value.Count(each => !each.Admitted.Task.IsCompleted)))
+                    .Select(line => (line.Key.Topic, Count: line.Value.Count(each => !each.Admitted.Task.IsCompleted)))
                     .Concat(queues.CountRecords())
                     .Where(each => each.Count > 0)
                     .AggregateBy(each => each.Topic, 0, (sum, each) => sum + each.Count),
@@ -122,13 +126,15 @@ internal sealed class RecordAdmission(
                 token.ThrowIfCancellationRequested();
                 ArgumentNullException.ThrowIfNull(record.Topic);
                 int size = SizeOf(record);
-                if (fields is null && (_waiting.Count == 0 || !_waiting.ContainsKey(record.Topic))
-                    && KnownTopic(record) is { } topic && budget.TryReserve(size))
+                TopicPartition place = new(record.Topic, Unplaced);
+                if (fields is null && (_waiting.Count == 0 || !_waiting.ContainsKey(place))
+                    && KnownTopic(record) is { } topic && budget.TryReserve(size)
+                    && TryAppend(record, topic, size, out place) is { } batch)
                 {
-                    return Append(record, topic, size);
+                    return batch;
                 }
 
-                later = Enqueue(new Waiting(record.Copy(), fields, options.Clock.GetTimestamp(), token));
+                later = Enqueue(place, new Waiting(record.Copy(), fields, options.Clock.GetTimestamp(), token));
             }
         }
         catch (Exception e)
@@ -159,34 +165,48 @@ internal sealed class RecordAdmission(
             ? topic
             : null;
 
-    private ProducerBatch Append(in OutgoingRecord record, TopicSnapshot topic, int reserved)
+    /// <summary>Returns null, and releases the reserved bytes, if the record must wait for its partition.</summary>
+    private ProducerBatch? TryAppend(
+        in OutgoingRecord record, TopicSnapshot topic, int reserved, out TopicPartition place)
     {
+        BufferBudget? charged = null;
+        ProducerBatch? batch = null;
         try
         {
             int partitions = topic.Leaders.Length;
             int partition = record.Partition ?? _partitioner.Choose(record, topic, reserved, metadata.Current);
-            ProducerBatch batch = (uint)partition < (uint)partitions
-                ? queues.Append(new TopicPartition(record.Topic, partition), record, reserved)
+            place = (uint)partition < (uint)partitions
+                ? new TopicPartition(record.Topic, partition)
                 : throw new ArgumentOutOfRangeException(
                     nameof(record), partition, $"topic '{record.Topic}' has {partitions} partitions");
+            BufferBudget? own = queues.BudgetOf(place);
+            if (own is null || (!_waiting.ContainsKey(place) && own.TryReserve(reserved)))
+            {
+                charged = own;
+                batch = queues.Append(place, record, reserved);
+            }
+
             _partitioner.Appended(batch);
             return batch;
         }
-        catch
+        finally
         {
-            budget.Release(reserved);
-            throw;
+            if (batch is null)
+            {
+                budget.Release(reserved);
+                charged?.Release(reserved);
+            }
         }
     }
 
-    private Task<ProducerBatch> Enqueue(Waiting waiting)
+    private Task<ProducerBatch> Enqueue(TopicPartition place, Waiting waiting)
     {
-        string topic = waiting.Record.Topic;
-        if (!_waiting.TryGetValue(topic, out Queue<Waiting>? line))
+        if (!_waiting.TryGetValue(place, out Queue<Waiting>? line))
         {
-            TopicNames.Validate(topic);
-            _waiting.Add(topic, line = []);
-            _ = Task.Run(() => DrainAsync(topic, line));
+            TopicNames.Validate(place.Topic);
+            _waiting.Add(place, line = []);
+            _ = Task.Run(
+                () => place.Partition == Unplaced ? DrainTopicAsync(place, line) : DrainPartitionAsync(place, line));
         }
 
         line.Enqueue(waiting);
@@ -195,7 +215,7 @@ internal sealed class RecordAdmission(
         return waiting.Admitted.Task;
     }
 
-    private async Task DrainAsync(string topic, Queue<Waiting> line)
+    private async Task DrainTopicAsync(TopicPartition topic, Queue<Waiting> line)
     {
         while (NextOf(topic, line) is { } next)
         {
@@ -205,16 +225,15 @@ internal sealed class RecordAdmission(
             {
                 int size = SizeOf(record);
                 TopicSnapshot known = await FindTopicAsync(next).ConfigureAwait(false);
-                ValueTask reserved = budget.ReserveAsync(size, next.Token);
-                if (!reserved.IsCompleted)
-                    queues.Wake();
-                await reserved.ConfigureAwait(false);
+                await ReserveAsync(budget, size, next.Token).ConfigureAwait(false);
                 lock (_lock)
                 {
                     if (next.Admitted.Task.IsCompleted)
                         budget.Release(size);
+                    else if (TryAppend(record, known, size, out TopicPartition place) is { } batch)
+                        next.Admitted.SetResult(batch);
                     else
-                        next.Admitted.SetResult(Append(record, known, size));
+                        Move(line, place, record);
                 }
             }
             catch (Exception e) when (e is RequestException or UnreachableException)
@@ -228,6 +247,63 @@ internal sealed class RecordAdmission(
                 Fail(next, e);
             }
         }
+    }
+
+    /// <summary>Moves the first record of a topic's line to its partition's line.</summary>
+    private void Move(Queue<Waiting> line, TopicPartition place, OutgoingRecord serialized)
+    {
+        Waiting first = line.Dequeue();
+        first.Cancellation.Unregister();
+        _ = Enqueue(place, first with { Record = serialized, Fields = null });
+    }
+
+    private async Task DrainPartitionAsync(TopicPartition place, Queue<Waiting> line)
+    {
+        BufferBudget own = queues.BudgetOf(place)!;
+        while (NextOf(place, line) is { } next)
+        {
+            (int size, int ofPartition, int ofProducer) = (SizeOf(next.Record), 0, 0);
+            try
+            {
+                await ReserveAsync(own, size, next.Token).ConfigureAwait(false);
+                ofPartition = size;
+
+                // Otherwise each budget's worth of records would add another timeout to those behind it.
+                if (options.Clock.GetElapsedTime(next.Since) >= settings.DeliveryTimeout)
+                {
+                    throw new RequestException(
+                        ErrorCode.RequestTimedOut, "not sent within DeliveryTimeout",
+                        "its partition's earlier records fill MaxBufferBytesPerPartition").ForWrite(place, false);
+                }
+
+                await ReserveAsync(budget, size, next.Token).ConfigureAwait(false);
+                ofProducer = size;
+                lock (_lock)
+                {
+                    if (!next.Admitted.Task.IsCompleted)
+                    {
+                        next.Admitted.SetResult(queues.Append(place, next.Record, size));
+                        continue;
+                    }
+                }
+            }
+            catch (Exception e)
+            {
+                Fail(next, e);
+            }
+
+            own.Release(ofPartition);
+            budget.Release(ofProducer);
+        }
+    }
+
+    /// <summary>A wait ends the lingering of the batches that hold the bytes.</summary>
+    private ValueTask ReserveAsync(BufferBudget from, int bytes, CancellationToken token)
+    {
+        ValueTask reserved = from.ReserveAsync(bytes, token);
+        if (!reserved.IsCompleted)
+            queues.Wake();
+        return reserved;
     }
 
     /// <summary>The record with its key and value; null if it has failed.</summary>
@@ -258,7 +334,7 @@ internal sealed class RecordAdmission(
         }
     }
 
-    private Waiting? NextOf(string topic, Queue<Waiting> line)
+    private Waiting? NextOf(TopicPartition place, Queue<Waiting> line)
     {
         lock (_lock)
         {
@@ -266,7 +342,7 @@ internal sealed class RecordAdmission(
             while (line.TryPeek(out next) && next.Admitted.Task.IsCompleted)
                 line.Dequeue().Cancellation.Unregister();
             if (next is null)
-                _waiting.Remove(topic);
+                _waiting.Remove(place);
             return next;
         }
     }

@@ -115,6 +115,51 @@ public sealed class ProducerRaceTests
     });
 
     [Fact]
+    public void An_offline_partition_keeps_to_its_budget() => Interleavings.Explore(seeds: 10, scenario: async run =>
+    {
+        List<int>[] logs = [[], []];
+        bool isOffline = true;
+        MemoryCluster cluster = new(run) { Broker = { Topics = { ["t"] = 2 } } };
+        Serve(cluster, (partition, batch) =>
+            partition == 0 && isOffline ? ErrorCode.NotLeaderOrFollower : Store(batch, logs[partition]));
+        await using Producer producer =
+            cluster.Client.CreateProducer(new() { BatchBytes = 1, BufferBytes = 200, MaxBufferBytesPerPartition = 60 });
+        using CancellationTokenSource cancel = new();
+
+        Task[] waiting = Send(0, 0, 8, Never);
+        Task cancelled = Send(0, 99, 1, cancel.Token)[0];
+        await Task.WhenAll(Send(1, 0, 4, Never));
+        Assert.DoesNotContain(waiting, send => send.IsCompleted);
+        await run.Together(cancel.Cancel, () => waiting = [.. waiting, .. Send(0, 8, 2, Never)]);
+        isOffline = false;
+        await producer.FlushAsync(Never);
+
+        Assert.True(cancelled.IsCanceled && Array.TrueForAll(waiting, send => send.IsCompletedSuccessfully));
+        Assert.Equal(Enumerable.Range(0, 10), logs[0]);
+        Assert.Equal(Enumerable.Range(0, 4), logs[1]);
+
+        Task[] Send(int partition, int first, int count, CancellationToken token) =>
+        [
+            .. Enumerable.Range(first, count).Select(value =>
+                producer.SendAsync(new() { Topic = "t", Partition = partition, Value = new[] { (byte)value } }, token)),
+        ];
+    });
+
+    [Fact]
+    public void A_wait_for_a_partition_s_budget_times_out() => Interleavings.Explore(seeds: 3, scenario: async run =>
+    {
+        MemoryCluster cluster = new(run);
+        Serve(cluster, _ => ErrorCode.NotLeaderOrFollower);
+        await using Producer producer = cluster.Client.CreateProducer(
+            new() { BatchBytes = 1, MaxBufferBytesPerPartition = 1, DeliveryTimeout = TimeSpan.FromMilliseconds(200) });
+
+        Task[] sends = [.. Enumerable.Range(0, 5).Select(value => SendAsync(producer, value))];
+
+        var last = await Assert.ThrowsAsync<RequestException>(() => sends[^1]);
+        Assert.Contains("MaxBufferBytesPerPartition", last.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void A_cancelled_wait_for_the_buffer_blocks_no_other() => Interleavings.Explore(async run =>
     {
         BufferBudget budget = new(100);
@@ -133,7 +178,10 @@ public sealed class ProducerRaceTests
     private static Task<RecordPosition> SendAsync(Producer producer, int value) =>
         producer.SendAsync(new() { Topic = "t", Value = new[] { (byte)value } }, Never);
 
-    private static void Serve(MemoryCluster cluster, Func<ReadOnlyMemory<byte>, ErrorCode> append)
+    private static void Serve(MemoryCluster cluster, Func<ReadOnlyMemory<byte>, ErrorCode> append) =>
+        Serve(cluster, (_, batch) => append(batch));
+
+    private static void Serve(MemoryCluster cluster, Func<int, ReadOnlyMemory<byte>, ErrorCode> append)
     {
         long ids = 0;
         cluster.Broker.On<InitProducerIdRequest>(
@@ -143,7 +191,12 @@ public sealed class ProducerRaceTests
             ProduceResponse response = new();
             ProduceResponse.TopicProduceResponse topic = response.Responses.Add();
             topic.Name = "t";
-            topic.PartitionResponses.Add().ErrorCode = append(request.TopicData[0].PartitionData[0].Records.Memory);
+            foreach (var data in request.TopicData.SelectMany(each => each.PartitionData))
+            {
+                var result = topic.PartitionResponses.Add();
+                (result.Index, result.ErrorCode) = (data.Index, append(data.Index, data.Records.Memory));
+            }
+
             return response;
         });
     }
