@@ -100,6 +100,42 @@ public sealed class ProgramWaitsTests
         Assert.Equal((true, null), (hasFailed, waits.StalledAt));
     }
 
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(true, "record-lost")]
+    public async Task After_the_input_has_failed_the_remaining_output_decides(bool loses, string? finding)
+    {
+        _output = new(loses ? [1, 3, 4, 5] : [1, 3, 4, 5, 2]);
+        Objectives limits = new() { MaxReordered = Objectives.Any };
+        ProgramWaits waits = new(new(["app"]), _ledger, Tick, _ => { }) { IsOrdered = false, HasFailed = () => true };
+
+        await waits.UntilDrainedAsync(limits, Token);
+
+        RecordAudit audit = new(_ledger, [], limits, waits.CutoffAfterFailure(limits, null));
+        Assert.Equal(finding, audit.Proven.SingleOrDefault(check => check.Allowed is null)?.Name);
+    }
+
+    [Theory]
+    [InlineData(70, 0, 0, "record-lost record-duplicated")]
+    [InlineData(70, 80, 0, "record-lost record-duplicated")]
+    [InlineData(50, 0, 0, "record-duplicated")]
+    [InlineData(70, 30, 0, "record-duplicated")]
+    [InlineData(70, 0, Objectives.Any, "record-duplicated")]
+    public void After_the_results_have_failed_their_last_reading_decides(
+        long readAt, long outageAt, int maxReordered, string findings)
+    {
+        const long Second = 1_000_000_000;
+        Objectives limits = new() { MaxReordered = maxReordered };
+        _ledger.Recount([1, 1, 3], Second);
+        _now = outageAt * Second;
+        if (outageAt > 0)
+            _waits.SetBlocked(true);
+
+        RecordAudit audit = new(_ledger, [], limits, _waits.CutoffAfterFailure(limits, readAt * Second));
+
+        Assert.Equal(findings, string.Join(' ', audit.Proven.Select(check => check.Name)));
+    }
+
     [Fact]
     public void A_long_outage_builds_no_backlog()
     {

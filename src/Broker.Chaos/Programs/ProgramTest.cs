@@ -37,7 +37,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
     public string[] OptionalFaults =>
         options.HasDefaultFaults ? [.. FaultCatalogue.Aimed.Select(fault => fault.Name)] : [];
 
-    /// <summary>An error of the test itself, after which missing records prove nothing; or null.</summary>
+    /// <summary>An error of the test itself, after which it cannot pass; or null.</summary>
     private string? Failure => Feed?.Failure ?? Program.Traffic.Failure;
 
     private bool HasExited => Program.Exits.Count >= options.Instances;
@@ -144,10 +144,12 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         };
         if (Failure is { } failure)
             checks.Insert(0, ProgramChecks.Unchecked(failure));
-        if (Feed is null || Failure is not null)
+        if (Feed is null || Program.Traffic.Failure is not null)
             return facts with { Checks = [.. checks, .. facts.Checks ?? []] };
 
-        RecordAudit audit = new(Feed.Ledger, faults, limits, Program.Waits!.LossCutoff)
+        long? readAt = Feed.Results is { HasFailed: true } lost ? lost.ReadAt : null;
+        long? cutoff = Failure is null ? Program.Waits!.LossCutoff : Program.Waits!.CutoffAfterFailure(limits, readAt);
+        RecordAudit audit = new(Feed.Ledger, faults, limits, cutoff)
         {
             IsOrdered = Feed is { IsOrdered: true, Results: null },
         };
@@ -155,7 +157,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
         audit.WriteCsv(Path.Combine(folder, ReportFolder.RecordsName));
         return facts with
         {
-            Checks = [.. audit.Checks, .. checks, .. facts.Checks ?? []],
+            Checks = [.. Failure is null ? audit.Checks : audit.Proven, .. checks, .. facts.Checks ?? []],
             Fed = Feed.Ledger.Fed,
             Delays = audit.Delays,
             Trace = RecordTracer.Of(suspects, Program.Traffic.Trail, faults),
@@ -236,6 +238,7 @@ internal sealed class ProgramTest(ProgramOptions options, Objectives limits, Pro
             IsOrdered = feed.IsOrdered,
             Confirm = feed.ConfirmAsync,
             HasFailed = () => Failure is not null,
+            CanReadResults = () => Program.Traffic.Failure is null && feed.Results is not { HasFailed: true },
             ExpectsCommits = () => feed.IsOrdered || Program.Traffic.Sessions.Groups.Length > 0,
         };
         monitor.Status = () =>

@@ -20,6 +20,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
 
     private bool _hasWaitedForCommit;
     private long _unblockedAt;
+    private long? _firstBlockedAt;
 
     private enum Result
     {
@@ -34,8 +35,11 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     /// <inheritdoc cref="RecordFeed.ConfirmAsync"/>
     public Func<int?, CancellationToken, Task> Confirm { get; init; } = (_, _) => Task.CompletedTask;
 
-    /// <summary>Whether a command of the user has failed, which ends every wait without a verdict.</summary>
+    /// <summary>Whether a command of the user has failed, which ends the waits around faults.</summary>
     public Func<bool> HasFailed { get; init; } = () => false;
+
+    /// <summary>Whether the results can still be trusted. They can if only the input has failed.</summary>
+    public Func<bool> CanReadResults { get; init; } = () => true;
 
     /// <summary>False for a program that may never commit, such as a producer.</summary>
     public Func<bool> ExpectsCommits { get; init; } = () => true;
@@ -55,7 +59,25 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     private TimeSpan CatchUpTimeout => 3 * options.IdleTimeout;
 
     /// <inheritdoc cref="RecordLedger.SetBlocked"/>
-    public void SetBlocked(bool isBlocked) => ledger.SetBlocked(isBlocked, _unblockedAt = clock());
+    public void SetBlocked(bool isBlocked)
+    {
+        ledger.SetBlocked(isBlocked, _unblockedAt = clock());
+        _firstBlockedAt ??= _unblockedAt;
+    }
+
+    /// <summary>The <see cref="LossCutoff"/> of a run in which a command has failed.</summary>
+    /// <param name="resultsReadAt">When the results were last read; null if they were readable until the end.</param>
+    public long CutoffAfterFailure(Objectives limits, long? resultsReadAt)
+    {
+        if (resultsReadAt is not { } readAt)
+            return LossCutoff ?? long.MaxValue;
+        if (!IsOrdered || limits.MaxReordered > 0)
+            return -1;
+
+        // An outage delays retries, so the idle timeout must have passed after it or before it.
+        long idle = (long)options.IdleTimeout.TotalNanoseconds;
+        return (_unblockedAt > readAt - idle ? Math.Min(readAt, _firstBlockedAt ?? readAt) : readAt) - idle;
+    }
 
     public Task UntilResumedAsync(CancellationToken token) => UntilResumedAsync(TimeSpan.Zero, token);
 
@@ -64,7 +86,8 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
     public async Task UntilResumedAsync(TimeSpan delay, CancellationToken token)
     {
         (int fed, long since) = (ledger.Fed, clock());
-        Result result = await WaitAsync(_ => ledger.HasPassed(fed), CatchUpTimeout + delay, delay, token);
+        Result result =
+            await WaitAsync(_ => ledger.HasPassed(fed) || HasFailed(), CatchUpTimeout + delay, delay, token);
         if (result == Result.Ended)
             return;
         await Confirm(fed, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -86,7 +109,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
             return;
         _hasWaitedForCommit = true;
         report($"waiting up to {Text.Of(options.IdleTimeout)} for the program's first commit");
-        await WaitAsync(_ => HasCommitted(), options.IdleTimeout, TimeSpan.Zero, token);
+        await WaitAsync(_ => HasCommitted() || HasFailed(), options.IdleTimeout, TimeSpan.Zero, token);
     }
 
     /// <summary>After the feed has ended: waits until each record has come out or is lost.</summary>
@@ -122,7 +145,7 @@ internal sealed class ProgramWaits(ProgramOptions options, RecordLedger ledger, 
             if (ledger.ProgressUpTo(fed) is var now && now > done)
                 (done, active) = (now, clock());
             TimeSpan idle = Since(active);
-            if (condition(idle) || HasFailed())
+            if (condition(idle) || !CanReadResults())
                 break;
             if (idle >= options.IdleTimeout && Since(started) >= options.IdleTimeout + delay)
                 return Result.Idle;

@@ -69,6 +69,10 @@ internal sealed class RecordAudit
         },
     ];
 
+    /// <summary>The findings that hold although a command failed. A check without any has not passed.</summary>
+    public IEnumerable<RunCheck> Proven =>
+        Checks.Where(check => check is { Count: > 0, Name: Lost or Duplicated or Reordered });
+
     /// <summary>The missing and repeated records that fail the run.</summary>
     public IEnumerable<Suspect> Suspects =>
         from check in Checks
