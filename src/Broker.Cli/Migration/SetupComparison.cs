@@ -64,7 +64,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
                 continue;
 
             // Against the closer of the two files, so that only the real differences are listed.
-            Resource? mirror = MirrorPhase.Of(kind, wanted);
+            Resource? mirror = MirrorPhase.Of(kind, wanted, MirrorPhase.ContentsOf(found));
             if (mirror is null && found is null && _mirroring > 0)
                 differences = [];
             else if (mirror is not null && found is { Denial: null })

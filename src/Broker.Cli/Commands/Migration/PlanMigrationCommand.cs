@@ -17,9 +17,18 @@ internal sealed class PlanMigrationCommand : MigrateCommand
 
     private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Replace an earlier plan's files" };
 
+    private readonly Option<string> _scan = new("--scan")
+    {
+        Description = "The topics to read for records that would stop MirrorMaker",
+        DefaultValueFactory = _ => "compacted",
+    };
+
     public PlanMigrationCommand()
-        : base("plan", "List what will not work, and write the setup files and MirrorMaker's configuration") =>
-        Options.AddAll(_output, _overwrite);
+        : base("plan", "List what will not work, and write the setup files and MirrorMaker's configuration")
+    {
+        _scan.AcceptOnlyFromAmong("compacted", "all", "none");
+        Options.AddAll(_output, _overwrite, _scan);
+    }
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
     {
@@ -32,7 +41,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
             throw new UsageException($"{existing} exists; add --overwrite, or choose another --output");
 
         await clusters.CheckAsync();
-        MigrationPlan plan = new(clusters);
+        MigrationPlan plan = new(clusters) { Scan = parsed.GetRequiredValue(_scan) };
         await plan.CreateAsync(
             new(MirrorConfig.Source, SourceConnection, SourceProfile), new(MirrorConfig.Target, Connection, Profile));
 

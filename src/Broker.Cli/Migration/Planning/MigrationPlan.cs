@@ -3,6 +3,7 @@ using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Groups;
+using Broker.Metadata;
 
 namespace Broker.Cli.Migration.Planning;
 
@@ -15,6 +16,12 @@ internal sealed class MigrationPlan(ClusterPair clusters)
 
     private static readonly string[] Plugins =
         ["create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"];
+
+    /// <summary>The source's compacted topics.</summary>
+    private HashSet<string> _compacted = [];
+
+    /// <summary>The topics whose records are read: compacted, all or none.</summary>
+    public string Scan { get; init; } = "compacted";
 
     public Findings Findings { get; } = new();
 
@@ -32,7 +39,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         if (replicas < TargetSetup.SafeReplicas)
             Findings.Notes.Add($"only {replicas} of the target's brokers run, so new topics will tolerate no failure");
 
-        Files[MirrorFile] = "# Apply this before MirrorMaker starts.\n" + setup.ToYaml(MirrorPhase.Of);
+        Dictionary<string, TopicContents> contents = await ScanAsync(topics);
+        Files[MirrorFile] = "# Apply this before MirrorMaker starts.\n"
+            + setup.ToYaml((kind, each) => MirrorPhase.Of(kind, each, contents.GetValueOrDefault(each.Name)));
         Files[MirrorMakerFile] = MirrorConfig.Of(
             logins.SelectMany(login => login.ToLines(Findings)),
             clusters.Selection,
@@ -60,8 +69,29 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
     }
 
+    private async Task<Dictionary<string, TopicContents>> ScanAsync(Resource[] topics)
+    {
+        _compacted = [.. topics.Where(MirrorPhase.IsCompacted).Select(topic => topic.Name)];
+        Dictionary<string, TopicState> states = await clusters.Source.TopicsAsync();
+        var scanned = topics.Where(topic => Scan == "all" || (Scan == "compacted" && _compacted.Contains(topic.Name)));
+        var found = await SourceScan.RunAsync(clusters, scanned.Select(topic => states[topic.Name]), Findings);
+        Dictionary<string, TopicContents> all = [];
+        foreach (Resource topic in topics)
+        {
+            TopicContents contents = found.GetValueOrDefault(topic.Name);
+            if (contents.HasKeylessRecords && _compacted.Contains(topic.Name))
+                Findings.Notes.Add($"topic '{topic.Name}' has records without a key, so only {FinalFile} compacts it");
+            all[topic.Name] = contents;
+        }
+
+        return all;
+    }
+
     private void Review(Change change)
     {
+        // Suspending or resuming a copy's compaction discards nothing that the source keeps.
+        if (_compacted.Contains(change.Name) && MirrorPhase.IsMarked(change.Current?[TopicConfigTable.MaxMessageBytes]))
+            change.Differences.RemoveAll(each => each.Key == TopicConfigTable.CleanupPolicy);
         Findings.Notes.AddRange(change.Warnings.Select(warning => $"{change}: {warning}"));
         Findings.Problems.AddRange(change.Losses.Where(_ => TargetSetup.HasRecords(change.Kind))
             .Select(loss => $"{change} exists in the target, and with {MirrorFile}, {loss}"));

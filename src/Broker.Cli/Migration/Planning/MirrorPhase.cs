@@ -36,7 +36,7 @@ internal static class MirrorPhase
     };
 
     /// <summary>Null for a limit that would throttle or refuse MirrorMaker.</summary>
-    public static Resource? Of(ResourceKind kind, Resource final)
+    public static Resource? Of(ResourceKind kind, Resource final, TopicContents contents)
     {
         if (kind == ResourceKinds.Quotas || kind == ResourceKinds.Teams)
             return null;
@@ -45,14 +45,32 @@ internal static class MirrorPhase
             mirror[key] = off;
         if (TargetSetup.HasRecords(kind))
             mirror[TopicConfigTable.MaxMessageBytes] = $"{MessageBytesOf(final)}";
+        if (!contents.HasKeylessRecords || !IsCompacted(final))
+            return mirror;
+
+        // Retention has no effect on a topic that is only compacted, so it must not have any on the copy.
+        mirror[TopicConfigTable.CleanupPolicy] = "delete";
+        if (!final[TopicConfigTable.CleanupPolicy]!.Contains("delete", StringComparison.Ordinal))
+            (mirror[TopicConfigTable.RetentionMs], mirror[TopicConfigTable.RetentionBytes]) = ("-1", "-1");
         return mirror;
     }
 
+    /// <summary>What the plan must have found, for a topic of the target to have these configs.</summary>
+    public static TopicContents ContentsOf(Resource? copy) =>
+        copy is not null && IsMarked(copy[TopicConfigTable.MaxMessageBytes])
+            ? new(!IsCompacted(copy))
+            : default;
+
+    public static bool IsCompacted(Resource topic) =>
+        topic[TopicConfigTable.CleanupPolicy]?.Contains("compact", StringComparison.Ordinal) == true;
+
     public static bool Includes(TopicState topic) =>
-        topic.Configs.Own.GetValueOrDefault(TopicConfigTable.MaxMessageBytes) is { Length: > 7 } limit
-        && limit.EndsWith($"{Mark}", StringComparison.Ordinal);
+        IsMarked(topic.Configs.Own.GetValueOrDefault(TopicConfigTable.MaxMessageBytes));
 
     public static long MessageBytesOf(Resource topic) =>
         Math.Clamp(2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), MinMessageBytes, 2_147_400_000)
             / 100_000 * 100_000 + Mark;
+
+    public static bool IsMarked(string? limit) =>
+        limit is { Length: > 7 } && limit.EndsWith($"{Mark}", StringComparison.Ordinal);
 }

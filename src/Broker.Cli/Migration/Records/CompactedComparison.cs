@@ -108,11 +108,16 @@ internal static class CompactedComparison
             KeyEntry entry = keys.Get(record.Key);
             var (here, there) = isSource ? (entry.InSource, entry.InTarget) : (entry.InTarget, entry.InSource);
             if (record.Offset >= limit)
-                return here == KeyState.Deleted && there == KeyState.Absent;
+            {
+                return there == KeyState.Absent
+                    && (here == KeyState.Deleted || (record.IsKeyless && !isSource && Other.IsCompacted));
+            }
+
             if (entry.Surplus * _sign <= 0)
                 return false;
             keys.Set(entry with { Surplus = entry.Surplus - _sign });
-            bool isObsolete = Other.IsCompacted && (there != KeyState.Absent || here == KeyState.Deleted);
+            bool isObsolete =
+                Other.IsCompacted && (there != KeyState.Absent || here == KeyState.Deleted || record.IsKeyless);
             if (!isObsolete && !(_previous < 0 && hasExpired(record)))
                 _needed ??= record;
             return true;

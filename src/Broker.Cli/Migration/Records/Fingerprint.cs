@@ -13,6 +13,9 @@ namespace Broker.Cli.Migration.Records;
 internal sealed record Fingerprint(
     long Offset, long Timestamp, UInt128 Content, UInt128 Key, bool IsTombstone, int Size)
 {
+    /// <summary>Compaction may remove such a record at any time.</summary>
+    public bool IsKeyless { get; init; }
+
     public static Fingerprint Of(ConsumedRecord record, bool hashesKey, ArrayBufferWriter<byte> buffer)
     {
         buffer.ResetWrittenCount();
@@ -26,7 +29,10 @@ internal sealed record Fingerprint(
         }
 
         long time = record.Timestamp.ToUnixTimeMilliseconds();
-        return new(record.Offset.Value, time, Hash(), key, record.Value is null, buffer.WrittenCount);
+        return new(record.Offset.Value, time, Hash(), key, record.Value is null, buffer.WrittenCount)
+        {
+            IsKeyless = record.Key is null,
+        };
 
         void Append(ReadOnlySpan<byte> bytes, bool isNull)
         {

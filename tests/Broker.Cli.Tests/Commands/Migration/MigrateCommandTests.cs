@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Migration;
 using Broker.Cli.Migration.Groups;
+using Broker.Cli.Migration.Planning;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
@@ -100,6 +101,35 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Records_that_the_source_would_now_refuse_are_copied()
+    {
+        await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await using Producer producer = _source.CreateProducer();
+        await producer.SendAsync(new() { Topic = "t", Value = new byte[1] }, Token);
+        await _source.ApplyAsync("""
+            topics:
+              - {name: t, configs: {cleanup.policy: compact, retention.ms: 7d}}
+              - {name: keyed, partitions: 1, configs: {cleanup.policy: compact}}
+            """);
+        await WriteAsync(_source, "keyed", "a");
+
+        MigrationPlan plan = await PlanAsync(new(Pair()));
+
+        Assert.Empty(plan.Findings.Problems);
+        Assert.Contains("'t'", Assert.Single(plan.Findings.Notes, note => note.Contains("without a key")));
+        Assert.Equal("-1", (await Pair().Target.TopicsAsync())["t"].Configs.Own["retention.ms"]);
+        await CopyAsync("t");
+        await CopyAsync("keyed");
+        MigrationPlan resumed = new(Pair()) { Scan = "none" };
+        await resumed.CreateAsync();
+        Assert.Empty(resumed.Findings.Problems);
+        Assert.Empty(await DifferencesAsync());
+        await _target.ApplyAsync(plan.Files[MigrationPlan.FinalFile]);
+        Assert.True(ClusterLogs.IsCompacted((await Pair().Target.TopicsAsync())["t"].Configs));
+        Assert.Empty(await DifferencesAsync());
+    }
+
+    [Fact]
     public async Task A_group_is_set_only_when_that_is_exact()
     {
         const string Declared = """
@@ -192,6 +222,13 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
 
     private async Task<GroupPosition> PositionAsync(string group) =>
         (await GroupPositions.ReadAsync(Pair().Target, Listing(group), isStable: true)).Single();
+
+    private async Task<MigrationPlan> PlanAsync(MigrationPlan plan)
+    {
+        await plan.CreateAsync();
+        await _target.ApplyAsync(plan.Files[MigrationPlan.MirrorFile]);
+        return plan;
+    }
 
     private async Task CopyAsync(string topic)
     {

@@ -40,6 +40,8 @@ public sealed class LogComparisonTests
     [InlineData(". b4 a5 b6", "a3 . a5 b6", null)]
     [InlineData("x3 x3 x3 y4", ". . x3 y4", null)]
     [InlineData(". . b4", "a1 A2 b4", null)]
+    [InlineData(". b4 .", "?3 b4 ?5", null)]
+    [InlineData("b4 ?5", "b4", "not copied")]
     [InlineData("b1 a1 A2", "b1 . .", null)]
     [InlineData("b1 a4 A5", "b1 . .", "not copied")]
     [InlineData(". . b4", "a1 b4", "target offset 0")]

@@ -10,7 +10,7 @@ internal sealed record MemoryLog(Fingerprint[] Records, long Start, long End) : 
 {
     /// <summary>
     /// Each word takes an offset: <c>_</c> was deleted from the start, <c>.</c> is a marker or a gap, <c>a3</c> has key
-    /// a and timestamp 3, and <c>A3</c> is such a tombstone. Timestamps below 3 have expired.
+    /// a and timestamp 3, and <c>A3</c> is such a tombstone. <c>?3</c> has no key. Timestamps below 3 have expired.
     /// </summary>
     public static MemoryLog Parse(string text, bool isCompacted = false)
     {
@@ -39,7 +39,7 @@ internal sealed record MemoryLog(Fingerprint[] Records, long Start, long End) : 
     private static Fingerprint Of((int Offset, string Word) at)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(at.Word[1..], CultureInfo.InvariantCulture));
-        byte[] key = Encoding.UTF8.GetBytes(at.Word[..1].ToUpperInvariant());
+        byte[]? key = at.Word[0] == '?' ? null : Encoding.UTF8.GetBytes(at.Word[..1].ToUpperInvariant());
         ConsumedRecord record = new(default, new(at.Offset), time, key, char.IsUpper(at.Word[0]) ? null : [], []);
         return Fingerprint.Of(record, hashesKey: true, new ArrayBufferWriter<byte>());
     }

@@ -1,0 +1,69 @@
+using System.Collections.Concurrent;
+using Broker.Cli.Migration.Records;
+using Broker.Cli.Setup;
+using Broker.Client;
+using Broker.Model;
+using Broker.Protocol;
+
+namespace Broker.Cli.Migration.Planning;
+
+/// <summary>What a topic's configs do not show, because they may have changed since a record was written.</summary>
+internal readonly record struct TopicContents(bool HasKeylessRecords);
+
+/// <summary>Reads topics of the source for records that would stop MirrorMaker.</summary>
+internal static class SourceScan
+{
+    private const int Concurrency = 4;
+    private const int Attempts = 3;
+
+    public static async Task<IReadOnlyDictionary<string, TopicContents>> RunAsync(
+        ClusterPair clusters, IEnumerable<TopicState> topics, Findings findings)
+    {
+        await using ClusterLogs logs = new(clusters.Source);
+        ConcurrentDictionary<string, TopicContents> found = [];
+        ConcurrentBag<string> failures = [];
+        ParallelOptions options = new() { MaxDegreeOfParallelism = Concurrency, CancellationToken = clusters.Token };
+        await Parallel.ForEachAsync(topics, options, async (topic, _) =>
+        {
+            clusters.Progress($"scanning the records of '{topic.Name}'");
+            try
+            {
+                found[topic.Name] = default;
+                for (int index = 0; index < topic.Partitions; index++)
+                    found[topic.Name] = await ReadAsync(logs, new(topic.Name, index), found[topic.Name]);
+            }
+            catch (Exception e)
+                when (e is RequestException or ProtocolException or IOException and not UnreachableException)
+            {
+                failures.Add($"topic '{topic.Name}' was not scanned; plan again, or pass --scan none: {e.Message}");
+            }
+        });
+        findings.Problems.AddRange(failures.Order(StringComparer.Ordinal));
+        return found;
+    }
+
+    private static async Task<TopicContents> ReadAsync(ClusterLogs logs, TopicPartition partition, TopicContents known)
+    {
+        long next = 0, end = await logs.ResolveAsync(partition, StartPosition.Latest, Isolation.ReadCommitted);
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                next = Math.Max(next, await logs.ResolveAsync(partition, StartPosition.Earliest));
+                if (next >= end)
+                    return known;
+                await foreach (ConsumedRecord record in logs.Read(partition, next, end))
+                {
+                    known = new(known.HasKeylessRecords || record.Key is null);
+                    next = record.Offset.Value + 1;
+                }
+
+                return known;
+            }
+            catch (LogChangedException) when (attempt < Attempts)
+            {
+                // Retention has passed the scan, which continues at the new start.
+            }
+        }
+    }
+}
