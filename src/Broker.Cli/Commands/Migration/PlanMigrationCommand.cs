@@ -23,11 +23,16 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         DefaultValueFactory = _ => "compacted",
     };
 
+    private readonly Option<long?> _recordBytes = new("--max-record-bytes")
+    {
+        Description = "Allow for records of this size before compression, without scanning for them",
+    };
+
     public PlanMigrationCommand()
         : base("plan", "List what will not work, and write the setup files and MirrorMaker's configuration")
     {
         _scan.AcceptOnlyFromAmong("compacted", "all", "none");
-        Options.AddAll(_output, _overwrite, _scan);
+        Options.AddAll(_output, _overwrite, _scan, _recordBytes);
     }
 
     protected override async Task RunAsync(ClusterPair clusters, ParseResult parsed)
@@ -40,8 +45,12 @@ internal sealed class PlanMigrationCommand : MigrateCommand
         if (!parsed.GetValue(_overwrite) && Array.Find(paths, File.Exists) is { } existing)
             throw new UsageException($"{existing} exists; add --overwrite, or choose another --output");
 
+        long recordBytes = parsed.GetValue(_recordBytes) ?? 1;
+        if (recordBytes is < 1 or > MigrationPlan.RecordBytesLimit)
+            throw new UsageException($"--max-record-bytes {recordBytes}: use 1 to {MigrationPlan.RecordBytesLimit}");
+
         await clusters.CheckAsync();
-        MigrationPlan plan = new(clusters) { Scan = parsed.GetRequiredValue(_scan) };
+        MigrationPlan plan = new(clusters) { Scan = parsed.GetRequiredValue(_scan), MaxRecordBytes = recordBytes };
         await plan.CreateAsync(
             new(MirrorConfig.Source, SourceConnection, SourceProfile), new(MirrorConfig.Target, Connection, Profile));
 

@@ -14,6 +14,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     public const string FinalFile = "final.yaml";
     public const string MirrorMakerFile = "mm2.properties";
 
+    /// <summary>No broker decompresses a larger batch.</summary>
+    public const int RecordBytesLimit = 256 << 20;
+
     private static readonly string[] Plugins =
         ["create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"];
 
@@ -22,6 +25,9 @@ internal sealed class MigrationPlan(ClusterPair clusters)
 
     /// <summary>The topics whose records are read: compacted, all or none.</summary>
     public string Scan { get; init; } = "compacted";
+
+    /// <summary>Every copy accepts a record of this size, whatever the scan finds.</summary>
+    public long MaxRecordBytes { get; init; }
 
     public Findings Findings { get; } = new();
 
@@ -47,7 +53,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             clusters.Selection,
             await CheckTopicsAsync([.. topics.Select(topic => topic.Name)]),
             replicas,
-            topics.Append(new("")).Max(MirrorPhase.MessageBytesOf));
+            topics.Append(new(""))
+                .Max(each => MirrorPhase.MessageBytesOf(each, contents.GetValueOrDefault(each.Name))));
         Files[FinalFile] = "# Apply this after MirrorMaker has stopped.\n" + setup.ToYaml((_, each) => each);
 
         await CheckBrokersAsync();
@@ -75,13 +82,20 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         Dictionary<string, TopicState> states = await clusters.Source.TopicsAsync();
         var scanned = topics.Where(topic => Scan == "all" || (Scan == "compacted" && _compacted.Contains(topic.Name)));
         var found = await SourceScan.RunAsync(clusters, scanned.Select(topic => states[topic.Name]), Findings);
+        if (found.Count < topics.Length && MaxRecordBytes <= 1)
+            Findings.Notes.Add("if a record may exceed 32 MiB uncompressed, pass --scan all or --max-record-bytes");
         Dictionary<string, TopicContents> all = [];
         foreach (Resource topic in topics)
         {
             TopicContents contents = found.GetValueOrDefault(topic.Name);
             if (contents.HasKeylessRecords && _compacted.Contains(topic.Name))
                 Findings.Notes.Add($"topic '{topic.Name}' has records without a key, so only {FinalFile} compacts it");
-            all[topic.Name] = contents;
+            string large = $"topic '{topic.Name}' has a record of {contents.MaxRecordBytes} bytes";
+            if (contents.MaxRecordBytes > RecordBytesLimit)
+                Findings.Problems.Add($"{large}, more than the target accepts; delete it, or --exclude the topic");
+            else if (MirrorPhase.MessageBytesOf(topic, contents) > MirrorPhase.MessageBytesOf(topic, default))
+                Findings.Notes.Add($"{large}; the target's brokers need a heap of up to 48 times that");
+            all[topic.Name] = contents with { MaxRecordBytes = Math.Max(contents.MaxRecordBytes, MaxRecordBytes) };
         }
 
         return all;

@@ -12,6 +12,9 @@ internal static class MirrorPhase
     /// <summary>MirrorMaker compresses records again, and the source's limit may have been higher before.</summary>
     private const long MinMessageBytes = 32 << 20;
 
+    /// <summary>For the batch around a record, and for compression that enlarges it.</summary>
+    private const long BatchOverhead = 1_000_000;
+
     /// <summary>The last digits of the raised limit, which show that a topic is still in this phase.</summary>
     private const long Mark = 77_777;
 
@@ -44,7 +47,7 @@ internal static class MirrorPhase
         foreach ((string key, string off) in Suspended.Where(each => final[each.Key] is not null))
             mirror[key] = off;
         if (TargetSetup.HasRecords(kind))
-            mirror[TopicConfigTable.MaxMessageBytes] = $"{MessageBytesOf(final)}";
+            mirror[TopicConfigTable.MaxMessageBytes] = $"{MessageBytesOf(final, contents)}";
         if (!contents.HasKeylessRecords || !IsCompacted(final))
             return mirror;
 
@@ -58,7 +61,7 @@ internal static class MirrorPhase
     /// <summary>What the plan must have found, for a topic of the target to have these configs.</summary>
     public static TopicContents ContentsOf(Resource? copy) =>
         copy is not null && IsMarked(copy[TopicConfigTable.MaxMessageBytes])
-            ? new(!IsCompacted(copy))
+            ? new(!IsCompacted(copy), copy.Number(TopicConfigTable.MaxMessageBytes)!.Value - BatchOverhead)
             : default;
 
     public static bool IsCompacted(Resource topic) =>
@@ -67,9 +70,12 @@ internal static class MirrorPhase
     public static bool Includes(TopicState topic) =>
         IsMarked(topic.Configs.Own.GetValueOrDefault(TopicConfigTable.MaxMessageBytes));
 
-    public static long MessageBytesOf(Resource topic) =>
-        Math.Clamp(2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), MinMessageBytes, 2_147_400_000)
-            / 100_000 * 100_000 + Mark;
+    public static long MessageBytesOf(Resource topic, TopicContents contents)
+    {
+        long needed = Math.Max(
+            2 * (topic.Number(TopicConfigTable.MaxMessageBytes) ?? 0), contents.MaxRecordBytes + BatchOverhead);
+        return Math.Clamp(needed, MinMessageBytes, 2_147_400_000) / 100_000 * 100_000 + Mark;
+    }
 
     public static bool IsMarked(string? limit) =>
         limit is { Length: > 7 } && limit.EndsWith($"{Mark}", StringComparison.Ordinal);

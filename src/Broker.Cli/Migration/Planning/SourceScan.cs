@@ -4,11 +4,13 @@ using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Records;
 
 namespace Broker.Cli.Migration.Planning;
 
 /// <summary>What a topic's configs do not show, because they may have changed since a record was written.</summary>
-internal readonly record struct TopicContents(bool HasKeylessRecords);
+/// <param name="MaxRecordBytes">The size of the largest record before compression.</param>
+internal readonly record struct TopicContents(bool HasKeylessRecords, long MaxRecordBytes);
 
 /// <summary>Reads topics of the source for records that would stop MirrorMaker.</summary>
 internal static class SourceScan
@@ -54,7 +56,9 @@ internal static class SourceScan
                     return known;
                 await foreach (ConsumedRecord record in logs.Read(partition, next, end))
                 {
-                    known = new(known.HasKeylessRecords || record.Key is null);
+                    int bytes = RecordBatchBuilder.MaxSizeOf(
+                        record.Key?.Length ?? 0, record.Value?.Length ?? 0, record.Headers);
+                    known = new(known.HasKeylessRecords || record.Key is null, Math.Max(known.MaxRecordBytes, bytes));
                     next = record.Offset.Value + 1;
                 }
 

@@ -9,6 +9,7 @@ using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol.Compression;
 using Broker.Testing;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
@@ -127,6 +128,27 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await _target.ApplyAsync(plan.Files[MigrationPlan.FinalFile]);
         Assert.True(ClusterLogs.IsCompacted((await Pair().Target.TopicsAsync())["t"].Configs));
         Assert.Empty(await DifferencesAsync());
+    }
+
+    [Fact]
+    public async Task The_size_limits_follow_the_largest_record_before_compression()
+    {
+        await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await using Producer producer = _source.CreateProducer(new() { Compression = CompressionType.Gzip });
+        await producer.SendAsync(new() { Topic = "t", Value = new byte[34_000_000] }, Token);
+
+        await ExpectAsync(new(Pair()) { Scan = "all" }, 35_077_777);
+        await ExpectAsync(new(Pair()) { MaxRecordBytes = 50_000_000 }, 51_077_777);
+
+        async Task ExpectAsync(MigrationPlan plan, long limit)
+        {
+            Assert.Empty((await PlanAsync(plan)).Findings.Problems);
+            Assert.Contains($"max.request.size = {limit}", plan.Files[MigrationPlan.MirrorMakerFile]);
+            Assert.Equal($"{limit}", (await Pair().Target.TopicsAsync())["t"].Configs.Own["max.message.bytes"]);
+            Verification configs = new(Pair()) { Parts = ["configs"] };
+            await configs.RunAsync();
+            Assert.Empty(configs.Findings.Problems);
+        }
     }
 
     [Fact]
