@@ -4,6 +4,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Cli.Migration.Planning;
 
@@ -130,7 +131,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             if (!planned.Contains(topic.Name))
             {
                 skipped.Add(topic.Name);
-                Findings.Notes.Add($"the records of '{topic.Name}' are not copied; drain it, or --exclude it");
+                (topic.Configs.IsQueue && await HasRecordsAsync(topic) ? Findings.Problems : Findings.Notes).Add(
+                    $"the records of '{topic.Name}' are not copied; drain it until they are deleted, or --exclude it");
             }
             else if (topic.Name is ['.', ..])
             {
@@ -142,6 +144,16 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         if (planned.Where(existing.ContainsKey).ToArray() is [var first, ..] present)
             Findings.Notes.Add($"MirrorMaker appends to {present.Length} topics that exist, such as '{first}'");
         return skipped;
+    }
+
+    private async Task<bool> HasRecordsAsync(TopicState topic)
+    {
+        TopicPartition[] all =
+            [.. Enumerable.Range(0, topic.Partitions).Select(i => new TopicPartition(topic.Name, i))];
+        var partitions = clusters.Source.Client.Partitions;
+        var starts = await partitions.ListOffsetsAsync(all, StartPosition.Earliest, token: clusters.Token);
+        var ends = await partitions.ListOffsetsAsync(all, StartPosition.Latest, token: clusters.Token);
+        return Array.Exists(all, each => starts[each] != ends[each]);
     }
 
     private async Task CheckBrokersAsync()

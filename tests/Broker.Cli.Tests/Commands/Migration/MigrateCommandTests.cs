@@ -152,6 +152,18 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Jobs_that_will_not_be_copied_are_a_problem()
+    {
+        await _source.ApplyAsync("declaredQueues: [{name: busy}, {name: drained}]");
+        await WriteAsync(_source, "busy", "a");
+        MigrationPlan plan = new(Pair());
+
+        await plan.CreateAsync();
+
+        Assert.Contains("'busy' are not copied", Assert.Single(plan.Findings.Problems));
+    }
+
+    [Fact]
     public async Task A_group_is_set_only_when_that_is_exact()
     {
         const string Declared = """
