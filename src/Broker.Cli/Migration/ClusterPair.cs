@@ -2,6 +2,7 @@ using Broker.Cli.Input;
 using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Protocol;
 using Broker.Protocol.Messages;
 
 namespace Broker.Cli.Migration;
@@ -31,6 +32,28 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         from name in (await Source.TopicsAsync()).Keys.Order(StringComparer.Ordinal)
         where Selection.HasPrefix(name) && !Selection.Includes(name)
         select $"topic '{name}' is left out: it is internal or excluded";
+
+    /// <summary>
+    /// A listing silently omits the topics that its user cannot describe. A request for an unused name fails with an
+    /// authorization error unless the user may describe the whole prefix.
+    /// </summary>
+    public async Task<List<string>> CheckVisibilityAsync()
+    {
+        List<string> problems = [];
+        foreach (string prefix in Selection.Prefixes.DefaultIfEmpty(""))
+        {
+            MetadataRequest request = new() { Topics = [], AllowAutoTopicCreation = false };
+            request.Topics.Add().Name = $"{prefix}-migration-probe";
+            MetadataResponse response = await Source.Client.SendToControllerAsync(request, Token);
+            if (response.Topics.Any(topic => topic.ErrorCode == ErrorCode.TopicAuthorizationFailed))
+            {
+                problems.Add("the source may have topics that its user cannot see; grant it Describe on "
+                    + (prefix == "" ? "the topic '*', or pass --prefix" : $"the topic prefix '{prefix}'"));
+            }
+        }
+
+        return problems;
+    }
 
     /// <summary>Refuses the mistakes with which any comparison would succeed.</summary>
     public async Task CheckAsync()

@@ -164,6 +164,24 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_user_must_be_able_to_see_every_selected_topic()
+    {
+        await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
+        await _source.ApplyAsync(
+            """acls: [{principal: "User:team", topic: a., prefixed: true, operations: [Describe]}]""");
+        await using BrokerClient team = BrokerClient.Create(
+            _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
+        ClusterPair pair = Pair() with { Source = new(team, null, Token) };
+        Verification all = new(pair) { Parts = [] };
+
+        await all.RunAsync();
+
+        Assert.Contains("the topic '*'", Assert.Single(all.Findings.Problems));
+        pair = pair with { Selection = new(["a.", "b."], []) };
+        Assert.Contains("prefix 'b.'", Assert.Single(await pair.CheckVisibilityAsync()));
+    }
+
+    [Fact]
     public async Task A_group_is_set_only_when_that_is_exact()
     {
         const string Declared = """
