@@ -15,12 +15,19 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
     private const int MaxBytes = 64 << 20;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(2);
 
     private readonly List<Publication> _sends = [];
     private readonly List<(Consumer Consumer, Delivery Delivery)> _receives = [];
     private readonly Lease _memory = client.State.NewPart();
     private Publisher? _publisher;
     private string? _failure;
+
+    /// <summary>
+    /// Rejections are atomic too, so one that fails rolls the transaction back. Otherwise they follow the commit, as
+    /// AMQP 1.0 clients of release 1.1.0 expect.
+    /// </summary>
+    public bool IncludesRejections { get; init; }
 
     public int SendCount => _sends.Count;
 
@@ -59,12 +66,24 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         {
             RouteError? error = _failure is null ? await WriteAsync() : new(ErrorCode.InvalidRequest, _failure);
             isCommitted = error is null;
-            return error;
+            if (!isCommitted)
+                return error;
         }
         finally
         {
             End(isCommitted);
         }
+
+        // A rejection that follows the commit must not be lost if this broker fails right after confirming it.
+        Consumer[] rejecting =
+            [.. _receives.Where(at => at.Delivery.Outcome == Settlement.Reject).Select(at => at.Consumer).Distinct()];
+        if (rejecting.Length > 0 && !IncludesRejections)
+        {
+            await Waiting.AllAsync(rejecting.Select(each => each.FlushAsync()))
+                .WithinAsync(RejectionTimeout, client.Time, CancellationToken.None);
+        }
+
+        return null;
     }
 
     private static async Task<RouteError?> WriteAsync(
@@ -104,8 +123,8 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
             return new(ErrorCode.InvalidRecordState, "A received message was delivered again after a leader change.");
 
         // Releases follow the commit. If a failure prevents that, their messages return all the same.
-        var settled = _receives.FindAll(
-            each => each.Consumer.Spec.TakesLocks && each.Delivery.Outcome is Settlement.Accept or Settlement.Reject);
+        var settled = _receives.FindAll(each => each.Consumer.Spec.TakesLocks
+            && (each.Delivery.Outcome, IncludesRejections) is (Settlement.Accept, _) or (Settlement.Reject, true));
         if (records.Count + settled.Count > 1)
             return await WriteAtomicallyAsync(records, settled);
 

@@ -43,7 +43,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
         // As in RabbitMQ, the bindings at the commit apply.
         List<(PendingMessage Message, RouteTarget[] Targets)> routed =
             _messages.ConvertAll(each => (each, publisher.Route(each)));
-        var work = new LocalTransaction(connection.Authorized, publisher.Writer.Session);
+        var work = new LocalTransaction(connection.Authorized, publisher.Writer.Session) { IncludesRejections = true };
         Dictionary<TopicId, Target> written = [];
         foreach ((PendingMessage message, RouteTarget[] targets) in routed)
         {

@@ -215,16 +215,20 @@ public sealed class MessagingTests
     }
 
     [Theory]
-    [InlineData(false, "b")]
-    [InlineData(true, "")]
-    public void A_committed_rejection_survives_a_crash_of_the_consumer_s_broker(bool acceptsOther, string left)
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_committed_rejection_survives_a_crash_of_the_consumer_s_broker(bool isAtomic, bool acceptsOther)
     {
         using var world = new QueueWorld();
         world.Send("a", "b");
         MessagingClient worker = Consume(world);
         worker.Run(async () =>
         {
-            var transaction = new LocalTransaction(worker.Context, worker.Publisher.Session);
+            LocalTransaction transaction = new(worker.Context, worker.Publisher.Session)
+            {
+                IncludesRejections = isAtomic,
+            };
             worker.Consumer.Settle(worker.Received[0].Delivery, Settlement.Reject, "bad", transaction);
             if (acceptsOther)
                 worker.Consumer.Settle(worker.Received[1].Delivery, Settlement.Accept, transaction: transaction);
@@ -236,8 +240,33 @@ public sealed class MessagingTests
         world.Brokers.Restart(world.Entry);
         world.Wait(20);
 
-        Assert.Equal(left, world.Drain());
+        Assert.Equal(acceptsOther ? "" : "b", world.Drain());
         Assert.Equal("bad", QueueWorld.HeaderOf(Assert.Single(world.DeadLetters()), "broker-dlq-error"));
+    }
+
+    [Theory]
+    [InlineData(false, null, "a b")]
+    [InlineData(true, ErrorCode.InvalidRecordState, "a")]
+    public void A_rejection_without_its_lock_fails_only_a_transaction_that_includes_it(
+        bool isAtomic, ErrorCode? expected, string jobs)
+    {
+        using var world = new QueueWorld();
+        world.Send("a");
+        MessagingClient worker = new(world.Brokers, world.Entry, world.Queue);
+        worker.Consume(new(world.Queue, "jobs"), credit: 1);
+        world.Brokers.Until(() => worker.Received.Count == 1);
+        world.EndLeader(isPlanned: false);
+        world.Wait(10);
+        worker.Run(async () =>
+        {
+            LocalTransaction work = new(worker.Context, worker.Publisher.Session) { IncludesRejections = isAtomic };
+            work.Publish(worker.Publisher, worker.Message("b"));
+            worker.Consumer.Settle(worker.Received[0].Delivery, Settlement.Reject, transaction: work);
+            Assert.Equal(expected, (await work.CommitAsync())?.Code);
+        });
+
+        world.Wait(5);
+        Assert.Equal(jobs, world.Drain());
     }
 
     [Fact]
