@@ -310,6 +310,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         lock (_gate)
         {
             string[] groups = _isClosed ? [] : _led is null ? _stored : [.. _stored.Union(_led.Keys)];
+            if (groups.Length + _counted.Length == 0)
+                return;
             foreach (string added in groups.Except(_counted))
                 Count(added, 1);
             foreach (string removed in _counted.Except(groups))
