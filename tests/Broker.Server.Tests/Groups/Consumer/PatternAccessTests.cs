@@ -6,7 +6,7 @@ using Broker.Server.Tests.Handlers.Transactions;
 using Xunit;
 using static Broker.Server.Tests.Security.SecuredBench;
 
-namespace Broker.Server.Tests.Security;
+namespace Broker.Server.Tests.Groups.Consumer;
 
 /// <summary>Like the Java client, the members report their partitions only after a change.</summary>
 public sealed class PatternAccessTests : IDisposable
