@@ -9,6 +9,7 @@ namespace Broker.Metadata;
 public static class ShareConfigTable
 {
     public const string DeadLetterCopy = "errors.deadletterqueue.copy.record.enable";
+    public const string DeadLetterLoopAction = "errors.deadletterqueue.loop.action";
     public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
     public const string AutoOffsetReset = "share.auto.offset.reset";
     public const string ConsumerTimeoutMs = "share.consumer.timeout.ms";
@@ -20,6 +21,7 @@ public static class ShareConfigTable
     public const string PriorityEnable = "share.priority.enable";
     public const string LockDurationMs = "share.record.lock.duration.ms";
     public const string RecordTtlMs = "share.record.ttl.ms";
+    public const string RemoteIndexEnable = "share.remote.index.enable";
     public const string RenewEnable = "share.renew.acknowledge.enable";
     public const string MaxRetryBackoffMs = "share.retry.backoff.max.ms";
     public const string RetryBackoffMs = "share.retry.backoff.ms";
@@ -38,6 +40,7 @@ public static class ShareConfigTable
     public static readonly ImmutableArray<TopicConfigDefinition> All =
     [
         Flag(DeadLetterCopy, true, "Whether a dead letter contains the original record as well as its origin."),
+        Choice(DeadLetterLoopAction, ["discard", "hold"], "What happens to a record that was dead-lettered 16 times."),
         Custom(
             DeadLetterTopic,
             TopicConfigType.String,
@@ -74,6 +77,7 @@ public static class ShareConfigTable
         Flag(PriorityEnable, false, "Whether records with a higher priority are delivered first."),
         Whole(LockDurationMs, 30_000, 1, int.MaxValue, "How long a consumer has to acknowledge or renew a record."),
         Whole(RecordTtlMs, 0, 0, long.MaxValue / 4, "A record expires this long after it was due; 0: never."),
+        Flag(RemoteIndexEnable, false, "Whether a backlog in remote storage is downloaded for priority and expiry."),
         Flag(RenewEnable, true, "Whether consumers may renew their locks."),
         Whole(MaxRetryBackoffMs, 300_000, 0, int.MaxValue, "The retry backoff stops doubling at this value."),
         Whole(RetryBackoffMs, 0, 0, int.MaxValue, "The delay before the first redelivery; it doubles with each one."),

@@ -15,12 +15,19 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
     private const int MaxBytes = 64 << 20;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(2);
 
     private readonly List<Publication> _sends = [];
     private readonly List<(Consumer Consumer, Delivery Delivery)> _receives = [];
     private readonly Lease _memory = client.State.NewPart();
     private Publisher? _publisher;
     private string? _failure;
+
+    /// <summary>
+    /// Rejections are atomic too, so one that fails rolls the transaction back. Otherwise they follow the commit, as
+    /// AMQP 1.0 clients of release 1.1.0 expect.
+    /// </summary>
+    public bool IncludesRejections { get; init; }
 
     public int SendCount => _sends.Count;
 
@@ -59,12 +66,24 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         {
             RouteError? error = _failure is null ? await WriteAsync() : new(ErrorCode.InvalidRequest, _failure);
             isCommitted = error is null;
-            return error;
+            if (!isCommitted)
+                return error;
         }
         finally
         {
             End(isCommitted);
         }
+
+        // A rejection that follows the commit must not be lost if this broker fails right after confirming it.
+        Consumer[] rejecting =
+            [.. _receives.Where(at => at.Delivery.Outcome == Settlement.Reject).Select(at => at.Consumer).Distinct()];
+        if (rejecting.Length > 0 && !IncludesRejections)
+        {
+            await Waiting.AllAsync(rejecting.Select(each => each.FlushAsync()))
+                .WithinAsync(RejectionTimeout, client.Time, CancellationToken.None);
+        }
+
+        return null;
     }
 
     private static async Task<RouteError?> WriteAsync(
@@ -74,11 +93,11 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         return Array.Find(results, result => result.Error is not null).Error;
     }
 
-    private static async Task<RouteError?> AcceptAsync(
+    private static async Task<RouteError?> SettleAsync(
         ICallerTransaction transaction, Consumer consumer, List<Delivery> deliveries)
     {
-        RouteError? error = await Serial.Outside(
-            () => transaction.AcceptAsync(consumer.Spec.Group!, deliveries.ConvertAll(each => each.Receipt)));
+        RouteError? error = await Serial.Outside(() => transaction.SettleAsync(
+            consumer.Spec.Group!, deliveries.ConvertAll(each => each.Receipt), deliveries[0].Outcome!.Value));
         if (error is null)
             deliveries.ForEach(consumer.OnSubmitted);
         return error;
@@ -103,19 +122,20 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         if (_receives.Exists(each => each.Delivery.IsSuperseded))
             return new(ErrorCode.InvalidRecordState, "A received message was delivered again after a leader change.");
 
-        var accepted =
-            _receives.FindAll(each => each.Delivery.Outcome == Settlement.Accept && each.Consumer.Spec.TakesLocks);
-        if (records.Count + accepted.Count > 1)
-            return await WriteAtomicallyAsync(records, accepted);
+        // Releases follow the commit. If a failure prevents that, their messages return all the same.
+        var settled = _receives.FindAll(each => each.Consumer.Spec.TakesLocks
+            && (each.Delivery.Outcome, IncludesRejections) is (Settlement.Accept, _) or (Settlement.Reject, true));
+        if (records.Count + settled.Count > 1)
+            return await WriteAtomicallyAsync(records, settled);
 
         // A single operation is atomic by itself.
         if (records is [var (topic, record)])
             return (await Serial.Outside(() => Session.ProduceAsync(topic, [record])))[0].Error;
-        return accepted is [var (consumer, delivery)] ? await consumer.AcceptAloneAsync(delivery) : null;
+        return settled is [var (consumer, delivery)] ? await consumer.SettleAloneAsync(delivery) : null;
     }
 
     private async Task<RouteError?> WriteAtomicallyAsync(
-        List<(Destination Topic, OutgoingRecord Record)> records, List<(Consumer Consumer, Delivery Delivery)> accepted)
+        List<(Destination Topic, OutgoingRecord Record)> records, List<(Consumer Consumer, Delivery Delivery)> settled)
     {
         (ICallerTransaction? transaction, RouteError? error) =
             await Serial.Outside(() => Session.BeginTransactionAsync(CommitTimeout));
@@ -126,8 +146,8 @@ internal sealed class LocalTransaction(ClientContext client, ICallerSession owne
         [
             .. records.GroupBy(each => each.Topic, each => each.Record)
                 .Select(same => WriteAsync(transaction, same.Key, [.. same])),
-            .. accepted.GroupBy(each => (each.Consumer, each.Delivery.Receipt.Partition), each => each.Delivery)
-                .Select(same => AcceptAsync(transaction, same.Key.Consumer, [.. same])),
+            .. settled.GroupBy(each => (each.Consumer, each.Delivery.Receipt.Partition, each.Delivery.Outcome))
+                .Select(same => SettleAsync(transaction, same.Key.Consumer, [.. same.Select(each => each.Delivery)])),
         ];
         await Waiting.AllAsync(steps);
         foreach (Task<RouteError?> step in steps)

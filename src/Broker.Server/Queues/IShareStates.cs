@@ -19,6 +19,10 @@ internal interface IShareStates
         TimeSpan timeout,
         CancellationToken cancellation);
 
+    /// <summary>Starts the group at the first offset wherever it has no state. From level 11.</summary>
+    Task<ShareStateResult[]> StartAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
     Task<ShareStateResult[]> DescribeJobsAsync(
         string group,
@@ -27,8 +31,13 @@ internal interface IShareStates
         CancellationToken cancellation);
 
     /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    /// <param name="before">Ends at the first record with at least this timestamp.</param>
     Task<ShareStateResult[]> PurgeAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+        string group,
+        IReadOnlyList<PartitionId> partitions,
+        long? before,
+        TimeSpan timeout,
+        CancellationToken cancellation);
 
     /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
     Task<ShareStateResult[]> LettersAsync(

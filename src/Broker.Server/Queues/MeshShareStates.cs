@@ -41,6 +41,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    public Task<ShareStateResult[]> StartAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Starts: true), timeout, cancellation);
+
     public Task<ShareStateResult[]> DeleteAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, Replaces: true, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
@@ -59,8 +63,14 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             cancellation);
 
     public Task<ShareStateResult[]> PurgeAsync(
-        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
-        RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true), timeout, cancellation);
+        string group,
+        IReadOnlyList<PartitionId> partitions,
+        long? before,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            new(group, false, [.. partitions.Select(id => TargetOf(id))], Purges: true, Before: before),
+            timeout,
+            cancellation);
 
     public Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
@@ -160,7 +170,11 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
                 : NotLeader;
         }
 
-        bool creates = target.Start is not null || call.Purges;
+        // New state records that this broker's group config is current.
+        if (call.Starts && !await cluster.BarrierAsync(AttemptTimeout / 2, CancellationToken.None))
+            return NotLeader;
+
+        bool creates = target.Start is not null || call.Purges || call.Starts;
         ErrorCode error = replica.Find(call.Group, creates, out SharePartition? share);
         if (share is null)
         {
@@ -172,8 +186,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
 
         if (target.Offsets is { } offsets)
             return DescribeJobs(share, offsets);
+        if (call.Starts)
+            return await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader;
         if (call.Purges)
-            return await (share.Purge = BacklogTrimmer.PurgeAsync(share, share.Purge));
+            return await (share.Purge = BacklogTrimmer.PurgeAsync(share, call.Before, share.Purge));
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);
@@ -201,7 +217,9 @@ internal sealed record ShareStateCall(
     bool Replaces,
     ShareStateTarget[] Targets,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Before = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Starts = false);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 /// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>

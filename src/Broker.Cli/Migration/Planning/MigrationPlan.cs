@@ -3,6 +3,8 @@ using Broker.Cli.Setup;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Groups;
+using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Cli.Migration.Planning;
 
@@ -13,8 +15,20 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     public const string FinalFile = "final.yaml";
     public const string MirrorMakerFile = "mm2.properties";
 
+    /// <summary>No broker decompresses a larger batch.</summary>
+    public const int RecordBytesLimit = 256 << 20;
+
     private static readonly string[] Plugins =
         ["create.topic.policy.class.name", "alter.config.policy.class.name", "client.quota.callback.class"];
+
+    /// <summary>The source's compacted topics.</summary>
+    private HashSet<string> _compacted = [];
+
+    /// <summary>The topics whose records are read: compacted, all or none.</summary>
+    public string Scan { get; init; } = "compacted";
+
+    /// <summary>Every copy accepts a record of this size, whatever the scan finds.</summary>
+    public long MaxRecordBytes { get; init; }
 
     public Findings Findings { get; } = new();
 
@@ -32,13 +46,16 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         if (replicas < TargetSetup.SafeReplicas)
             Findings.Notes.Add($"only {replicas} of the target's brokers run, so new topics will tolerate no failure");
 
-        Files[MirrorFile] = "# Apply this before MirrorMaker starts.\n" + setup.ToYaml(MirrorPhase.Of);
+        Dictionary<string, TopicContents> contents = await ScanAsync(topics);
+        Files[MirrorFile] = "# Apply this before MirrorMaker starts.\n"
+            + setup.ToYaml((kind, each) => MirrorPhase.Of(kind, each, contents.GetValueOrDefault(each.Name)));
         Files[MirrorMakerFile] = MirrorConfig.Of(
             logins.SelectMany(login => login.ToLines(Findings)),
             clusters.Selection,
             await CheckTopicsAsync([.. topics.Select(topic => topic.Name)]),
             replicas,
-            topics.Append(new("")).Max(MirrorPhase.MessageBytesOf));
+            topics.Append(new(""))
+                .Max(each => MirrorPhase.MessageBytesOf(each, contents.GetValueOrDefault(each.Name))));
         Files[FinalFile] = "# Apply this after MirrorMaker has stopped.\n" + setup.ToYaml((_, each) => each);
 
         await CheckBrokersAsync();
@@ -60,8 +77,36 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
     }
 
+    private async Task<Dictionary<string, TopicContents>> ScanAsync(Resource[] topics)
+    {
+        _compacted = [.. topics.Where(MirrorPhase.IsCompacted).Select(topic => topic.Name)];
+        Dictionary<string, TopicState> states = await clusters.Source.TopicsAsync();
+        var scanned = topics.Where(topic => Scan == "all" || (Scan == "compacted" && _compacted.Contains(topic.Name)));
+        var found = await SourceScan.RunAsync(clusters, scanned.Select(topic => states[topic.Name]), Findings);
+        if (found.Count < topics.Length && MaxRecordBytes <= 1)
+            Findings.Notes.Add("if a record may exceed 32 MiB uncompressed, pass --scan all or --max-record-bytes");
+        Dictionary<string, TopicContents> all = [];
+        foreach (Resource topic in topics)
+        {
+            TopicContents contents = found.GetValueOrDefault(topic.Name);
+            if (contents.HasKeylessRecords && _compacted.Contains(topic.Name))
+                Findings.Notes.Add($"topic '{topic.Name}' has records without a key, so only {FinalFile} compacts it");
+            string large = $"topic '{topic.Name}' has a record of {contents.MaxRecordBytes} bytes";
+            if (contents.MaxRecordBytes > RecordBytesLimit)
+                Findings.Problems.Add($"{large}, more than the target accepts; delete it, or --exclude the topic");
+            else if (MirrorPhase.MessageBytesOf(topic, contents) > MirrorPhase.MessageBytesOf(topic, default))
+                Findings.Notes.Add($"{large}; the target's brokers need a heap of up to 48 times that");
+            all[topic.Name] = contents with { MaxRecordBytes = Math.Max(contents.MaxRecordBytes, MaxRecordBytes) };
+        }
+
+        return all;
+    }
+
     private void Review(Change change)
     {
+        // Suspending or resuming a copy's compaction discards nothing that the source keeps.
+        if (_compacted.Contains(change.Name) && MirrorPhase.IsMarked(change.Current?[TopicConfigTable.MaxMessageBytes]))
+            change.Differences.RemoveAll(each => each.Key == TopicConfigTable.CleanupPolicy);
         Findings.Notes.AddRange(change.Warnings.Select(warning => $"{change}: {warning}"));
         Findings.Problems.AddRange(change.Losses.Where(_ => TargetSetup.HasRecords(change.Kind))
             .Select(loss => $"{change} exists in the target, and with {MirrorFile}, {loss}"));
@@ -81,12 +126,14 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         List<string> skipped = [];
         Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
+        Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
         foreach (TopicState topic in await clusters.TopicsAsync())
         {
             if (!planned.Contains(topic.Name))
             {
                 skipped.Add(topic.Name);
-                Findings.Notes.Add($"the records of '{topic.Name}' are not copied; drain it, or --exclude it");
+                (topic.Configs.IsQueue && await HasRecordsAsync(topic) ? Findings.Problems : Findings.Notes).Add(
+                    $"the records of '{topic.Name}' are not copied; drain it until they are deleted, or --exclude it");
             }
             else if (topic.Name is ['.', ..])
             {
@@ -98,6 +145,16 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         if (planned.Where(existing.ContainsKey).ToArray() is [var first, ..] present)
             Findings.Notes.Add($"MirrorMaker appends to {present.Length} topics that exist, such as '{first}'");
         return skipped;
+    }
+
+    private async Task<bool> HasRecordsAsync(TopicState topic)
+    {
+        TopicPartition[] all =
+            [.. Enumerable.Range(0, topic.Partitions).Select(i => new TopicPartition(topic.Name, i))];
+        var partitions = clusters.Source.Client.Partitions;
+        var starts = await partitions.ListOffsetsAsync(all, StartPosition.Earliest, token: clusters.Token);
+        var ends = await partitions.ListOffsetsAsync(all, StartPosition.Latest, token: clusters.Token);
+        return Array.Exists(all, each => starts[each] != ends[each]);
     }
 
     private async Task CheckBrokersAsync()

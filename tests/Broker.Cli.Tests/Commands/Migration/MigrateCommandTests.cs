@@ -3,11 +3,13 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Migration;
 using Broker.Cli.Migration.Groups;
+using Broker.Cli.Migration.Planning;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol.Compression;
 using Broker.Testing;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
@@ -97,6 +99,86 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Matches("(?i)deny.*missing from the target", differences);
         Assert.Contains("only in the target", differences);
         Assert.Contains("import s version 1", differences);
+    }
+
+    [Fact]
+    public async Task Records_that_the_source_would_now_refuse_are_copied()
+    {
+        await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await using Producer producer = _source.CreateProducer();
+        await producer.SendAsync(new() { Topic = "t", Value = new byte[1] }, Token);
+        await _source.ApplyAsync("""
+            topics:
+              - {name: t, configs: {cleanup.policy: compact, retention.ms: 7d}}
+              - {name: keyed, partitions: 1, configs: {cleanup.policy: compact}}
+            """);
+        await WriteAsync(_source, "keyed", "a");
+
+        MigrationPlan plan = await PlanAsync(new(Pair()));
+
+        Assert.Empty(plan.Findings.Problems);
+        Assert.Contains("'t'", Assert.Single(plan.Findings.Notes, note => note.Contains("without a key")));
+        Assert.Equal("-1", (await Pair().Target.TopicsAsync())["t"].Configs.Own["retention.ms"]);
+        await CopyAsync("t");
+        await CopyAsync("keyed");
+        MigrationPlan resumed = new(Pair()) { Scan = "none" };
+        await resumed.CreateAsync();
+        Assert.Empty(resumed.Findings.Problems);
+        Assert.Empty(await DifferencesAsync());
+        await _target.ApplyAsync(plan.Files[MigrationPlan.FinalFile]);
+        Assert.True(ClusterLogs.IsCompacted((await Pair().Target.TopicsAsync())["t"].Configs));
+        Assert.Empty(await DifferencesAsync());
+    }
+
+    [Fact]
+    public async Task The_size_limits_follow_the_largest_record_before_compression()
+    {
+        await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
+        await using Producer producer = _source.CreateProducer(new() { Compression = CompressionType.Gzip });
+        await producer.SendAsync(new() { Topic = "t", Value = new byte[34_000_000] }, Token);
+
+        await ExpectAsync(new(Pair()) { Scan = "all" }, 35_077_777);
+        await ExpectAsync(new(Pair()) { MaxRecordBytes = 50_000_000 }, 51_077_777);
+
+        async Task ExpectAsync(MigrationPlan plan, long limit)
+        {
+            Assert.Empty((await PlanAsync(plan)).Findings.Problems);
+            Assert.Contains($"max.request.size = {limit}", plan.Files[MigrationPlan.MirrorMakerFile]);
+            Assert.Equal($"{limit}", (await Pair().Target.TopicsAsync())["t"].Configs.Own["max.message.bytes"]);
+            Verification configs = new(Pair()) { Parts = ["configs"] };
+            await configs.RunAsync();
+            Assert.Empty(configs.Findings.Problems);
+        }
+    }
+
+    [Fact]
+    public async Task Jobs_that_will_not_be_copied_are_a_problem()
+    {
+        await _source.ApplyAsync("declaredQueues: [{name: busy}, {name: drained}]");
+        await WriteAsync(_source, "busy", "a");
+        MigrationPlan plan = new(Pair());
+
+        await plan.CreateAsync();
+
+        Assert.Contains("'busy' are not copied", Assert.Single(plan.Findings.Problems));
+    }
+
+    [Fact]
+    public async Task A_user_must_be_able_to_see_every_selected_topic()
+    {
+        await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
+        await _source.ApplyAsync(
+            """acls: [{principal: "User:team", topic: a., prefixed: true, operations: [Describe]}]""");
+        await using BrokerClient team = BrokerClient.Create(
+            _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
+        ClusterPair pair = Pair() with { Source = new(team, null, Token) };
+        Verification all = new(pair) { Parts = [] };
+
+        await all.RunAsync();
+
+        Assert.Contains("the topic '*'", Assert.Single(all.Findings.Problems));
+        pair = pair with { Selection = new(["a.", "b."], []) };
+        Assert.Contains("prefix 'b.'", Assert.Single(await pair.CheckVisibilityAsync()));
     }
 
     [Fact]
@@ -192,6 +274,13 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
 
     private async Task<GroupPosition> PositionAsync(string group) =>
         (await GroupPositions.ReadAsync(Pair().Target, Listing(group), isStable: true)).Single();
+
+    private async Task<MigrationPlan> PlanAsync(MigrationPlan plan)
+    {
+        await plan.CreateAsync();
+        await _target.ApplyAsync(plan.Files[MigrationPlan.MirrorFile]);
+        return plan;
+    }
 
     private async Task CopyAsync(string topic)
     {

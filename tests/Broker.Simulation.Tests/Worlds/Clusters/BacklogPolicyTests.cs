@@ -135,7 +135,7 @@ public sealed class BacklogPolicyTests
 
         world.Wait(0.3);
         ShareStateResult purge =
-            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], Caller.Timeout, default));
+            Call(world, states => states.PurgeAsync("jobs", [new(world.Queue.Id, 0)], null, Caller.Timeout, default));
         Assert.Equal(5, purge.Purged);
         world.Send("next broker-group-id=x");
         world.Wait(3);
@@ -190,6 +190,49 @@ public sealed class BacklogPolicyTests
         Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.RetryOvertaking, "true");
         Assert.Equal(["good"], Values(world.Receive(session)));
         Assert.False(world.Warns("queue_waits_for_retries"));
+    }
+
+    [Theory]
+    [InlineData("false", "0", 0)]
+    [InlineData("true", "urgent", 1)]
+    public void Priority_and_expiry_reach_remote_storage_on_request(string indexes, string first, int expired)
+    {
+        using var world = new QueueWorld(
+            1, "remote.storage.enable=true", "segment.bytes=2048", "local.retention.bytes=0",
+            $"share.remote.index.enable={indexes}");
+        for (int i = 0; i < 20; i++)
+        {
+            world.Send($"{i} padding={new string('x', 20_000)}");
+            if (i == 16)
+                world.Send("urgent broker-priority=9", "brief broker-ttl-ms=70000");
+        }
+
+        world.Wait(40);
+        world.EndLeader(isPlanned: true);
+        world.Wait(70);
+
+        Assert.Equal(expired, Letters(world).Count);
+        Assert.Equal([first], Values(world.Receive(world.Open(), count: 1, seconds: 10)));
+    }
+
+    [Theory]
+    [InlineData("discard", "queue_discards", "")]
+    [InlineData("hold", "dead_letters_blocked", "looping rejected")]
+    public void A_job_at_the_hop_limit_can_wait_until_its_loop_is_ended(string action, string warning, string kept)
+    {
+        using var world = new QueueWorld(1, $"errors.deadletterqueue.loop.action={action}");
+        Destination other = world.Brokers.Create("other");
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, other.Name);
+        world.Send("first broker-dlq-hops=15", "looping broker-dlq-hops=16");
+        world.Brokers.Work(world.Entry, world.Queue, Settlement.Reject);
+        Assert.Equal(["first"], world.Brokers.ReadAll(world.Entry, other).Select(ValueOf));
+        Assert.True(world.Warns(warning));
+
+        Configure(world, ConfigResource.Group, "jobs", ShareConfigTable.DeadLetterTopic, "jobs.dlq");
+        world.Wait(5);
+
+        Assert.Equal(kept, string.Concat(Letters(world)));
+        Assert.False(world.Warns("dead_letters_blocked"));
     }
 
     [Theory]

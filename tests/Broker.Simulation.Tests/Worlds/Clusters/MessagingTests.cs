@@ -214,6 +214,83 @@ public sealed class MessagingTests
             .Warnings.Where(each => each.Condition == StalledConsumers.Condition);
     }
 
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_committed_rejection_survives_a_crash_of_the_consumer_s_broker(bool isAtomic, bool acceptsOther)
+    {
+        using var world = new QueueWorld();
+        world.Send("a", "b");
+        MessagingClient worker = Consume(world);
+        worker.Run(async () =>
+        {
+            LocalTransaction transaction = new(worker.Context, worker.Publisher.Session)
+            {
+                IncludesRejections = isAtomic,
+            };
+            worker.Consumer.Settle(worker.Received[0].Delivery, Settlement.Reject, "bad", transaction);
+            if (acceptsOther)
+                worker.Consumer.Settle(worker.Received[1].Delivery, Settlement.Accept, transaction: transaction);
+            Assert.Null(await transaction.CommitAsync());
+            Assert.True(worker.Confirmed.GetValueOrDefault(0));
+        });
+
+        world.Brokers.World.Seat(world.Entry).Kill();
+        world.Brokers.Restart(world.Entry);
+        world.Wait(20);
+
+        Assert.Equal(acceptsOther ? "" : "b", world.Drain());
+        Assert.Equal("bad", QueueWorld.HeaderOf(Assert.Single(world.DeadLetters()), "broker-dlq-error"));
+    }
+
+    [Theory]
+    [InlineData(false, null, "a b")]
+    [InlineData(true, ErrorCode.InvalidRecordState, "a")]
+    public void A_rejection_without_its_lock_fails_only_a_transaction_that_includes_it(
+        bool isAtomic, ErrorCode? expected, string jobs)
+    {
+        using var world = new QueueWorld();
+        world.Send("a");
+        MessagingClient worker = new(world.Brokers, world.Entry, world.Queue);
+        worker.Consume(new(world.Queue, "jobs"), credit: 1);
+        world.Brokers.Until(() => worker.Received.Count == 1);
+        world.EndLeader(isPlanned: false);
+        world.Wait(10);
+        worker.Run(async () =>
+        {
+            LocalTransaction work = new(worker.Context, worker.Publisher.Session) { IncludesRejections = isAtomic };
+            work.Publish(worker.Publisher, worker.Message("b"));
+            worker.Consumer.Settle(worker.Received[0].Delivery, Settlement.Reject, transaction: work);
+            Assert.Equal(expected, (await work.CommitAsync())?.Code);
+        });
+
+        world.Wait(5);
+        Assert.Equal(jobs, world.Drain());
+    }
+
+    [Fact]
+    public void A_non_durable_subscription_is_deleted_after_its_last_consumer_s_broker_crashes()
+    {
+        using var world = new RoutedWorld();
+        Destination topic = world.Create("news", isQueue: false);
+        (BrokerId crashing, BrokerId running) = world.FollowersOf(topic);
+        string[] groups = ["amqp-volatile.crashed", "amqp.durable", "amqp-volatile.live"];
+        foreach (string group in groups)
+        {
+            MessagingClient client = new(world, group == groups[2] ? running : crashing);
+            Subscription subscription =
+                new(client.Publisher.Session, client.Context.Consumers, group, isDurable: group == groups[1]);
+            client.Run(() => subscription.JoinAsync(topic, new("", null), isShared: true));
+        }
+
+        world.World.Seat(crashing).Kill();
+        world.World.RunFor(TimeSpan.FromMinutes(3));
+
+        Assert.Equal([ErrorCode.GroupIdNotFound, null, null], groups.Select(
+            group => world.Run(running, () => world.Open(running).FindSubscriptionAsync(group)).Error?.Code));
+    }
+
     [Fact]
     public void With_a_timeout_only_the_job_that_hangs_its_workers_becomes_a_dead_letter()
     {
