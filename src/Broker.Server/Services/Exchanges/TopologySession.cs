@@ -1,10 +1,10 @@
-using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Server.Security;
+using Broker.Server.Security.Peers;
 
 namespace Broker.Server.Services.Exchanges;
 
@@ -40,7 +40,7 @@ internal sealed class TopologySession(
 
     /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
     public Task ProvideMessageKeyAsync() =>
-        log.ChangeAsync(caller, new MessageKeyCreated(RandomNumberGenerator.GetHexString(64)));
+        log.ChangeAsync(caller, new MessageKeyCreated(Convert.ToHexString(PeerKeys.NewNonce(32))));
 
     /// <inheritdoc cref="TopologyService.RefreshAsync"/>
     public ValueTask RefreshAsync() => log.RefreshAsync(caller);
