@@ -29,7 +29,7 @@ public sealed class QueueDeletionTests
     [InlineData(Victim.DeletingBroker)]
     public void Producers_that_race_a_deletion_through_a_failover_lose_no_accepted_job(Victim victim)
     {
-        bool[] deleted = [.. Enumerable.Range(1, 24).Select(seed => Race(seed, victim))];
+        bool[] deleted = [.. Enumerable.Range(1, 36).Select(seed => Race(seed, victim))];
         Assert.Contains(true, deleted);
         Assert.Contains(false, deleted);
     }
@@ -105,7 +105,10 @@ public sealed class QueueDeletionTests
             _ => BrokerId.None,
         };
         BrokerId[] survivors = [.. world.World.Seats.Select(seat => seat.Id).Except([killed])];
-        foreach (BrokerId lagging in new[] { other, world.LeaderOf(queue) }.Except([metadata.Leadership.Leader]))
+
+        // A lagging leader commits its fence after the first job, so the deletion can only win without one.
+        BrokerId[] slow = seed > 24 ? [] : [other, world.LeaderOf(queue)];
+        foreach (BrokerId lagging in slow.Except([metadata.Leadership.Leader]))
             metadata.Slow(lagging);
 
         // In most seeds, the first job is sent after the first check has found the queue empty.
