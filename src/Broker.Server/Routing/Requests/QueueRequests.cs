@@ -37,14 +37,25 @@ internal sealed class QueueRequests(BrokerRequests requests)
             throw Failure(error, null);
     }
 
-    /// <param name="requireStable">Waits until no transaction has pending offsets.</param>
+    /// <param name="stableIn">Fetches only this topic's offsets, once no transaction has any pending.</param>
     public async Task<Dictionary<TopicPartition, (long Offset, string? Metadata)>> FetchOffsetsAsync(
-        CallContext call, string group, bool requireStable)
+        CallContext call, string group, Destination? stableIn = null)
     {
-        OffsetFetchRequest request = new() { GroupId = group, Topics = null, RequireStable = requireStable };
+        OffsetFetchRequest request = new() { GroupId = group, Topics = null };
+        if (stableIn is { } only)
+        {
+            // A request for all topics would omit a partition whose first commit is pending.
+            request.RequireStable = true;
+            request.Topics = new();
+            request.Topics.Add().Name = only.Name;
+            foreach (int index in Enumerable.Range(0, only.Partitions))
+                request.Topics[0].PartitionIndexes.Add(index);
+        }
+
         OffsetFetchResponse response = await requests.ToCoordinatorAsync(call, group, request, 7, ErrorOf);
         AdminException.ThrowIfFailed(ErrorOf(response));
         return response.Topics.SelectMany(topic => topic.Partitions, (topic, part) => (topic.Name, Part: part))
+            .Where(each => stableIn is null || each.Part.CommittedOffset >= 0)
             .ToDictionary(
                 each => new TopicPartition(each.Name, each.Part.PartitionIndex),
                 each => (each.Part.CommittedOffset, each.Part.Metadata));
@@ -93,7 +104,7 @@ internal sealed class QueueRequests(BrokerRequests requests)
     /// <summary>Whether the group has an offset in the topic, or a member with one of its partitions.</summary>
     public async Task<bool> ConsumerGroupReadsAsync(CallContext call, string group, string topic)
     {
-        if ((await FetchOffsetsAsync(call, group, requireStable: false)).Keys.Any(each => each.Topic == topic))
+        if ((await FetchOffsetsAsync(call, group)).Keys.Any(each => each.Topic == topic))
             return true;
         DescribeGroupsRequest request = new() { Groups = { group } };
         var found = (await requests.ToCoordinatorAsync(call, group, request, 5, r => r.Groups[0].ErrorCode)).Groups[0];

@@ -124,7 +124,7 @@ internal sealed class DeadLetterScan(
         if (!_redriven.TryGetValue(group, out var offsets) && _redriven.Count < MaxGroups
             && group.Length < short.MaxValue / 4)
         {
-            offsets = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group), requireStable: false);
+            offsets = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group));
             _redriven[group] = offsets;
         }
 

@@ -28,7 +28,7 @@ internal sealed class DeadLetterSpace(
             return false;
         }
 
-        var committed = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group), requireStable: true);
+        var committed = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group), QueueContents.DestinationOf(topic));
         int[] all = [.. Enumerable.Range(0, topic.Partitions.Count)];
         long[] starts = await logs.RequireOffsetsAsync(call, topic.Name, all, ReadPosition.Earliest);
         bool isFreed = false;

@@ -27,7 +27,7 @@ internal sealed class QueueContents(IClusterView cluster, IShareStates states, Q
         if (firsts.SequenceEqual(ends))
             return 0;
 
-        var redriven = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group), requireStable: false);
+        var redriven = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group));
         long waiting = 0;
         foreach ((int index, long first) in firsts.Index())
         {

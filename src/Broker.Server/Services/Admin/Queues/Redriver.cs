@@ -128,7 +128,8 @@ internal sealed class Redriver(
     private async Task<bool> IsPassedAsync(
         CallContext call, string group, Destination source, int partition, long offset, bool requireStable)
     {
-        var committed = await groups.FetchOffsetsAsync(call with { IsAuthorized = true }, IdOf(group), requireStable);
+        var committed = await groups.FetchOffsetsAsync(
+            call with { IsAuthorized = true }, IdOf(group), stableIn: requireStable ? source : null);
         return offset < committed.GetValueOrDefault(new(source.Name, partition)).Offset;
     }
 
@@ -206,7 +207,7 @@ internal sealed class Redriver(
         (string group, string id) = (request.Group, IdOf(request.Group));
         CallerTransaction? transaction =
             request.DryRun ? null : (await router.BeginTransactionAsync(call, id, TransactionTimeout)).OrThrow();
-        var committed = await groups.FetchOffsetsAsync(call, id, requireStable: !request.DryRun);
+        var committed = await groups.FetchOffsetsAsync(call, id, stableIn: request.DryRun ? null : source);
         foreach (var (stored, at) in committed)
             cursor = stored.Topic == source.Name ? cursor.After(stored.Partition, at.Offset, at.Metadata) : cursor;
         if (cursor.NextPartition() is not (>= 0 and int partition))
