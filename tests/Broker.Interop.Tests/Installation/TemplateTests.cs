@@ -66,7 +66,8 @@ public sealed class TemplateTests : IDisposable
         await CreateAsync("broker-worker", "Billing");
         File.WriteAllText(Path.Combine(Solution, "Billing.Worker", "Traps.cs"), Traps);
         string config = Path.Combine(Solution, ".editorconfig"), raised = File.ReadAllText(config);
-        const string Build = "dotnet build Billing.Worker -warnaserror -p:TreatWarningsAsErrors=true";
+        const string Build =
+            "dotnet build Billing.Worker -warnaserror -p:TreatWarningsAsErrors=true -p:NuGetAudit=false";
 
         File.WriteAllText(config, "[*.cs]\ndotnet_analyzer_diagnostic.category-Broker.severity = error\n");
         await RunAsync("sh", "-c", Build);
