@@ -105,6 +105,16 @@ public sealed class PreferredLeaderTests
                 TimeSpan.FromMinutes(1), () => Partitions(world).Any(partition => partition.Replicas[0] == Victim)));
             world.Workload.Stop();
             Assert.True(world.RunUntil(TimeSpan.FromSeconds(10), () => world.Workload.IsIdle));
+
+            // Its last request may have deleted that partition.
+            for (int added = 0; Partitions(world).All(partition => partition.Replicas[0] != Victim); added++)
+            {
+                Assert.InRange(added, 0, 10);
+                Task creation = world.Workload.CreateTopic();
+                Assert.True(world.RunUntil(TimeSpan.FromSeconds(10), () => creation.IsCompleted));
+                world.RunFor(Delay);
+            }
+
             story(world);
             Assert.Null(world.Converge("in the end"));
         }
