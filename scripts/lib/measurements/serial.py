@@ -27,7 +27,7 @@ BULK = f"produce bulk --producers {CLIENTS} --linger 100ms --buffer-size 4MiB"
 # The arguments of "broker perf", and the most records that one run takes.
 WORKLOADS = {
     "bulk": (BULK, 800_000),
-    # Each group reads all of its topic. Otherwise the first connections would carry most of a broker's load.
+    # Each group reads the whole topic, so that all connections of a broker carry the same load.
     "reads": (f"consume reads --groups {CLIENTS}", 400_000),
     "small": (f"produce small --producers {CLIENTS} --keys 9600 --linger 0ms --buffer-size 32KiB --batch-size 2KiB",
               200_000),
