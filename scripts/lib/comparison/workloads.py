@@ -108,7 +108,8 @@ def ten_groups_live(brokers: Clients) -> Figures:
 def ten_groups(brokers: Clients) -> Figures:
     rig, topic, records = brokers.rig, brokers.topic(12, "backlog"), brokers.rig.records(400_000)
     brokers.fill(topic, records)
-    rig.run(*brokers.client("consume", topic, "--subscribe -n 1"))  # the first group creates the offsets topic
+    # This creates the offsets topic. A group of an earlier workload would wait for its last member's session timeout.
+    rig.run(*brokers.client("consume", topic, f"--subscribe -n 1 -X group.id={brokers.prefix}first"))
     meter = CpuMeter(brokers.pids)
     with contextlib.ExitStack() as stack:
         consumers = [stack.enter_context(child(*command)) for command in group_members(brokers, topic, 10, records)]
