@@ -70,7 +70,8 @@ internal abstract class Emulator : IAsyncDisposable
             await ChildProcess.RunAsync(script, ["--only", runtime, "--output", dist], "", BuildLimit);
         }
 
-        return Directory.GetFiles(dist, $"broker-*-{runtime}.*").MaxBy(File.GetLastWriteTimeUtc)
+        string extension = runtime == Wine.Runtime ? "zip" : "tar.gz";
+        return Directory.GetFiles(dist, $"broker-*-{runtime}.{extension}").MaxBy(File.GetLastWriteTimeUtc)
             ?? throw new FileNotFoundException($"{dist} has no archive for {runtime}");
     }
 }
