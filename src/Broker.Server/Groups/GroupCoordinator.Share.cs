@@ -14,8 +14,8 @@ internal sealed partial class GroupCoordinator
     // The share groups whose delivery state is being reset or deleted.
     private readonly HashSet<string> _reserved = [];
 
-    // The share groups for which delivery state is being created.
-    private readonly HashSet<string> _starting = [];
+    // The share groups for which delivery state is being created, and the end of that work.
+    private readonly Dictionary<string, Task> _starting = [];
 
     // When each empty share group was first seen without any of its topics.
     private Dictionary<string, long> _orphans = [];
@@ -59,14 +59,17 @@ internal sealed partial class GroupCoordinator
     public async Task<ShareResult> WhileEmptyAsync(
         string group, Func<ShareGroup, ShareGroup> prepare, Func<ShareGroup, Task<ShareResult>> work)
     {
+        Task starting;
         lock (_gate)
         {
-            if (_starting.Contains(group) || !_reserved.Add(group))
+            if (!_reserved.Add(group))
                 return Reserved(group);
+            starting = _starting.GetValueOrDefault(group, Task.CompletedTask);
         }
 
         try
         {
+            await starting;
             ShareResult empty = await UpdateShareAsync(group, share => ShareRules.RequireEmpty(prepare(share)));
             if (empty.Error != ErrorCode.None)
                 return empty;
@@ -91,9 +94,10 @@ internal sealed partial class GroupCoordinator
     /// <param name="work">Does not run if the group is missing or busy.</param>
     public async Task WhilePresentAsync(string group, Func<ShareGroup, Task> work)
     {
+        var done = new TaskCompletionSource();
         lock (_gate)
         {
-            if (_reserved.Contains(group) || !_starting.Add(group))
+            if (_reserved.Contains(group) || !_starting.TryAdd(group, done.Task))
                 return;
         }
 
@@ -109,6 +113,7 @@ internal sealed partial class GroupCoordinator
         {
             lock (_gate)
                 _starting.Remove(group);
+            done.SetResult();
         }
     }
 

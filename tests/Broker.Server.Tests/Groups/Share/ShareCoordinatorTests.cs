@@ -129,6 +129,23 @@ public sealed class ShareCoordinatorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_change_of_the_delivery_state_waits_while_state_is_created_in_added_partitions()
+    {
+        await BeatAsync("a", 0);
+        await BeatAsync("a", -1);
+        var creation = new TaskCompletionSource();
+        Task sweep = _bench.Coordinator.WhilePresentAsync("g", _ => creation.Task);
+
+        Task<ShareResult> reset =
+            _bench.Coordinator.WhileEmptyAsync("g", group => group, group => Task.FromResult(new ShareResult(group)));
+
+        Assert.False(reset.IsCompleted);
+        creation.SetResult();
+        await sweep;
+        Assert.Equal(ErrorCode.None, (await reset).Error);
+    }
+
+    [Fact]
     public void Assignments_follow_topics_and_survive_a_checkpoint_of_records_applied_in_any_order()
     {
         var id = TopicId.New(new Random(1));
