@@ -16,6 +16,8 @@ internal static class GroupPositions
 {
     public const string Share = "share";
 
+    private const int PartitionsPerRequest = 2000;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
 
@@ -73,14 +75,15 @@ internal static class GroupPositions
 
     private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
     {
+        if (isStable)
+            await RequireNoPendingCommitAsync(cluster, group);
         OffsetFetchRequest request = new() { RequireStable = isStable };
         request.Groups.Add(new() { GroupId = group, Topics = null });
         OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
         ((IResponse)response).ForEachError(code =>
         {
-            string? cause = code == ErrorCode.UnstableOffsetCommit ? "a transaction is open; wait until it ends" : null;
             if (code != ErrorCode.None)
-                throw new RequestException(code, "its offsets cannot be read", cause);
+                throw Unreadable(code);
         });
         return from topic in response.Groups.Single().Topics
                from each in topic.Partitions
@@ -88,6 +91,38 @@ internal static class GroupPositions
                select new GroupPosition(
                    new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
     }
+
+    // A request for all topics omits a partition whose first commit is pending, so this one names each partition.
+    private static async Task RequireNoPendingCommitAsync(ClusterState cluster, string group)
+    {
+        IEnumerable<TopicPartition> partitions =
+            from topic in (await cluster.TopicsAsync()).Values
+            from index in Enumerable.Range(0, topic.Partitions)
+            select new TopicPartition(topic.Name, index);
+        foreach (TopicPartition[] chunk in partitions.Chunk(PartitionsPerRequest))
+        {
+            OffsetFetchRequest request = new() { RequireStable = true };
+            request.Groups.Add().GroupId = group;
+            foreach (var indexes in chunk.GroupBy(each => each.Topic, each => each.Partition))
+            {
+                var topic = request.Groups[0].Topics!.Add();
+                topic.Name = indexes.Key;
+                topic.PartitionIndexes.AddRange(indexes);
+            }
+
+            IResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
+            response.ForEachError(code =>
+            {
+                if (code is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
+                    throw Unreadable(code);
+            });
+        }
+    }
+
+    private static RequestException Unreadable(ErrorCode code) => new(
+        code,
+        "its offsets cannot be read",
+        code == ErrorCode.UnstableOffsetCommit ? "a transaction is open; wait until it ends" : null);
 
     private static async Task<IEnumerable<GroupPosition>> ReadShareAsync(ClusterState cluster, string group)
     {

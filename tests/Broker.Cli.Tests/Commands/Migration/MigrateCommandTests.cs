@@ -7,9 +7,12 @@ using Broker.Cli.Migration.Planning;
 using Broker.Cli.Migration.Records;
 using Broker.Cli.Tests.Setup;
 using Broker.Client;
+using Broker.Client.Administration;
 using Broker.Client.Groups;
 using Broker.Client.SchemaRegistry;
+using Broker.Protocol;
 using Broker.Protocol.Compression;
+using Broker.Protocol.Messages;
 using Broker.Testing;
 using Xunit;
 using static Broker.Cli.Tests.Setup.SetupRuns;
@@ -244,6 +247,33 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await mirror.SendAsync(MirrorPositions.Topic, "[]", "other", Token);
         var positions = await PartitionScan.RunAsync(Pair(), [new("t", 0)], (_, at) => at.Mirrored(), _ => null);
         Assert.Equal(4, positions.Values.Single()?.Offset);
+    }
+
+    [Fact]
+    public async Task A_group_is_not_set_while_its_first_commit_in_a_partition_is_pending()
+    {
+        const string Declared = "topics: [{name: t, partitions: 1}, {name: u, partitions: 1}]";
+        await _source.ApplyAsync(Declared);
+        await _target.ApplyAsync(Declared);
+        await WriteAsync(_source, "u", "a", commits: true);
+        await CommitAsync(_source, "app", "t", 0);
+        InitProducerIdRequest start = new() { TransactionalId = "w", TransactionTimeoutMs = 600_000 };
+        InitProducerIdResponse producer;
+        while ((producer = await _source.SendToControllerAsync(start, Token)).ErrorCode
+            == ErrorCode.ConcurrentTransactions)
+        {
+            await Task.Delay(10, Token);
+        }
+
+        TxnOffsetCommitRequest commit = new() { TransactionalId = "w", GroupId = "app" };
+        (commit.ProducerId, commit.ProducerEpoch) = (producer.ProducerId, producer.ProducerEpoch);
+        commit.Topics.Add().Name = "u";
+        commit.Topics[0].Partitions.Add().CommittedOffset = 1;
+        TxnOffsetCommitResponse pending = await _source.SendToCoordinatorAsync("app", commit, Token);
+        Assert.Equal(ErrorCode.None, pending.Topics[0].Partitions[0].ErrorCode);
+
+        Assert.Contains("a transaction is open", await MoveAsync("app"));
+        Assert.Empty(await _target.Groups.ListOffsetsAsync("app", Token));
     }
 
     private static async Task WriteAsync(BrokerClient client, string topic, string values, bool? commits = null)
