@@ -23,9 +23,14 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
     private const int ResponseCopies = 8;
     private const int FlushBytes = 32 << 10;
 
+    /// <summary>Memory pressure is checked whenever a request has grown by this much, so smaller ones pass.</summary>
+    private const int StepBytes = 64 << 10;
+
     private static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private long _reserved;
+
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
     public string Method => http.Request.Method;
 
@@ -72,6 +77,8 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         {
             if (body.Length + count > MaxBodyBytes)
                 throw TooLarge();
+            if (ReachesStep(count * BodyCopies) && !Pressure.TryAdmit(ClientProtocol.Http, StepBytes))
+                throw new RegistryException(Overloaded, "The broker is short of memory. Retry shortly.");
             Reserve(count * BodyCopies);
             body.Write(chunk, 0, count);
         }
@@ -137,9 +144,13 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
 
     public void Dispose() => memory.Release(_reserved);
 
+    private bool ReachesStep(long bytes) => (_reserved % StepBytes) + bytes >= StepBytes;
+
     private void Reserve(long bytes)
     {
-        if (!memory.TryReserve(bytes))
+        // Only other requests count against the reduced budget, so that it admits one request of any size.
+        bool isFull = ReachesStep(bytes) && memory.Used - _reserved >= Pressure.Scale(memory.Capacity);
+        if (isFull || !memory.TryReserve(bytes))
             throw new RegistryException(Overloaded, "Other requests are using all memory. Retry shortly.");
         _reserved += bytes;
     }

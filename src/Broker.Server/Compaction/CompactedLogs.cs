@@ -41,7 +41,7 @@ internal sealed class CompactedLogs(
         BrokerOptions options = live.At(image());
         long tableBytes = options.Compaction.TableBytes / Math.Max(1, options.Threads.Compaction);
         return new RecordCompaction(
-            new KeyTable(KeyTable.BytesFor(need.DirtyOffsets, tableBytes)),
+            KeyTable.For(need.DirtyOffsets, tableBytes, HeapPressure.OfProcess),
             AbortedRecords.Of(partition),
             now,
             Math.Min(partition.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Broker.Model;
+using Broker.Storage;
 
 namespace Broker.Server.Compaction;
 
@@ -17,15 +18,22 @@ internal sealed class KeyTable
 
     private const double MostFilled = 0.9;
 
-    private readonly Slot[] _slots;
+    private Slot[] _slots;
 
     /// <param name="bytes">The table's size, which is allocated up front.</param>
     public KeyTable(long bytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bytes, SmallestBytes);
         _slots = new Slot[(int)Math.Min(bytes / SlotBytes, Array.MaxLength)];
-        Room = (int)(_slots.Length * MostFilled);
+        Room = CapacityOf(_slots.Length);
     }
+
+    /// <summary>A table for this many records. Memory pressure lowers its limit.</summary>
+    public static KeyTable For(long records, long maxBytes, HeapPressure pressure) =>
+        new(BytesFor(records, Math.Max(pressure.Scale(maxBytes), SmallestBytes)))
+        {
+            MaxSlots = (int)Math.Min(BytesFor(records, maxBytes) / SlotBytes, Array.MaxLength),
+        };
 
     /// <summary>The table size for this many records, each with a distinct key and producer, up to a limit.</summary>
     public static long BytesFor(long records, long most) =>
@@ -35,6 +43,23 @@ internal sealed class KeyTable
     public int Room { get; private set; }
 
     public long Bytes => (long)_slots.Length * SlotBytes;
+
+    private int MaxSlots { get; init; }
+
+    /// <summary>
+    /// Whether this many new keys fit. An empty table that memory pressure has reduced grows for them, because a pass
+    /// that cannot map its first batch makes no progress.
+    /// </summary>
+    public bool TryFit(int keys)
+    {
+        if (keys > Room && Room == CapacityOf(_slots.Length) && keys <= CapacityOf(MaxSlots))
+        {
+            _slots = new Slot[(int)Math.Min((keys / MostFilled) + 2, MaxSlots)];
+            Room = CapacityOf(_slots.Length);
+        }
+
+        return keys <= Room;
+    }
 
     /// <summary>A new key needs a free slot. An offset below the key's known one changes nothing.</summary>
     public void Put(ReadOnlySpan<byte> key, Offset offset)
@@ -53,6 +78,8 @@ internal sealed class KeyTable
     /// <summary>Returns null if the key is not in the table.</summary>
     public Offset? LastOf(ReadOnlySpan<byte> key) =>
         Find(key).OffsetPlusOne is > 0 and var found ? new Offset(found - 1) : null;
+
+    private static int CapacityOf(int slots) => (int)(slots * MostFilled);
 
     /// <summary>Returns the key's slot, or the free slot where it belongs. The table always has a free slot.</summary>
     private ref Slot Find(ReadOnlySpan<byte> key)

@@ -56,7 +56,7 @@ internal sealed class RecordCompaction : ICompactionPolicy, IDisposable
         RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
 
         // Each producer counts as a key, so that the table's capacity bounds the memory of both.
-        if (_keys.Room < header.RecordCount + _producers.Count + 1)
+        if (!_keys.TryFit(header.RecordCount + _producers.Count + 1))
             return false;
         if (header.IsIdempotent)
             _producers[header.ProducerId] = entry.Index;

@@ -17,7 +17,8 @@ internal static class ChunkPlan
     /// </summary>
     /// <param name="uploaded">Ascending, and may have gaps.</param>
     public static List<LogChunk> Keep(
-        IEnumerable<LogChunk> uploaded, LogIndex first, LogIndex last, Func<LogIndex, Term?> termOf)
+        IEnumerable<LogChunk> uploaded, LogIndex first, LogIndex last, Func<LogIndex, Term?> termOf,
+        int chunkBytes = ChunkBytes)
     {
         // By Raft's log matching, an equal last entry proves the whole chunk within one cluster.
         List<LogChunk> kept =
@@ -25,7 +26,7 @@ internal static class ChunkPlan
         int run = 0;
         long bytes = 0;
         while (run < kept.Count && kept[^(run + 1)].Object.Length is var size
-            && (run == 0 || size <= 2 * bytes) && bytes + size <= ChunkBytes)
+            && (run == 0 || size <= 2 * bytes) && bytes + size <= chunkBytes)
         {
             (run, bytes) = (run + 1, bytes + size);
         }

@@ -50,6 +50,10 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
     /// <summary>The previous point is from before a restore or recovery.</summary>
     public bool FollowsAnotherCluster { get; init; }
 
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
+
+    private int ChunkBytes => (int)Pressure.Scale(ChunkPlan.ChunkBytes, maxDivisor: 4);
+
     public bool NeedsUpload(BackupObject stored) =>
         resources.IsLost(stored) || Repacked.Contains(stored.Id) || !_packer.IsStored(stored);
 
@@ -77,7 +81,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         known.Segments.RemoveAll(copy => !snapshot.Segments.Contains(copy.Segment));
         known.Segments.RemoveAll(copy => copy.Objects.Any(NeedsUpload));
         known.Chunks.RemoveAll(chunk => NeedsUpload(chunk.Object));
-        known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf);
+        known.Chunks = ChunkPlan.Keep(known.Chunks, outline.First, outline.Last, cut.Replica.Log.TermOf, ChunkBytes);
 
         // Only an unproven point can carry another cluster's cut.
         if (FollowsAnotherCluster || (previous is { IsUnproven: true } && previous.Carried.ContainsKey(outline.Id)))
@@ -133,11 +137,10 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         return snapshot;
     }
 
-    private static (byte[] Frames, LogIndex Last, Term LastTerm) ReadFrames(
-        PartitionCut cut, LogIndex first, LogIndex last)
+    private (byte[] Frames, LogIndex Last, Term LastTerm) ReadFrames(PartitionCut cut, LogIndex first, LogIndex last)
     {
         using var slices = new LogSlices();
-        ReadOutcome outcome = cut.Replica.Log.ReadFrames(first, last, ChunkPlan.ChunkBytes, cut.Truncations, slices);
+        ReadOutcome outcome = cut.Replica.Log.ReadFrames(first, last, ChunkBytes, cut.Truncations, slices);
         if (outcome != ReadOutcome.Ok || slices.Entries == 0)
             throw new StorageException($"Entry {first} of {cut.Replica.Id} cannot be read: {outcome}.");
 
@@ -152,11 +155,12 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
         return (frames, slices.Frames[^1].Index, slices.Frames[^1].Term);
     }
 
-    private static ReadOnlyMemory<byte> ReadSegment(PartitionLog log, BaseSegment segment, long position)
+    private ReadOnlyMemory<byte> ReadSegment(PartitionLog log, BaseSegment segment, long position)
     {
         const int PieceBytes = 512 << 10;
-        var bytes = new ArrayBufferWriter<byte>((int)Math.Min(segment.Length - position, ChunkPlan.ChunkBytes));
-        while (position + bytes.WrittenCount < segment.Length && bytes.WrittenCount < ChunkPlan.ChunkBytes - PieceBytes)
+        int maxBytes = ChunkBytes;
+        var bytes = new ArrayBufferWriter<byte>((int)Math.Min(segment.Length - position, maxBytes));
+        while (position + bytes.WrittenCount < segment.Length && bytes.WrittenCount < maxBytes - PieceBytes)
         {
             if (log.ReadPiece(segment, position + bytes.WrittenCount) is not { IsEmpty: false } piece)
                 throw new StorageException($"The segment at entry {segment.FirstIndex} of {log.Group} is gone.");

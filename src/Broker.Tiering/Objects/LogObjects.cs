@@ -11,20 +11,26 @@ internal sealed class LogObjects(PartitionLog log, Partition partition, int obje
 {
     private const int ReadBytes = 1 << 20;
 
+    public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
+
+    /// <summary>The size of a full object now. An object is built in memory, so memory pressure reduces it.</summary>
+    public int MaxBytes => (int)Pressure.Scale(objectBytes, maxDivisor: 4);
+
     /// <summary>Blocks on the disk. Returns null if the records were deleted meanwhile.</summary>
     /// <param name="limit">At most the last stable offset, so that the outcome of each transaction is known.</param>
     /// <param name="now">Unix milliseconds.</param>
     /// <exception cref="StorageException">The log is corrupt.</exception>
     public SealedObject? Build(Offset from, Offset limit, long now)
     {
-        using var writer = new ObjectWriter((int)Math.Min(log.BytesFrom(from), objectBytes), objectBytes);
+        int maxBytes = MaxBytes;
+        using var writer = new ObjectWriter((int)Math.Min(log.BytesFrom(from), maxBytes), maxBytes);
         using var slices = new LogSlices();
         (Offset next, LogIndex last, long retainedSince) = (from, LogIndex.Zero, 0L);
         var scan = new AbortScan();
-        while (next < limit && writer.Length < objectBytes)
+        while (next < limit && writer.Length < maxBytes)
         {
             // Near the end of the object, a batch that does not fit is left for the next.
-            int left = objectBytes - writer.Length;
+            int left = maxBytes - writer.Length;
             ReadOutcome read = log.ReadDataFrames(
                 next, limit, Math.Min(ReadBytes, left), atLeastOne: writer.Length == 0 || left > ReadBytes, slices);
             if (read == ReadOutcome.Damaged)

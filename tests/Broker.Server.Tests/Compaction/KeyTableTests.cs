@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Compaction;
+using Broker.Storage;
 using FsCheck.Xunit;
 using Xunit;
 
@@ -23,6 +24,24 @@ public sealed class KeyTableTests
             Offset? last = table.LastOf([(byte)key]);
             Assert.Equal(expected.TryGetValue((byte)key, out long offset) ? offset : null, last?.Value);
         }
+    }
+
+    [Fact]
+    public void Memory_pressure_reduces_a_table_but_its_first_batch_still_fits()
+    {
+        var pressure = new HeapPressure();
+        Assert.Equal(7200, NewTable().Room);
+        pressure.Sample(1 << 30, 1 << 30, 1 << 30, TimeSpan.Zero);
+        KeyTable table = NewTable();
+
+        Assert.Equal((false, 900), (table.TryFit(7201), table.Room));
+        Assert.True(NewTable().TryFit(7200));
+        Assert.True(table.TryFit(2000));
+        table.Put([1], new Offset(7));
+        Assert.False(table.TryFit(2010));
+        Assert.Equal(new Offset(7), table.LastOf([1]));
+
+        KeyTable NewTable() => KeyTable.For(1_000_000, 8000 * KeyTable.SlotBytes, pressure);
     }
 
     [Fact]

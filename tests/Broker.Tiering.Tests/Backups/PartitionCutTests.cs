@@ -8,6 +8,7 @@ using Broker.Server.Node;
 using Broker.Server.Partitions.Reading;
 using Broker.Testing;
 using Broker.Tiering.Backups;
+using Broker.Tiering.Objects;
 using Broker.Tiering.Tests.Restoring;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -289,6 +290,44 @@ public sealed class PartitionCutTests
         await using TestCluster restored = await site.RestoreAsync("new", 1);
         await using BrokerClient reader = await restored.ConnectAsync(Token);
         Assert.Equal(["passed on", "received"], await ClusterRestoreTests.ReceiveAsync(reader, 2));
+    }
+
+    [Theory]
+    [InlineData(0, 1, 6)]
+    [InlineData(1 << 30, 3, 2)]
+    public async Task Memory_pressure_reduces_backup_chunks_and_tiered_objects(int live, int chunks, int perObject)
+    {
+        using var site = new BackupSite();
+        site.Settings["backup.enable"] = "false";
+        await using TestCluster cluster = await site.StartAsync("old", 1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var producer = client.CreateProducer<string, byte[]>();
+        await cluster.CreateTopicAsync("orders", 1, Token);
+        byte[] value = new byte[400_000];
+        new Random(1).NextBytes(value);
+        for (int i = 0; i < 6; i++)
+            await producer.SendAsync("orders", "k", value, Token);
+        var id = new PartitionId(cluster[1].Node.Cluster!.Image.FindTopic("orders")!.Id, 0);
+        NodeReplicas replicas = ReplicasOf(cluster);
+        var partition = replicas.Partitions.Find(id)!;
+        using PartitionCut? cut =
+            await PartitionCut.TakeAsync(replicas.Host.Find(id)!, partition, null, null, TimeProvider.System, Token);
+        Assert.NotNull(cut?.Snapshot);
+        var pressure = new Broker.Storage.HeapPressure();
+        pressure.Sample(1 << 30, live, live, TimeSpan.Zero);
+        using var disk = new DiskReads(new ThreadScheduler(), 1);
+        PointUploader uploader = new(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null)
+        {
+            Pressure = pressure,
+        };
+        var objects = new LogObjects(cut.Replica.Log, partition, 4 << 20) { Pressure = pressure };
+
+        PartitionBackup backup = await uploader.UploadAsync(cut, cut.Snapshot, Token);
+        SealedObject first = objects.Build(Offset.Zero, new Offset(6), 0)!;
+        first.Buffer.Release();
+
+        Assert.Equal((chunks, backup.Last), (backup.Chunks.Length, backup.Chunks[^1].Last));
+        Assert.Equal(new Offset(perObject), first.Entry.Next);
     }
 
     private static NodeReplicas ReplicasOf(TestCluster cluster) => (NodeReplicas)typeof(BrokerNode)
