@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Client;
+using Broker.Interop.Tests.Clients;
 using Broker.Interop.Tests.Cluster;
 using Broker.Interop.Tests.Upgrades;
 using Broker.Model;
@@ -12,12 +13,13 @@ using Xunit;
 
 namespace Broker.Interop.Tests;
 
-/// <summary>Adds schemas, connections and traffic to the client state of <see cref="HeapLimitTests"/>.</summary>
+/// <summary>Adds schemas, connections, traffic and storage work to the state of <see cref="HeapLimitTests"/>.</summary>
 [Trait("Tier", "Full")]
 public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
 {
     private const int IdleConnections = 800;
     private const int MinSamples = 40;
+    private const int SchemaBytes = 300_000;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
@@ -37,13 +39,30 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         ("exchange_unwritten_bytes", "amqp_memory_limit_bytes state", 4),
     ];
 
+    /// <summary>For the other budgets: a metric, and the growth that shows that the flood has reached them.</summary>
+    private static readonly (string Metric, long Growth)[] Loads =
+    [
+        ("memory_used_bytes messages", 400_000),
+        ("memory_used_bytes read_ahead", StorageFlood.RecordBytes),
+        ("amqp_memory_used_bytes transit", 100_000),
+        ("remote_cache_bytes", 1 << 20),
+        ("remote_uploaded_bytes_total", 900_000),
+        ("backup_uploaded_bytes_total", 4 << 20),
+        ("replication_compaction_read_bytes_total", StorageFlood.CompactedSegmentBytes),
+    ];
+
+    private readonly string _store = Directory.CreateTempSubdirectory("full-heap-store-").FullName;
     private readonly int[] _amqp = FreePorts.Take(3);
     private readonly int[] _registry = FreePorts.Take(3);
     private readonly HttpClient _http = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        Directory.Delete(_store, recursive: true);
+    }
 
     [Fact]
     public async Task Brokers_push_back_when_state_and_traffic_fill_their_budgets_at_once()
@@ -54,6 +73,11 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             settings["amqp.bind"] = $"127.0.0.1:{_amqp[index]}";
             settings["schema.registry.bind"] = $"127.0.0.1:{_registry[index]}";
             settings["http.api.enable"] = true;
+            settings["remote.storage.url"] = new Uri(_store).AbsoluteUri;
+            settings["remote.log.upload.interval.ms"] = 1000;
+            settings["remote.log.small.uploads.per.minute"] = 0;
+            settings["backup.interval.ms"] = 20_000;
+            settings["log.cleaner.backoff.ms"] = 3000;
         });
         await SmallHeaps.StartAsync(cluster);
         await cluster.RunAsync("topic", "create", StateFlood.Topic, "-p", $"{SmallHeaps.Partitions}", "-r", "3");
@@ -68,6 +92,8 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         int schemas;
         await using (var traffic = new TrafficFlood(target, _amqp[0]))
         {
+            var storage = new StorageFlood(traffic);
+            await storage.PrepareAsync(client, Token);
             await traffic.PrepareAsync();
             await traffic.OpenIdleConnectionsAsync(IdleConnections);
             schemas = await FillRegistryAsync();
@@ -76,11 +102,19 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                 await state.FillAsync(100, kind);
             await state.FillAsync(100, SmallHeaps.Members);
             await state.FillAsync(1, StateKind.Topics);
+            await storage.FillFetchSessionsAsync();
             var stored = await BrokerMetrics.ByBudgetAsync(target, Token);
             output.WriteLine($"live heap without traffic: {stored.GetValueOrDefault("memory_live_bytes")}");
 
             traffic.Start();
-            await UntilFilledAsync(target);
+            storage.Start();
+            StartCompatibilityChecks(traffic, schemas);
+            await UntilFilledAsync(target, traffic, stored, Budgets, Loads);
+
+            var running = await BrokerMetrics.ByBudgetAsync(target, Token);
+            storage.StartStalledWrites();
+            await ChildProcess.RunAsync("kill", ["-STOP", $"{cluster.Broker(3).ProcessId}"]);
+            await UntilFilledAsync(target, traffic, running, [], [("peer_dropped_total", 1)]);
             await cluster.Broker(3).KillAsync();
             await UseDespiteOverloadAsync(SmallHeaps.FloodOf(cluster.Brokers.Take(2), topic));
             int before = traffic.Produced;
@@ -132,23 +166,48 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
 
     private string SubjectUrl(int number) => $"http://127.0.0.1:{_registry[0]}/subjects/flood-{number}";
 
+    private static string NewSchema(int bytes)
+    {
+        // The registry compresses schemas.
+        string text = Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes));
+        string schema = $$"""{"type":"record","name":"R","doc":"{{text}}","fields":[]}""";
+        return new JsonObject { ["schema"] = schema }.ToJsonString();
+    }
+
+    /// <summary>Each check parses another stored schema into the cache.</summary>
+    private void StartCompatibilityChecks(TrafficFlood traffic, int schemas)
+    {
+        (string small, string large) = (NewSchema(1), NewSchema(SchemaBytes));
+        int checks = 0;
+        traffic.Repeat("parsed schemas", async () => await CheckAsync(small) == HttpStatusCode.OK);
+        for (int i = 0; i < 10; i++)
+        {
+            traffic.Repeat("registry requests", async () =>
+                await CheckAsync(large) is HttpStatusCode.OK or HttpStatusCode.TooManyRequests);
+        }
+
+        Task<HttpStatusCode> CheckAsync(string json)
+        {
+            string path = $"compatibility/subjects/flood-{Interlocked.Increment(ref checks) % schemas}/versions";
+            return traffic.PostAsync($"http://127.0.0.1:{_registry[0]}/{path}", json);
+        }
+    }
+
     private async Task<int> FillRegistryAsync()
     {
-        for (int stored = 0; ; stored++)
+        int stored = 0;
+        await Deadline.UntilAsync("a full registry", 2 * Limit, async () =>
         {
-            // The registry compresses schemas.
-            string text = Convert.ToBase64String(RandomNumberGenerator.GetBytes(300_000));
-            string schema = $$"""{"type":"record","name":"R","doc":"{{text}}","fields":[]}""";
-            using var body = new StringContent(
-                new JsonObject { ["schema"] = schema }.ToJsonString(), Encoding.UTF8, "application/json");
+            using var body = new StringContent(NewSchema(SchemaBytes), Encoding.UTF8, "application/json");
             using HttpResponseMessage response = await _http.PostAsync($"{SubjectUrl(stored)}/versions", body, Token);
-            if (response.StatusCode == HttpStatusCode.OK && stored < 200)
-                continue;
+            if (response.IsSuccessStatusCode ? ++stored <= 200 : response.StatusCode == HttpStatusCode.TooManyRequests)
+                return false;
 
             Assert.Contains("The registry is full", await response.Content.ReadAsStringAsync(Token));
-            await LoadRegistryAsync(stored);
-            return stored;
-        }
+            return true;
+        });
+        await LoadRegistryAsync(stored);
+        return stored;
     }
 
     private Task LoadRegistryAsync(int subjects) => Task.WhenAll(_registry.Select(port =>
@@ -159,10 +218,18 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                 && JsonNode.Parse(await response.Content.ReadAsStringAsync(Token))!.AsArray().Count == subjects;
         })));
 
-    /// <summary>Waits until each budget was seen at half of the size that the pressure leaves it.</summary>
-    private async Task UntilFilledAsync(BrokerProcess broker)
+    /// <summary>
+    /// Waits until each budget was seen at half of the size that the pressure leaves it, and each load has had effect.
+    /// </summary>
+    private async Task UntilFilledAsync(
+        BrokerProcess broker,
+        TrafficFlood traffic,
+        Dictionary<string, long> before,
+        (string Used, string Size, int MaxDivisor)[] budgets,
+        (string Metric, long Growth)[] loads)
     {
-        var unfilled = Budgets.ToList();
+        var unfilled = budgets.ToList();
+        var unloaded = loads.ToList();
         Dictionary<string, long> peaks = [];
         int samples = 0;
         try
@@ -174,14 +241,17 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
                 int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
                 unfilled.RemoveAll(
                     each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 2);
+                unloaded.RemoveAll(each => metrics[each.Metric] - before[each.Metric] >= each.Growth);
                 foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
                     peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
-                return ++samples >= MinSamples && unfilled.Count == 0;
+                return ++samples >= MinSamples && unfilled.Count + unloaded.Count + traffic.Unserved.Length == 0;
             });
         }
         finally
         {
             output.WriteLine($"not filled: {string.Join(", ", unfilled.Select(each => each.Used))}");
+            output.WriteLine($"not loaded: {string.Join(", ", unloaded.Select(each => each.Metric))}");
+            output.WriteLine($"not served: {string.Join(", ", traffic.Unserved)}");
             output.WriteLine($"peaks: {string.Join(' ', peaks)}");
         }
     }

@@ -10,8 +10,7 @@ namespace Broker.Interop.Tests.Cluster;
 internal static class SmallHeaps
 {
     public const int Partitions = 30;
-
-    private const long HeapBytes = 128 << 20;
+    public const long HeapBytes = 128 << 20;
 
     public static StateKind[] Stored { get; } = [StateKind.TransactionalIds, StateKind.Producers, StateKind.Offsets];
 

@@ -34,6 +34,7 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
     private readonly HttpClient _http = new();
     private readonly List<Task> _clients = [];
     private readonly ConcurrentBag<TcpClient> _idle = [];
+    private readonly ConcurrentDictionary<string, bool> _hasSucceeded = [];
     private readonly ConnectionFactory _amqp =
         new() { HostName = "127.0.0.1", Port = amqpPort, AutomaticRecoveryEnabled = false };
 
@@ -42,6 +43,9 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
 
     /// <summary>The rounds of large produce requests that have received their responses.</summary>
     public int Produced => Volatile.Read(ref _produced);
+
+    /// <summary>The named loads that have not had a successful round yet.</summary>
+    public string[] Unserved => [.. _hasSucceeded.Where(each => !each.Value).Select(each => each.Key)];
 
     private CancellationToken Token => _stop.Token;
 
@@ -73,7 +77,7 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
     /// <summary>The clients replace as many idle connections, because an exhausted broker accepts few more.</summary>
     public void Start()
     {
-        for (int i = 0; i < 4 * Clients && _idle.TryTake(out TcpClient? idle); i++)
+        for (int i = 0; i < 5 * Clients && _idle.TryTake(out TcpClient? idle); i++)
             idle.Dispose();
         byte[] produce = [.. Enumerable.Range(0, Partitions).SelectMany(Produce)];
         byte[] fetch = [.. Enumerable.Range(0, Partitions).SelectMany(Fetch)];
@@ -81,6 +85,7 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
         for (int i = 0; i < 4000; i++)
             metadata.Topics.Add().Name = $"{i}".PadRight(240, 'x');
         byte[] describe = Encode(metadata, 8);
+        string records = $"http://{broker.Http}/api/v1/topics/{Topic}/records";
         string json = $$"""{"records":[{"value":"{{new string('x', Body.Length)}}"}]}""";
         for (int i = 0; i < Clients; i++)
         {
@@ -90,8 +95,51 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
             if (i % 4 != 0)
                 continue;
             Repeat(() => SendWithoutReadingAsync(describe, 8));
-            Repeat(() => PostAsync(json));
+            Repeat("HTTP bodies", async () => await PostAsync(records, json) < HttpStatusCode.MultipleChoices);
         }
+    }
+
+    /// <summary>Adds a client, whose rounds return whether they have succeeded.</summary>
+    public void Repeat(string load, Func<Task<bool>> round)
+    {
+        _hasSucceeded.TryAdd(load, false);
+        Repeat(async () =>
+        {
+            if (await round())
+                _hasSucceeded[load] = true;
+        });
+    }
+
+    /// <summary>Sends the requests one at a time over a new connection.</summary>
+    public async Task<List<T>> CallAsync<T>(short version, IEnumerable<IRequestFor<T>> requests)
+        where T : class, IResponse, new()
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPEndPoint.Parse(broker.Client), Token);
+        List<T> responses = [];
+        foreach (IRequestFor<T> request in requests)
+        {
+            await client.GetStream().WriteAsync(Encode(request, version), Token);
+            responses.Add(Decode(request.ApiKey, await ReceiveAsync(client)));
+        }
+
+        return responses;
+
+        T Decode(ApiKey api, byte[] bytes)
+        {
+            var reader = new ProtocolReader(bytes);
+            ResponseHeader.Read(ref reader, ApiCatalogue.Of(api), version);
+            var response = new T();
+            response.Read(ref reader, version);
+            return response;
+        }
+    }
+
+    public async Task<HttpStatusCode> PostAsync(string url, string json)
+    {
+        using var body = new StringContent(json, Encoding.UTF8, "application/json");
+        using HttpResponseMessage response = await _http.PostAsync(url, body, Token);
+        return response.StatusCode;
     }
 
     public async ValueTask DisposeAsync()
@@ -178,13 +226,8 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
     private async Task ProduceAsync(byte[] requests)
     {
         using TcpClient client = await SendAsync(requests, 1);
-        byte[] length = new byte[sizeof(int)];
         for (int i = 0; i < Partitions; i++)
-        {
-            await client.GetStream().ReadExactlyAsync(length, Token);
-            await client.GetStream().ReadExactlyAsync(new byte[BinaryPrimitives.ReadInt32BigEndian(length)], Token);
-        }
-
+            await ReceiveAsync(client);
         Interlocked.Increment(ref _produced);
     }
 
@@ -205,9 +248,12 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
         }
     }
 
-    private async Task PostAsync(string json)
+    private async Task<byte[]> ReceiveAsync(TcpClient client)
     {
-        using var body = new StringContent(json, Encoding.UTF8, "application/json");
-        (await _http.PostAsync($"http://{broker.Http}/api/v1/topics/{Topic}/records", body, Token)).Dispose();
+        byte[] length = new byte[sizeof(int)];
+        await client.GetStream().ReadExactlyAsync(length, Token);
+        byte[] response = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
+        await client.GetStream().ReadExactlyAsync(response, Token);
+        return response;
     }
 }
