@@ -18,6 +18,8 @@ internal sealed class MemoryTrimmer : IDisposable
     /// <summary>By then the tail cache has expired too, and the pool has dropped its buffers.</summary>
     private const int ExpiredIntervals = 7;
 
+    private const int NativeIntervals = 6;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     /// <summary>Writes allocate little, so only their CPU time shows that a collection would delay them.</summary>
@@ -28,6 +30,7 @@ internal sealed class MemoryTrimmer : IDisposable
     private long _allocated;
     private TimeSpan _cpuTime;
     private long _settledBytes = Environment.WorkingSet;
+    private int _intervals;
     private int _idleIntervals;
     private bool _awaitsExpiry;
 
@@ -37,6 +40,9 @@ internal sealed class MemoryTrimmer : IDisposable
 
     private void Trim()
     {
+        if (++_intervals % NativeIntervals == 0)
+            NativeHeap.Trim();
+
         (long allocated, TimeSpan cpuTime) = (GC.GetTotalAllocatedBytes(), Environment.CpuUsage.TotalTime);
         bool isIdle = allocated - _allocated < IdleAllocationBytes && cpuTime - _cpuTime < IdleCpuTime;
         (_allocated, _cpuTime, _idleIntervals) = (allocated, cpuTime, isIdle ? _idleIntervals + 1 : 0);
