@@ -169,7 +169,9 @@ public sealed class PolledSocket : IDisposable
     }
 
     // A loop that resumed from another wait, such as for memory or within TLS, has not claimed its work item yet.
-    private static LoopMeter? Claim(ref LoopMeter? last) => last = LoopMeter.Current ??= last;
+    // Outside a turn nothing resets the thread's meter, so it may be that of another connection.
+    private static LoopMeter? Claim(ref LoopMeter? last) =>
+        RunQueue.IsInTurn ? last = LoopMeter.Current ??= last : last;
 
     private static bool TryJoin(List<ArraySegment<byte>> segments, out ReadOnlySpan<byte> joined)
     {

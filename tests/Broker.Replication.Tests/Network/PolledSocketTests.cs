@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Broker.Storage;
 using Xunit;
 
 namespace Broker.Replication.Tests.Network;
@@ -105,6 +106,26 @@ public sealed class PolledSocketTests : IDisposable
             await blocked.ReceiveAsync(new byte[1], Token);
             await blocked.SendAsync([new byte[2]]);
             return served.Wait(Limit, Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_send_outside_a_turn_does_not_adopt_the_meter_of_another_connection()
+    {
+        using PolledSocket socket = new(_local);
+        using LoopMeter other = new("other", new LoopUsage());
+        TaskCompletionSource<LoopMeter?> charged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        other.Claim();
+        await socket.SendAsync([new byte[1]]);
+
+        RunQueue.Post(state => _ = SendInTurnAsync(), null);
+
+        Assert.Null(await charged.Task.WaitAsync(Limit, Token));
+
+        async Task SendInTurnAsync()
+        {
+            await socket.SendAsync([new byte[1]]);
+            charged.SetResult(LoopMeter.Current);
         }
     }
 
