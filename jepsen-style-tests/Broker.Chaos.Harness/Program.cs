@@ -9,7 +9,13 @@ const int interrupted = 130;
 try
 {
     ParseResult parsed = new RunCommand().Parse(args);
-    int code = await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false });
+    int code = await parsed.InvokeAsync(new InvocationConfiguration
+    {
+        EnableDefaultExceptionHandler = false,
+
+        // An interrupted soak needs more than the default two seconds to write its samples and remove its cgroups.
+        ProcessTerminationTimeout = TimeSpan.FromSeconds(parsed.CommandResult.Command is SoakCommand ? 30 : 2),
+    });
     return parsed.Errors.Count > 0 ? couldNotRun : code;
 }
 catch (OperationCanceledException)

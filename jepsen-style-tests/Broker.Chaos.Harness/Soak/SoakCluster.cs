@@ -23,6 +23,9 @@ internal static class SoakCluster
         // The default is off after an upgrade.
         ["slow.broker.demotion.enable"] = "true",
 
+        // A sole consumer is replaced only by a leader that lasts this long, and faults are a few seconds apart.
+        ["group.share.record.lock.duration.ms"] = "6000",
+
         // Two minutes. The random operator restores points of up to one.
         ["backup.retained.points"] = "40",
     };

@@ -15,6 +15,7 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
 {
     public const string Prefix = "op.";
 
+    private const string Hosts = $"vhost-{Prefix}*";
     private const int MaxShrinkRuns = 40;
 
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(20);
@@ -43,6 +44,8 @@ internal sealed class SoakOperator(ProductionCluster profile, int seed, TimeSpan
         [
             Grant.Topic($"{Prefix}*", All), Grant.Group($"{Prefix}*", All), Grant.Transaction($"{Prefix}*", All),
             Grant.Subject($"{Prefix}*", All), Grant.Cluster(Describe, Alter, DescribeConfigs, AlterConfigs),
+            Grant.Exchange("amq.direct", Read), Grant.Exchange(Hosts, All), Grant.Topic(Hosts, All),
+            Grant.Group(Hosts, All),
         ],
         token);
 

@@ -1,3 +1,4 @@
+using Broker.Chaos.Harness.Operators;
 using Broker.Chaos.Harness.Production;
 using Broker.Chaos.Tests.Runs;
 using Xunit;
@@ -9,16 +10,26 @@ public sealed class SoakRunTests
 {
     [Fact]
     [Trait("Tier", "Default")]
-    public Task All_features_work_together_under_faults() => SoakAsync("--faults", "kill,isolate", "--time", "30s");
+    public Task All_features_work_together_under_faults() =>
+        SoakAsync(1, "--faults", "kill,isolate", "--time", "30s");
 
     [Fact]
     [Trait("Tier", "Full")]
     public Task All_features_work_together_after_an_upgrade_under_load() =>
-        SoakAsync("--upgrade-from", "0.1.0-level8", "--time", "45s");
+        SoakAsync(1, "--upgrade-from", "0.1.0-level8", "--time", "45s");
 
-    private static async Task SoakAsync(params string[] options)
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task The_operator_may_use_exchanges_outside_its_prefix()
     {
-        using var chaos = new ChaosScript(["soak", "--seed", "1", .. options]);
+        int seed = Enumerable.Range(1, 1000)
+            .First(each => new StepGenerator(each).Draw().Take(10).Any(step => step.Words[0] == "bind-exchange"));
+        return SoakAsync(seed, "--faults", "none", "--time", "30s");
+    }
+
+    private static async Task SoakAsync(int seed, params string[] options)
+    {
+        using var chaos = new ChaosScript(["soak", "--seed", $"{seed}", .. options]);
 
         (int code, string printed) = await chaos.EndAsync();
 
