@@ -57,6 +57,12 @@ public sealed class HeapPressure
     public long Scale(long bytes, int maxDivisor = MaxDivisor) =>
         Level is > 0 and int level ? bytes / Math.Min(1 << level, maxDivisor) : bytes;
 
+    /// <summary>
+    /// The size of a stored object that is built in memory now. Small objects cost requests and metadata for as long
+    /// as they exist, so only a heap in which a single one matters reduces them.
+    /// </summary>
+    public int ScaleObject(int bytes) => Level == 0 ? bytes : (int)Math.Clamp(Scale(Limit / 16), bytes / 4, bytes);
+
     /// <summary>The level for a heap of this size, or 4 if it would become exhausted.</summary>
     public int LevelOf(long bytes) => Limit / 16 is > 0 and long step
         ? (int)Math.Clamp(((bytes + Shift) / step) - SixteenthsWithoutPressure, 0, MaxLevel + 1)

@@ -35,7 +35,7 @@ internal sealed class EvictedEntries(IObjectStore store, PartitionCut cut, Evict
     /// <summary>One chunk of frames from <paramref name="first"/>, which must be evicted.</summary>
     /// <exception cref="StorageException">The records were deleted, not evicted.</exception>
     public async Task<(byte[] Frames, LogIndex Last, Term LastTerm)> ReadAsync(
-        LogIndex first, LogIndex last, CancellationToken cancellation)
+        LogIndex first, LogIndex last, int maxBytes, CancellationToken cancellation)
     {
         // In this order, so that all records up to the last entry are below the end, even if eviction continues.
         last = LogIndex.Min(last, cut.Replica.Log.SendableIndex - 1);
@@ -47,13 +47,13 @@ internal sealed class EvictedEntries(IObjectStore store, PartitionCut cut, Evict
         while (_index <= last)
         {
             if (_downloaded.Count == 0 && _offset < end)
-                await DownloadAsync(cancellation);
+                await DownloadAsync(maxBytes, cancellation);
 
             bool isData = _downloaded.TryPeek(out LogEntry data) && data.Index <= _index;
             LogEntry entry = isData ? data : NoOp();
             if (entry.Index != _index || entry.Offset != _offset || entry.Term != range.TermOf(_index))
                 throw Missing();
-            if (frames.WrittenCount > 0 && frames.WrittenCount + entry.Length > ChunkPlan.ChunkBytes)
+            if (frames.WrittenCount > 0 && frames.WrittenCount + entry.Length > maxBytes)
                 break;
 
             if (isData)
@@ -66,7 +66,7 @@ internal sealed class EvictedEntries(IObjectStore store, PartitionCut cut, Evict
         return (frames.WrittenSpan.ToArray(), _index - 1, range.TermOf(_index - 1));
     }
 
-    private async Task DownloadAsync(CancellationToken cancellation)
+    private async Task DownloadAsync(int maxBytes, CancellationToken cancellation)
     {
         PartitionId id = cut.Outline.Id;
         if (range.Remote.Manifest is not { IsRetired: false } manifest
@@ -81,7 +81,7 @@ internal sealed class EvictedEntries(IObjectStore store, PartitionCut cut, Evict
             throw Missing();
 
         (int position, int length) = (index.Blocks[block].Position, index.Blocks[block].Length);
-        while (++block < index.Blocks.Length && length + index.Blocks[block].Length <= ChunkPlan.ChunkBytes)
+        while (++block < index.Blocks.Length && length + index.Blocks[block].Length <= maxBytes)
             length += index.Blocks[block].Length;
 
         string key = RemoteKeys.Of(id, source);

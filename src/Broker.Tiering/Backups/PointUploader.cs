@@ -52,7 +52,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
 
     public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
-    private int ChunkBytes => (int)Pressure.Scale(ChunkPlan.ChunkBytes, maxDivisor: 4);
+    private int ChunkBytes => Pressure.ScaleObject(ChunkPlan.ChunkBytes);
 
     public bool NeedsUpload(BackupObject stored) =>
         resources.IsLost(stored) || Repacked.Contains(stored.Id) || !_packer.IsStored(stored);
@@ -231,7 +231,7 @@ internal sealed class PointUploader(UploadResources resources, long number, Back
             catch (StorageException) when (evicted is not null && first < cut.Replica.Log.SendableIndex)
             {
                 // Under disk pressure, eviction ignores the pin.
-                return (await evicted.ReadAsync(first, last, cancellation), true);
+                return (await evicted.ReadAsync(first, last, ChunkBytes, cancellation), true);
             }
         }
     }

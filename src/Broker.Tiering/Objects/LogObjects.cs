@@ -13,16 +13,13 @@ internal sealed class LogObjects(PartitionLog log, Partition partition, int obje
 
     public HeapPressure Pressure { get; init; } = HeapPressure.OfProcess;
 
-    /// <summary>The size of a full object now. An object is built in memory, so memory pressure reduces it.</summary>
-    public int MaxBytes => (int)Pressure.Scale(objectBytes, maxDivisor: 4);
-
     /// <summary>Blocks on the disk. Returns null if the records were deleted meanwhile.</summary>
     /// <param name="limit">At most the last stable offset, so that the outcome of each transaction is known.</param>
     /// <param name="now">Unix milliseconds.</param>
     /// <exception cref="StorageException">The log is corrupt.</exception>
     public SealedObject? Build(Offset from, Offset limit, long now)
     {
-        int maxBytes = MaxBytes;
+        int maxBytes = Pressure.ScaleObject(objectBytes);
         using var writer = new ObjectWriter((int)Math.Min(log.BytesFrom(from), maxBytes), maxBytes);
         using var slices = new LogSlices();
         (Offset next, LogIndex last, long retainedSince) = (from, LogIndex.Zero, 0L);

@@ -293,9 +293,11 @@ public sealed class PartitionCutTests
     }
 
     [Theory]
-    [InlineData(0, 1, 6)]
-    [InlineData(1 << 30, 3, 2)]
-    public async Task Memory_pressure_reduces_backup_chunks_and_tiered_objects(int live, int chunks, int perObject)
+    [InlineData(128 << 20, 0, 1, 6)]
+    [InlineData(128 << 20, 128 << 20, 3, 2)]
+    [InlineData(1 << 30, 1 << 30, 1, 6)]
+    public async Task A_small_full_heap_reduces_backup_chunks_and_tiered_objects(
+        int heap, int live, int chunks, int perObject)
     {
         using var site = new BackupSite();
         site.Settings["backup.enable"] = "false";
@@ -314,7 +316,7 @@ public sealed class PartitionCutTests
             await PartitionCut.TakeAsync(replicas.Host.Find(id)!, partition, null, null, TimeProvider.System, Token);
         Assert.NotNull(cut?.Snapshot);
         var pressure = new Broker.Storage.HeapPressure();
-        pressure.Sample(1 << 30, live, live, TimeSpan.Zero);
+        pressure.Sample(heap, live, live, TimeSpan.Zero);
         using var disk = new DiskReads(new ThreadScheduler(), 1);
         PointUploader uploader = new(new(site.Archive, disk, 2, Guid.NewGuid, _ => { }), 1, null)
         {
