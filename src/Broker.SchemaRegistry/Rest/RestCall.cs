@@ -68,7 +68,8 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
 
     public async Task<T> ReadAsync<T>(Func<JsonElement, T> read)
     {
-        if (http.Request.ContentLength > MaxBodyBytes)
+        long expectedBytes = http.Request.ContentLength ?? MaxBodyBytes;
+        if (expectedBytes > MaxBodyBytes)
             throw TooLarge();
 
         using var body = new MemoryStream();
@@ -77,7 +78,8 @@ internal sealed class RestCall(HttpContext http, MemoryBudget memory) : IDisposa
         {
             if (body.Length + count > MaxBodyBytes)
                 throw TooLarge();
-            if (ReachesStep(count * BodyCopies) && !Pressure.TryAdmit(ClientProtocol.Http, StepBytes))
+            bool becomesLarge = _reserved < StepBytes && ReachesStep(count * BodyCopies);
+            if (becomesLarge && !Pressure.TryAdmit(ClientProtocol.Http, expectedBytes * BodyCopies))
                 throw new RegistryException(Overloaded, "The broker is short of memory. Retry shortly.");
             Reserve(count * BodyCopies);
             body.Write(chunk, 0, count);

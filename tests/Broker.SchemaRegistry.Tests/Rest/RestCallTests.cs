@@ -13,7 +13,7 @@ public sealed class RestCallTests
     [InlineData(30, 10, 1_000_000, true)]
     [InlineData(75, 3, 1_000_000, false)]
     [InlineData(75, 0, 1_000_000, true)]
-    [InlineData(75, 0, 4_000_000, false)]
+    [InlineData(75, 0, 4_000_000, true)]
     [InlineData(110, 0, 100_000, false)]
     [InlineData(110, 10, 10_000, true)]
     public async Task Memory_pressure_refuses_only_large_bodies(int heapMiB, int othersMiB, int bytes, bool isRead)
