@@ -73,30 +73,12 @@ internal static class GroupPositions
         return all.ToLookup(each => each.At.Partition, each => (each.Group, each.At.Offset));
     }
 
-    private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
-    {
-        if (isStable)
-            await RequireNoPendingCommitAsync(cluster, group);
-        OffsetFetchRequest request = new() { RequireStable = isStable };
-        request.Groups.Add(new() { GroupId = group, Topics = null });
-        OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
-        ((IResponse)response).ForEachError(code =>
-        {
-            if (code != ErrorCode.None)
-                throw Unreadable(code);
-        });
-        return from topic in response.Groups.Single().Topics
-               from each in topic.Partitions
-               where each.CommittedOffset >= 0
-               select new GroupPosition(
-                   new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
-    }
-
-    // A request for all topics omits a partition whose first commit is pending, so this one names each partition.
-    private static async Task RequireNoPendingCommitAsync(ClusterState cluster, string group)
+    /// <summary>Names each partition, because a request for all omits one whose first commit is pending.</summary>
+    public static async Task RequireNoPendingCommitAsync(ClusterState cluster, string group, Predicate<string> topics)
     {
         IEnumerable<TopicPartition> partitions =
             from topic in (await cluster.TopicsAsync()).Values
+            where topics(topic.Name)
             from index in Enumerable.Range(0, topic.Partitions)
             select new TopicPartition(topic.Name, index);
         foreach (TopicPartition[] chunk in partitions.Chunk(PartitionsPerRequest))
@@ -117,6 +99,23 @@ internal static class GroupPositions
                     throw Unreadable(code);
             });
         }
+    }
+
+    private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
+    {
+        OffsetFetchRequest request = new() { RequireStable = isStable };
+        request.Groups.Add(new() { GroupId = group, Topics = null });
+        OffsetFetchResponse response = await cluster.Client.SendToCoordinatorAsync(group, request, cluster.Token);
+        ((IResponse)response).ForEachError(code =>
+        {
+            if (code != ErrorCode.None)
+                throw Unreadable(code);
+        });
+        return from topic in response.Groups.Single().Topics
+               from each in topic.Partitions
+               where each.CommittedOffset >= 0
+               select new GroupPosition(
+                   new(topic.Name, each.PartitionIndex), each.CommittedOffset, each.Metadata ?? "");
     }
 
     private static RequestException Unreadable(ErrorCode code) => new(

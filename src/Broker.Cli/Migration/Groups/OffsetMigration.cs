@@ -37,7 +37,16 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         foreach (GroupListing listing in listed.Values.Where(each => Names is [] || Names.Contains(each.Id)))
         {
             GroupMove group = new(listing);
-            await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
+            await TryAsync(group, async () =>
+            {
+                if (!group.IsShare && !GroupPositions.IsRunning(listing))
+                {
+                    await GroupPositions.RequireNoPendingCommitAsync(
+                        clusters.Source, listing.Id, clusters.Selection.Includes);
+                }
+
+                group.Positions = await ReadAsync(listing, group.Notes);
+            });
             if (group is { Positions: [], Errors: [] } && Names is not [])
                 group.Errors.Add("it has no offsets in the selected topics");
             CheckStopped(group, listed);
@@ -164,6 +173,12 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         if (group.IsShare != (inTarget.ProtocolType == GroupPositions.Share))
             return "the target has a group of another type with this id; delete that one";
         Dictionary<string, TopicState> topics = await clusters.Target.TopicsAsync();
+        if (!group.IsShare)
+        {
+            HashSet<string> names = [.. group.Offsets.Select(each => each.Partition.Topic)];
+            await GroupPositions.RequireNoPendingCommitAsync(clusters.Target, inTarget.Id, names.Contains);
+        }
+
         GroupPosition[] positions = await GroupPositions.ReadAsync(clusters.Target, inTarget, isStable: true);
         foreach (var (now, moved) in
             positions.Join(group.Offsets, a => a.Partition, b => b.Partition, (a, b) => (a, b)))
