@@ -20,11 +20,15 @@ public sealed class HeapPressure
     private const int SmallBytes = 16 << 10;
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
 
     /// <summary>By protocol, since the last sample.</summary>
     private readonly long[] _admitted = new long[(int)ClientProtocol.Http + 1];
+
+    /// <summary>By protocol, the time of the first refusal since its last admission.</summary>
+    private readonly TimeSpan?[] _refusedAt = new TimeSpan?[(int)ClientProtocol.Http + 1];
 
     private long _limit;
     private int _level;
@@ -32,6 +36,8 @@ public sealed class HeapPressure
     private bool _isExhausted;
     private TimeSpan _lowerFor;
     private long _headroom;
+    private long _live;
+    private TimeSpan _now;
 
     /// <summary>Stays at level 0 unless the process samples its heap, as <c>broker serve</c> does.</summary>
     public static HeapPressure OfProcess { get; } = new();
@@ -70,7 +76,8 @@ public sealed class HeapPressure
 
     /// <summary>
     /// Whether a client's message may enter now. At the last level, the large ones of each protocol get an equal part
-    /// of what was left below the ceiling at the last sample. Nothing needs to be released.
+    /// of what was left below the ceiling at the last sample. Garbage of other work can keep the heap above that for
+    /// good, so after a delay one also passes if it fits beside the live heap. Nothing needs to be released.
     /// </summary>
     /// <param name="bytes">Its size, including its copies and decoded form.</param>
     public bool TryAdmit(ClientProtocol protocol, long bytes)
@@ -79,8 +86,15 @@ public sealed class HeapPressure
             return true;
         lock (_gate)
         {
-            if (_admitted[(int)protocol] >= _headroom / _admitted.Length)
+            ref TimeSpan? refusedAt = ref _refusedAt[(int)protocol];
+            bool isOverdue = _now - refusedAt >= MaxDelay && _live + _admitted.Sum() + bytes <= Limit / 8 * 7;
+            if (!isOverdue && _admitted[(int)protocol] >= _headroom / _admitted.Length)
+            {
+                refusedAt ??= _now;
                 return false;
+            }
+
+            refusedAt = null;
             _admitted[(int)protocol] += bytes;
             return true;
         }
@@ -92,6 +106,7 @@ public sealed class HeapPressure
         lock (_gate)
         {
             _headroom = Math.Min(_headroom, Ceiling - bytes);
+            _live = bytes;
             int level = Math.Min(LevelOf(bytes), MaxLevel);
             if (level < Level)
                 return;
@@ -117,6 +132,7 @@ public sealed class HeapPressure
 
             // A burst can fill a large heap before a background collection has measured it.
             Raise(Math.Max(live, used - (limit / 8)));
+            _now += elapsed;
             if (_lowerFor >= SettleTime)
             {
                 _lowerFor = TimeSpan.Zero;

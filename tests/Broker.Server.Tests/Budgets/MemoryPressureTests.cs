@@ -119,6 +119,21 @@ public sealed class MemoryPressureTests
         Assert.True(_pressure.TryAdmit(ClientProtocol.Kafka, 1000));
     }
 
+    [Theory]
+    [InlineData(95, 4)]
+    [InlineData(111, 0)]
+    public void Lasting_garbage_slows_large_messages_but_only_a_full_live_heap_stops_them(int liveMiB, int expected)
+    {
+        int admitted = 0;
+        for (int sample = 0; sample < 10; sample++)
+        {
+            _pressure.Sample(128 * MiB, 115 * MiB, liveMiB * MiB, TimeSpan.FromMilliseconds(100));
+            admitted += Enumerable.Range(0, 10).Count(_ => _pressure.TryAdmit(ClientProtocol.Kafka, 4 * MiB));
+        }
+
+        Assert.Equal(expected, admitted);
+    }
+
     [Fact]
     public void A_small_heap_keeps_more_of_itself_for_traffic()
     {
