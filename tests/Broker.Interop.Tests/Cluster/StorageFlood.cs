@@ -41,7 +41,7 @@ internal sealed class StorageFlood(TrafficFlood traffic)
         }
 
         // These keys need the whole dedupe buffer. They nearly fill a segment, which the flood then closes.
-        for (int i = 0; i < 16; i++)
+        for (int i = 0; i < 17; i++)
             await Deadline.UntilAsync("a write of keys", Limit, WriteKeysAsync);
         TopicPartition tiered = new(Tiered, 0);
         await Deadline.UntilAsync("the eviction", Limit, async () =>
@@ -63,6 +63,7 @@ internal sealed class StorageFlood(TrafficFlood traffic)
         byte[] zeros = new byte[2_000_000];
         traffic.Repeat("decompression", () => WriteAsync(Compacted, zeros, codec: CompressionType.Zstd));
         traffic.Repeat("new keys", WriteKeysAsync);
+        traffic.Repeat("small writes", CloseSegmentAsync);
         traffic.Repeat("tiered writes", () => WriteAsync(Tiered, Large));
         foreach (int[] offsets in Enumerable.Range(0, Records).Chunk(RecordsPerReader))
         {
@@ -114,6 +115,15 @@ internal sealed class StorageFlood(TrafficFlood traffic)
 
         var responses = await traffic.CallAsync<CreateTopicsResponse>(7, [request]);
         Assert.Equal(ErrorCode.None, responses[0].Topics[0].ErrorCode);
+    }
+
+    // Memory pressure does not delay requests of this size, so compaction starts at the height of the flood.
+    private async Task<bool> CloseSegmentAsync()
+    {
+        bool isWritten = true;
+        for (int i = 0; i < 10; i++)
+            isWritten &= await WriteAsync(Compacted, [], records: 250);
+        return isWritten;
     }
 
     private Task<bool> WriteKeysAsync() => WriteAsync(Compacted, [], records: 10_000);
