@@ -17,6 +17,12 @@ internal static class ExportedMeters
     [
         "broker.replication.", "broker.remote.", "broker.backup.", "broker.balancer.", "broker.disk.", "broker.amqp.",
         "broker.exchange.", "broker.transient.", "broker.streams.", "broker.loop", "dotnet.",
+        "broker.authentication.", "broker.build.", "broker.caught.up", "broker.clock.", "broker.connections",
+        "broker.demoted", "broker.demotions", "broker.group.members.", "broker.group.rebalances", "broker.maintenance",
+        "broker.memory.", "broker.metadata.", "broker.partitions.", "broker.peer.authentication.",
+        "broker.peer.dropped", "broker.peer.port.", "broker.peer.received", "broker.peer.relayed", "broker.peer.sent",
+        "broker.quota.", "broker.ready", "broker.replicas.", "broker.schema.", "broker.state.", "broker.tls.",
+        "broker.topics.", "broker.transaction",
     ];
 
     public static MeterProviderBuilder AddBrokerMeters(this MeterProviderBuilder builder, bool isOtlp = false)
