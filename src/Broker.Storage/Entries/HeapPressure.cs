@@ -15,7 +15,7 @@ public sealed class HeapPressure
     private const int SixteenthsWithoutPressure = 9;
 
     /// <summary>Even the smallest budgets hold a message each. A small heap's levels start earlier for that.</summary>
-    private const long TrafficBytes = 48 << 20;
+    private const long TrafficBytes = 60 << 20;
 
     private const int SmallBytes = 16 << 10;
 
@@ -54,7 +54,7 @@ public sealed class HeapPressure
     /// <summary>Whether the live heap is beyond the last level, so that nothing lasting may grow.</summary>
     public bool IsExhausted => Volatile.Read(ref _isExhausted);
 
-    private long Shift => Math.Clamp(TrafficBytes - (Limit / 16 * 3), 0, Limit / 16 * 3);
+    private long Shift => Math.Clamp(TrafficBytes - (Limit / 16 * 3), 0, Limit / 16 * 5);
 
     /// <summary>The rest is for admitted messages, replication and the collector's fragmentation.</summary>
     private long Ceiling => (Limit / 8 * 7) - (Shift / 3);

@@ -137,11 +137,11 @@ public sealed class MemoryPressureTests
     [Fact]
     public void A_small_heap_keeps_more_of_itself_for_traffic()
     {
-        _pressure.Sample(128 * MiB, 80 * MiB, 80 * MiB, TimeSpan.Zero);
+        _pressure.Sample(128 * MiB, 70 * MiB, 70 * MiB, TimeSpan.Zero);
 
         Assert.True(_pressure.IsExhausted);
         foreach (ClientProtocol protocol in Enum.GetValues<ClientProtocol>())
-            Assert.Equal(8, Enumerable.Range(0, 100).Count(_ => _pressure.TryAdmit(protocol, MiB)));
+            Assert.Equal(10, Enumerable.Range(0, 100).Count(_ => _pressure.TryAdmit(protocol, MiB)));
     }
 
     [Fact]

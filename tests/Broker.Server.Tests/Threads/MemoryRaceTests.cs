@@ -15,7 +15,7 @@ public sealed class MemoryRaceTests
         pressure.Sample(1600, 0, 0, TimeSpan.Zero);
 
         await run.Together(
-            () => pressure.Raise(1500), () => pressure.Raise(750), () => pressure.Sample(1600, 0, 0, TimeSpan.Zero));
+            () => pressure.Raise(1500), () => pressure.Raise(550), () => pressure.Sample(1600, 0, 0, TimeSpan.Zero));
 
         Assert.Equal(3, pressure.Level);
     });
@@ -24,7 +24,7 @@ public sealed class MemoryRaceTests
     public void The_last_headroom_admits_one_message() => Check("HeapPressure.TryAdmit", async run =>
     {
         var pressure = new HeapPressure();
-        pressure.Sample(128 << 20, 103 << 20, 103 << 20, TimeSpan.Zero);
+        pressure.Sample(128 << 20, 99 << 20, 99 << 20, TimeSpan.Zero);
         bool first = false, second = false;
 
         await run.Together(
