@@ -37,16 +37,7 @@ internal sealed class OffsetMigration(ClusterPair clusters)
         foreach (GroupListing listing in listed.Values.Where(each => Names is [] || Names.Contains(each.Id)))
         {
             GroupMove group = new(listing);
-            await TryAsync(group, async () =>
-            {
-                if (!group.IsShare && !GroupPositions.IsRunning(listing))
-                {
-                    await GroupPositions.RequireNoPendingCommitAsync(
-                        clusters.Source, listing.Id, clusters.Selection.Includes);
-                }
-
-                group.Positions = await ReadAsync(listing, group.Notes);
-            });
+            await TryAsync(group, async () => group.Positions = await ReadAsync(listing, group.Notes));
             if (group is { Positions: [], Errors: [] } && Names is not [])
                 group.Errors.Add("it has no offsets in the selected topics");
             CheckStopped(group, listed);
@@ -91,7 +82,10 @@ internal sealed class OffsetMigration(ClusterPair clusters)
     private async Task<GroupPosition[]> ReadAsync(GroupListing group, List<string> notes)
     {
         Dictionary<string, TopicState> topics = await clusters.Source.TopicsAsync();
-        var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, !GroupPositions.IsRunning(group)))
+        bool isStable = !GroupPositions.IsRunning(group);
+        if (isStable && group.ProtocolType != GroupPositions.Share)
+            await GroupPositions.RequireNoPendingCommitAsync(clusters.Source, group.Id, clusters.Selection.Includes);
+        var isSelected = (await GroupPositions.ReadAsync(clusters.Source, group, isStable))
             .Where(each => each.Partition.Partition < topics.GetValueOrDefault(each.Partition.Topic)?.Partitions)
             .ToLookup(each => clusters.Selection.Includes(each.Partition.Topic));
         notes.AddRange(isSelected[false].Select(each => $"topic '{each.Partition.Topic}' is not selected").Distinct());
