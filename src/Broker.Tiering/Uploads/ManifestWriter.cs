@@ -114,7 +114,7 @@ internal sealed class ManifestWriter(
     {
         RemoteManifest basis = Committed!;
         ManifestDraft draft = Draft(basis);
-        if (MergePolicy.Find(draft.Manifest, partition.Settings, shared.Options.ObjectBytes) is not { } sources)
+        if (MergePolicy.Find(draft.Manifest, partition.Settings, shared.MergeBytes) is not { } sources)
             return;
 
         await ChangeAsync(basis, draft, StartAsync, cancellation);

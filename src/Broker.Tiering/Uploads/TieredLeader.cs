@@ -3,7 +3,6 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Remote;
-using Broker.Storage;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Objects;
 
@@ -183,18 +182,17 @@ internal sealed class TieredLeader : IDisposable
         }
     }
 
-    /// <summary>Considers each version once, and only with free memory and no full object or disk.</summary>
+    /// <summary>Considers each version once, and only while no full object or full disk is waiting.</summary>
     private bool IsMergeDue(RemoteManifest manifest)
     {
         if (manifest.Version == _mergedVersion || !Uploads || !_merges.IsReady() || _replica.HasFullMember
-            || LagBytes >= _shared.Options.ObjectBytes
-            || HeapPressure.OfProcess.ScaleObject(_shared.Options.ObjectBytes) < _shared.Options.ObjectBytes)
+            || LagBytes >= _shared.Options.ObjectBytes)
         {
             return false;
         }
 
         _mergedVersion = manifest.Version;
-        return MergePolicy.Find(manifest, _partition.Settings, _shared.Options.ObjectBytes) is not null;
+        return MergePolicy.Find(manifest, _partition.Settings, _shared.MergeBytes) is not null;
     }
 
     private MissingRange? NextReupload(MissingRange? unconfirmed)

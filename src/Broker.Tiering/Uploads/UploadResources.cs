@@ -3,6 +3,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Partitions.Reading;
+using Broker.Storage;
 using Broker.Tiering.Manifests;
 using Broker.Tiering.Stores;
 using Broker.Tiering.Verifying;
@@ -70,6 +71,9 @@ internal sealed class UploadResources
 
     /// <summary>Separate, so that they never delay an eviction that is due.</summary>
     public Turns EarlyChecks { get; } = new(ConcurrentEarlyChecks);
+
+    /// <summary>The largest object that a merge may build now.</summary>
+    public int MergeBytes => HeapPressure.OfProcess.ScaleObject(Options.ObjectBytes);
 
     public long Failures => Volatile.Read(ref _failures);
 
