@@ -93,9 +93,9 @@ internal sealed partial class NodeSecurity
         }
 
         if (options.Amqp.Bind is { } amqp && !IsLoopback(amqp) && !options.Security.RequiresAuthentication)
-            yield return $"the AMQP listener ({amqp})";
+            yield return $"the AMQP listener ({Describe(amqp)})";
         if (options.SchemaRegistry.Bind is { } rest && !IsLoopback(rest) && !options.Security.RequiresAuthentication)
-            yield return $"the schema registry ({rest})";
+            yield return $"the schema registry ({Describe(rest)})";
         if (!IsLoopback(options.PeerBind) && options.Security is { RequiresPeerTls: false, RequiresPeerSecret: false })
             yield return $"the peer port ({options.PeerBind})";
     }
@@ -108,6 +108,9 @@ internal sealed partial class NodeSecurity
             () => _endpoints.Select(endpoint => endpoint.Store.Warning).OfType<string>().FirstOrDefault());
         AccessMetrics.Register(meter, Audit, _ports);
     }
+
+    // Port 0 stands for one that is chosen at binding.
+    private static string Describe(HostAndPort bind) => bind.Port == 0 ? bind.Host : $"{bind}";
 
     private static bool IsLoopback(HostAndPort bind) =>
         IPAddress.TryParse(bind.Host, out IPAddress? ip) ? IPAddress.IsLoopback(ip) : bind.Host == "localhost";
