@@ -11,7 +11,7 @@ namespace Broker.Server.Http;
 /// </summary>
 internal sealed class SeriesRelay : IDisposable
 {
-    private const int MinCapacity = 256;
+    private const int MinCapacity = 2_000;
     private const int MaxStaleLabelLength = 256 << 10;
 
     private static readonly string[] Prefixes = ["broker.topic.", "broker.group.lag", "broker.queue."];
