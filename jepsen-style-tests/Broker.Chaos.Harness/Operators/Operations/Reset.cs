@@ -26,8 +26,9 @@ internal sealed class Reset() : OperatorAction("reset", weight: 2)
             OperatorCalls.CheckPartition(response.Responses[0].Partitions[0].ErrorCode);
         });
 
-        // A validating topic refuses dead letters. A reset keeps those pending, and the start offset stays before them.
-        if (before[before.DeadLettersOf(step.Name)] is { IsValidated: true })
+        // A missing or validating topic takes no dead letters. A reset keeps those pending, and the start offset stays
+        // before them.
+        if (before.DeadLettersOf(step.Name) is { } letters && before[letters] is null or { IsValidated: true })
         {
             List<PeekedJob> left = await context.Calls.PeekAsync(step.Name);
             return new($"no waiting job before offset {start.Offset}", _ =>

@@ -47,6 +47,7 @@ public sealed class OperatorWorldTests
     [InlineData("create-queue a; create-queue b dlq=a.dlq; produce b; work b reject; backup b; redrive a; "
         + "delete-queue a")]
     [InlineData("create-queue a; produce a.dlq; redrive a; delete-queue a")]
+    [InlineData("create-queue a; delete-topic a.dlq; drop-oldest a; reset a skip")]
     public void A_sequence_that_once_broke_a_law_keeps_it(string steps) =>
         Assert.Null(SimulationOptions.Parse(["--world", "operator", "--steps", steps]).Worlds[0].Run(1, null).Finding);
 
