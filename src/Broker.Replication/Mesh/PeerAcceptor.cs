@@ -174,6 +174,8 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         lock (_gate)
         {
             _mainChannels.Remove(ended);
+            if (ended.HasReceivedEnd)
+                context.InboundClosedAt[peer] = context.Time.GetTimestamp();
             if (_mainChannels.FindLast(each => each.Remote.Broker == peer) is { } open)
                 context.Inbound[peer] = open.Activity;
             else

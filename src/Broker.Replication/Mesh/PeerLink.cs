@@ -21,6 +21,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
     private volatile bool _fellSilent;
     private volatile bool _wasClosed;
     private volatile bool _hadSession;
+    private long _endedAt;
     private PeerIdentity? _known;
     private (PeerChannel? Channel, long Frames) _counted;
     private Task _running = Task.CompletedTask;
@@ -71,6 +72,11 @@ internal sealed class PeerLink : IPeerChannelReceiver
         (_counted, IdleIntervals) = ((channel, frames), added > 0 ? 0 : IdleIntervals + 1);
         return added;
     }
+
+    /// <summary>Whether the last session ended within a ping interval of that timestamp.</summary>
+    public bool EndedNear(long timestamp) => _hadSession
+        && _context.Time.GetElapsedTime(Volatile.Read(ref _endedAt), timestamp).Duration()
+            < _context.Options.PingInterval;
 
     public void Start() => _running = RunAsync();
 
@@ -196,6 +202,7 @@ internal sealed class PeerLink : IPeerChannelReceiver
 
         PeerConnectionException? failure = await channel.RunAsync();
         _wasClosed = channel.HasReceivedEnd;
+        Volatile.Write(ref _endedAt, _context.Time.GetTimestamp());
         _channel = null;
         if (_lane == PeerLane.Main)
         {

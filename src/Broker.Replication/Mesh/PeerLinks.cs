@@ -39,6 +39,17 @@ internal sealed class PeerLinks
     /// <summary>Whether small appends are frequent. Rare ones cost less on the main connection.</summary>
     public bool SpreadsSmallAppends => _spreadsSmallAppends;
 
+    /// <inheritdoc cref="PeerLinkState.HasExited"/>
+    /// <remarks>
+    /// A process that ends with unread data resets that connection. Pings reach both lanes at once, so the connection
+    /// that the peer dialled counts too.
+    /// </remarks>
+    public bool HasExited => Main is { HasStopped: true, Failure.Error: PeerConnectionError.Refused }
+        && (Main.WasClosed || Bulk.WasClosed || WasInboundClosed);
+
+    private bool WasInboundClosed => !_context.Inbound.ContainsKey(Peer.Broker)
+        && _context.InboundClosedAt.TryGetValue(Peer.Broker, out long closedAt) && Main.EndedNear(closedAt);
+
     private IEnumerable<PeerLink> ForNewEntries => _all.Where(link => link != Bulk);
 
     public void Start()

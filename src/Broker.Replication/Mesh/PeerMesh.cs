@@ -372,10 +372,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
             RoundTrip = channel?.Pings.RoundTrip,
             Failure = links.Main.Failure,
             HasStopped = links.Main.HasStopped,
-
-            // A process that ends with unread data resets that connection, so either lane counts.
-            HasExited = links.Main is { HasStopped: true, Failure.Error: PeerConnectionError.Refused }
-                && (links.Main.WasClosed || links.Bulk.WasClosed),
+            HasExited = links.HasExited,
         };
     }
 

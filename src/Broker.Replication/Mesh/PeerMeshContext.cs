@@ -25,6 +25,9 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
     /// <summary>The activity of each peer's inbound main connection, which carries its replication traffic.</summary>
     public ConcurrentDictionary<BrokerId, PeerActivity> Inbound { get; } = [];
 
+    /// <summary>The timestamp at which each peer last closed its inbound main connection in order.</summary>
+    public ConcurrentDictionary<BrokerId, long> InboundClosedAt { get; } = [];
+
     public IPeerHistory? History { get; set; }
 
     public DuplicateProcesses Duplicates { get; } =

@@ -30,6 +30,9 @@ public sealed class SimulatedNetwork(EventQueue queue)
     /// <summary>The chance that the end of a process resets one of its connections instead of closing it.</summary>
     public double ResetChance { get; set; } = 0.5;
 
+    /// <summary>Whether a process ends with an unread ping on every connection that it has accepted.</summary>
+    public bool ResetsAccepted { get; set; }
+
     /// <summary>Hears of every frame as it leaves a broker.</summary>
     public Action<BrokerId, BrokerId, byte[]>? FrameSent { get; set; }
 
@@ -123,7 +126,7 @@ public sealed class SimulatedNetwork(EventQueue queue)
     {
         _listeners.Remove(broker);
         foreach (SimulatedConnection end in _ends.Where(end => end.Local == broker).ToList())
-            end.Abort(losesWhatIsUnderway: queue.Chance(ResetChance));
+            end.Abort(losesWhatIsUnderway: queue.Chance(ResetChance) || (ResetsAccepted && end.Dial.To == broker));
         _ends.RemoveAll(end => end.Local == broker);
     }
 

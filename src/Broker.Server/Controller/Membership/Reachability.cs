@@ -35,6 +35,7 @@ internal sealed class Reachability(
     private volatile bool _isOutnumbered;
     private volatile BrokerId[] _beyondSplit = [];
     private volatile BrokerId[] _unseenSincePause = [];
+    private BrokerId[] _seenExits = [];
     private long _sampledAt = time.GetTimestamp();
     private int _samplesSinceImpaired = SamplesToUnfence;
 
@@ -117,11 +118,7 @@ internal sealed class Reachability(
         _isOutnumbered = Outnumber(unreachable);
         _mayMissQuorum = HaveQuorum(unreachable) || 2 * missing > brokers;
         _beyondSplit = _isOutnumbered || HaveQuorum(unreachable) ? unreachable : [];
-        bool wasPaused = WasPaused;
-        _unseenSincePause = [.. links
-            .Where(link => wasPaused || (!link.IsTwoWay && _unseenSincePause.Contains(link.Peer)))
-            .Select(link => link.Peer)];
-        Volatile.Write(ref _sampledAt, time.GetTimestamp());
+        SampleExits(links);
         _samplesSinceImpaired = AsksForFence ? 0 : Math.Min(_samplesSinceImpaired + 1, SamplesToUnfence);
         topology.IsImpaired = _samplesSinceImpaired < SamplesToUnfence;
 
@@ -129,5 +126,18 @@ internal sealed class Reachability(
 
         // Half of the brokers keep serving without the voters, because they may be all that is left.
         bool Outnumber(BrokerId[] peers) => 2 * peers.Length > brokers;
+    }
+
+    // An exit that was seen before a pause still counts, unless the pause outlasted a broker session.
+    private void SampleExits(PeerLinkState[] links)
+    {
+        TimeSpan gap = time.GetElapsedTime(_sampledAt);
+        BrokerId[] seen = gap < session ? _seenExits : [];
+        _unseenSincePause = [.. links
+            .Where(link => (gap > LongestGap && !seen.Contains(link.Peer))
+                || (!link.IsTwoWay && _unseenSincePause.Contains(link.Peer)))
+            .Select(link => link.Peer)];
+        _seenExits = [.. links.Where(link => link.HasExited).Select(link => link.Peer).Except(_unseenSincePause)];
+        Volatile.Write(ref _sampledAt, time.GetTimestamp());
     }
 }

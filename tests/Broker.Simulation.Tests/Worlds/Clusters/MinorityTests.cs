@@ -69,6 +69,29 @@ public sealed class MinorityTests
         Assert.Equal(!isPaused, page.IsCaughtUp);
     }
 
+    [Theory]
+    [InlineData(true, 0, true)]
+    [InlineData(false, 2, true)]
+    [InlineData(false, 30, false)]
+    public void Unread_pings_and_a_short_pause_after_the_exits_leave_the_last_survivor_its_end(
+        bool hasUnreadPings, int pauseSeconds, bool showsEnd)
+    {
+        using var routed = new RoutedWorld();
+        ClusterWorld world = routed.World;
+        Destination topic = routed.Create("orders", isQueue: false);
+        routed.Produce(First, topic, "a");
+        world.RunFor(TimeSpan.FromSeconds(5));
+        (world.Network.ResetChance, world.Network.ResetsAccepted) = (0, hasUnreadPings);
+        world.Seats[1].Kill();
+        world.Seats[2].Kill();
+        world.RunFor(TimeSpan.FromSeconds(5));
+        TimeSpan pause = TimeSpan.FromSeconds(pauseSeconds);
+        world.Seat(First).Life.PausedUntil = world.Queue.Now + pause.Ticks;
+
+        Assert.False(world.RunUntil(pause + Timers, () => world.Seat(First).Cluster!.IsInMinority));
+        Assert.Equal(showsEnd, Read(routed, topic, 0).IsCaughtUp);
+    }
+
     [Fact]
     public void Half_of_the_brokers_keep_serving_without_the_voters()
     {
