@@ -10,7 +10,18 @@ internal static class DirectAppender
     /// <summary>One for each bulk writer of a large host.</summary>
     private const int MaxBuffers = 64;
 
+    private const int MaxPressure = 1;
+
     private static readonly StripedPool<Staging> Buffers = new(MaxBuffers);
+
+    /// <summary>Whether the heap can spare the buffers. If not, this frees those unused since the last call.</summary>
+    public static bool Fits(HeapPressure pressure)
+    {
+        if (pressure.Level <= MaxPressure)
+            return true;
+        Buffers.Trim(static _ => { });
+        return false;
+    }
 
     /// <summary>Returns false after any failure, which may leave the first part written.</summary>
     /// <param name="direct">The same file as <paramref name="cached"/>, opened with O_DIRECT.</param>

@@ -12,6 +12,8 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     /// <summary>Opens the descriptor of a direct append. Null if those are disabled.</summary>
     public Func<string, int>? OpenDirect { get; set; }
 
+    internal HeapPressure Pressure { get; set; } = HeapPressure.OfProcess;
+
     public long Length => RandomAccess.GetLength(handle);
 
     public int Read(Span<byte> into, long position)
@@ -92,7 +94,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string path, PortableFlus
     {
         // O_DIRECT belongs to the descriptor, which readers share. This path names the same file even after a rename.
         int opened = -1;
-        if (OpenDirect is { } open)
+        if (OpenDirect is { } open && DirectAppender.Fits(Pressure))
             WithDescriptor((descriptor, _) => opened = open($"/proc/self/fd/{descriptor}"));
         if (opened >= 0)
         {
