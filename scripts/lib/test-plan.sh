@@ -45,10 +45,13 @@ add_build() {
 command_for() {
     local entry
     command=(env BROKER_TEST_TIER="$2")
-    # Short-lived brokers spend a third of their CPU time on optimizing methods that they rarely call again.
-    [ "$2" = full ] || ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
-    # Two more costs of a short-lived process: mapping its code twice, and threads that spin before they sleep.
-    [ "$2" = full ] || command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    # The full tier's Interop tests run the packages, which must work with the runtime's defaults.
+    if [[ $2 != full || $1 != "$INTEROP" ]]; then
+        # Short-lived brokers spend a third of their CPU time on optimizing methods that they rarely call again.
+        ! is_in "$1" "${with_processes[@]}" || command+=(DOTNET_TC_CallCountThreshold=1000)
+        # Two more costs of a short-lived process: mapping its code twice, and threads that spin before they sleep.
+        command+=(DOTNET_EnableWriteXorExecute=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0)
+    fi
     command+=("$ROOT/${projects[$1]%/*}/bin/$CONFIGURATION/net10.0/$1" -noColor -noLogo)
     [ "$2" = full ] || command+=(-trait- Tier=Full)
     [ "$2" != quick ] || command+=(-trait- Tier=Default)

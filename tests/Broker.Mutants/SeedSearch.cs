@@ -27,7 +27,7 @@ internal sealed class SeedSearch(Func<int, World> make, int seeds, IReadOnlyDict
 
     private string? FirstBrokenSeed(int first)
     {
-        foreach (int seed in Enumerable.Range(1, seeds).Prepend(first))
+        foreach (int seed in Enumerable.Range(1, seeds).Prepend(first).Distinct())
         {
             if (make(seed).Run() is { } finding)
                 return $"seed {seed}, {finding}";

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Broker.Chaos.Harness;
 using Broker.Chaos.Harness.Detection;
 using Xunit;
@@ -16,11 +17,13 @@ public sealed class DetectionTests
         Requires.Success("PostgreSQL", Path.Combine(Tree.Root, "scripts", "with-postgres"), "true");
         string folder = Directory.CreateTempSubdirectory("chaos-detection-").FullName;
         CancellationToken token = TestContext.Current.CancellationToken;
-        List<Trial> trials = [];
+        ConcurrentBag<Trial> trials = [];
         try
         {
-            foreach (SampleService[] services in SampleService.All.Chunk(4))
-                trials.AddRange(await Task.WhenAll(services.Select(each => each.TryAsync(1, folder, [], token))));
+            await Parallel.ForEachAsync(
+                SampleService.All,
+                new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = token },
+                async (service, stop) => trials.Add(await service.TryAsync(1, folder, [], stop)));
         }
         finally
         {
