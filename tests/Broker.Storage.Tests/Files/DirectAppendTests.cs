@@ -45,6 +45,22 @@ public sealed class DirectAppendTests : IDisposable
     }
 
     [Theory]
+    [InlineData(65, false)]
+    [InlineData(70, true)]
+    public void Memory_pressure_sends_appends_through_the_page_cache(int percent, bool isCached)
+    {
+        const long Heap = 1L << 30;
+        SkipWithoutDirectIo();
+        using var file = (PosixFile)_files.Open(Path.Combine(_root, "file"), FileMode.CreateNew);
+        file.Pressure = new();
+        file.Pressure.Sample(Heap, Heap / 100 * percent, Heap / 100 * percent, TimeSpan.Zero);
+
+        file.AppendDirect([new byte[Large]], 0);
+
+        Assert.Equal((Large, isCached), (file.Length, file.IsCached(0, 1)));
+    }
+
+    [Theory]
     [InlineData("nobody", Large, false)]
     [InlineData("nobody", 100_000, true)]
     [InlineData("consumer", Large, false)]
