@@ -148,8 +148,10 @@ public sealed class VerifyCommandTests : IAsyncDisposable
     public async Task A_broker_that_acknowledges_before_its_quorum_fails_the_workload_and_the_canary()
     {
         string project = Path.Combine(Tree.Root, "jepsen-style-tests", "Broken", "broken-broker.proj");
-        await Tool.RunAsync(
-            "dotnet", ["msbuild", project, "-nologo", "-v:q", "-nodeReuse:false", "-p:UseSharedCompilation=false"]);
+        const string Build = """. "$0/scripts/lib/build.sh"; dotnet_isolated build "$1" --no-restore -t:BuildBroken""";
+
+        // The compiler must not starve the clusters of the tests that run beside this one.
+        await Tool.RunAsync("nice", ["-n", "19", "bash", "-c", Build, Tree.Root, project]);
         string broken = Path.Combine(Tree.Root, ".build", "broken", "src/Broker.Cli/bin/Release/net10.0/broker");
         string verify = await StartAsync(3, "env", "BROKER_BUG=acknowledged-before-quorum", broken);
         using ChaosProcess workload = new($"{verify} --time 10m --rate 200");
