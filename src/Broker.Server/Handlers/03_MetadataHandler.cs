@@ -15,7 +15,7 @@ namespace Broker.Server.Handlers;
 /// unknown has leader -1 and LEADER_NOT_AVAILABLE. If too few replicas are alive to elect a leader, one of them is
 /// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas (decision 0004).
 /// Right after a leader is lost, the request waits for the election (decision 0005). Topics can be looked up by id from
-/// version 10 on. <see cref="UnlistedBrokers"/> has two exceptions for librdkafka.
+/// version 10 on. <see cref="UnlistedBrokers"/> explains the exceptions for librdkafka.
 /// </summary>
 internal sealed class MetadataHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)
@@ -35,7 +35,7 @@ internal sealed class MetadataHandler(
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
         BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
-        HashSet<BrokerId> named = UnlistedBrokers.MustBeListed(cluster, unlisted) ? [.. unlisted] : [];
+        HashSet<BrokerId> named = [.. KeepListed(unlisted)];
         if (wanted is [] && unlisted.Length > named.Count)
             await Task.Delay(UnlistedBrokers.Delay, time);
 
@@ -86,6 +86,20 @@ internal sealed class MetadataHandler(
 
     private static bool IsUnknown(DescribedTopic topic) =>
         topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
+
+    // Each removal can deadlock librdkafka, and helps only if the host may be lost while other brokers work. Brokers
+    // are fenced, disconnected and unfenced one at a time, so the list would otherwise change at each of those steps.
+    private IEnumerable<BrokerId> KeepListed(BrokerId[] unlisted) =>
+        unlisted.Length == 0 || UnlistedBrokers.MustBeListed(cluster, unlisted) || IsAlone()
+            ? unlisted
+            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
+
+    private bool IsAlone()
+    {
+        BrokerRegistration[] others = [.. cluster.Image.Brokers.Values.Where(each => each.Id != cluster.Self)];
+        return others.Count(cluster.MayBeRunning) > 1
+            && others.All(each => !cluster.IsAlive(each.Id) || cluster.IsUnreachable(each.Id));
+    }
 
     // Stock admin clients send changes to the controller, and librdkafka does not retry them elsewhere. Any broker of
     // the majority forwards them. The SDK searches for the majority itself.

@@ -86,6 +86,7 @@ public sealed class CutOffBrokerTests : IDisposable
     {
         _bench.Session.Software = software;
         _bench.Cluster.Forget(3);
+        _bench.Cluster.Unreachable.Add(new(3));
         if (hasStopped)
             _bench.Cluster.Kill(3);
 
@@ -104,8 +105,29 @@ public sealed class CutOffBrokerTests : IDisposable
         _bench.Session.Software = software;
         _bench.Cluster.Forget(2);
         _bench.Cluster.Forget(3);
+        _bench.Cluster.Unreachable.UnionWith([new(2), new(3)]);
 
         Assert.Equal(listed, (await _bench.AskAsync(new MetadataRequest { Topics = null }, 12)).Brokers.Count);
+    }
+
+    [Theory]
+    [InlineData(2, new[] { 2, 3 }, 3)] // Broker 3 is not fenced yet, or its connection has just timed out.
+    [InlineData(2, new int[0], 3)] // The links work again, and broker 3 was unfenced first.
+    [InlineData(1, new int[0], 3)] // This broker is the last to be unfenced.
+    [InlineData(2, new[] { 2 }, 2)] // The host may be lost, and the client must stop waiting for it.
+    public async Task Librdkafka_drops_a_running_broker_only_if_it_is_unreachable_and_others_work(
+        int fenced, int[] unreachable, int listed)
+    {
+        _bench.Cluster.Forget(fenced);
+        foreach (int broker in unreachable)
+            _bench.Cluster.Unreachable.Add(new(broker));
+        var request = new MetadataRequest { Topics = null };
+
+        _bench.Session.Software = "librdkafka 2.16.0";
+        Assert.Equal(listed, (await _bench.AskAsync(request, 12)).Brokers.Count);
+
+        _bench.Session.Software = "apache-kafka-java 4.3.1";
+        Assert.Equal(2, (await _bench.AskAsync(request, 12)).Brokers.Count);
     }
 
     [Theory]

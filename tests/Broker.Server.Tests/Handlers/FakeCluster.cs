@@ -94,6 +94,10 @@ internal sealed class FakeCluster : IClusterView
 
     public IReadOnlyList<BrokerId> BeyondSplit { get; set; } = [];
 
+    public HashSet<BrokerId> Unreachable { get; } = [];
+
+    public bool IsUnreachable(BrokerId broker) => Unreachable.Contains(broker);
+
     public bool MayBeRunning(BrokerRegistration broker) => !_dead.Contains(broker.Id);
 
     public bool WasAliveLately(BrokerId broker) => !_forgotten.Contains(broker);
