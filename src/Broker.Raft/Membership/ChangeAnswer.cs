@@ -29,4 +29,10 @@ public enum ChangeAnswer
 
     /// <summary>A new voter is a learner that lags by more than an election timeout, or abstains (§4.2.1).</summary>
     NotCaughtUp,
+
+    /// <summary>
+    /// The change removes the leader, and no majority of the new voters reach each other to elect another. The core's
+    /// owner returns this, because the core does not know the links between followers.
+    /// </summary>
+    NotConnected,
 }

@@ -223,7 +223,9 @@ internal sealed partial class GroupOwner
     }
 
     public ChangeAnswer Change(Configuration target, Term term) =>
-        _stopped || _core.CurrentTerm != term ? ChangeAnswer.NotLeader : _core.ChangeConfiguration(target);
+        _stopped || _core.CurrentTerm != term ? ChangeAnswer.NotLeader
+        : Succession.WouldFail(_core, target.Voters, _context.Mesh.Topology) ? ChangeAnswer.NotConnected
+        : _core.ChangeConfiguration(target);
 
     public LogBase? Base()
     {

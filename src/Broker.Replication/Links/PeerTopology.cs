@@ -78,6 +78,17 @@ public sealed class PeerTopology
             return _routes.GetValueOrDefault(peer)?.Process;
     }
 
+    /// <summary>
+    /// Whether two peers can replicate to each other, as far as they have reported. A healthy broker reports nothing.
+    /// </summary>
+    internal bool CanReplicate(BrokerId one, BrokerId other)
+    {
+        return Reaches(one, other) && Reaches(other, one);
+
+        bool Reaches(BrokerId from, BrokerId to) =>
+            ReportOf(from) is not { } report || (!report.IsImpaired && report.TwoWay.Contains(to));
+    }
+
     /// <summary>The first broker on the route to a peer; none if the direct link works, or there is no route.</summary>
     internal BrokerId RelayTo(BrokerId peer)
     {
