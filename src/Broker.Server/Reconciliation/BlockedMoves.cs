@@ -11,6 +11,9 @@ internal enum MoveObstacleKind
 
     /// <summary>The partition has no leader. The broker is a replica that is down, if there is one.</summary>
     NoQuorum,
+
+    /// <summary>The target replicas could not elect a successor to the leader. No broker is named.</summary>
+    NotConnected,
 }
 
 /// <summary>The broker that a reassignment waits for, and why.</summary>
@@ -41,6 +44,7 @@ internal sealed class BlockedMoves
         MoveObstacleKind.Down => $"wait for broker {obstacle.Broker}, which is down",
         MoveObstacleKind.Unreachable => $"wait for broker {obstacle.Broker}, which does not respond to this broker",
         MoveObstacleKind.DiskFull => $"wait for broker {obstacle.Broker}, which is out of disk space",
+        MoveObstacleKind.NotConnected => "wait until a majority of their target replicas reach each other",
         _ when obstacle.Broker == BrokerId.None => "have no partition leader, although all replicas are running",
         _ => $"have no partition leader while broker {obstacle.Broker} is down",
     };

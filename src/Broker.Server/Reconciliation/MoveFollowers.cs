@@ -27,9 +27,13 @@ internal sealed class MoveFollowers(
         !now.IsJoint && !now.Voters.Equals(MoveStep.TargetOf(partition).Voters)
         && 2 * Staying.Count(IsUnfitVoter) >= partition.Target.Length;
 
-    /// <summary>Null unless the reassignment waits for a replica that cannot catch up.</summary>
+    /// <summary>Whether the last switch of voters was refused because of broken links within the target.</summary>
+    public bool AwaitsLinks { get; init; }
+
+    /// <summary>Null unless the reassignment waits for links, or for a replica that cannot catch up.</summary>
     public MoveObstacle? Obstacle => Staying.Where(each => IsLearner(each) || WouldLoseQuorum)
-        .Select(ObstacleOf).FirstOrDefault(obstacle => obstacle is not null);
+        .Select(ObstacleOf).FirstOrDefault(obstacle => obstacle is not null)
+        ?? (AwaitsLinks ? new MoveObstacle(MoveObstacleKind.NotConnected, BrokerId.None) : null);
 
     /// <summary>Whether the reassignment counts towards the leader's limit of concurrent copies.</summary>
     public bool IsCopying => MoveStep.IsFilling(now, image)

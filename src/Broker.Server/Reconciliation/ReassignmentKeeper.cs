@@ -31,6 +31,9 @@ internal sealed class ReassignmentKeeper(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
+    /// <summary>The partitions whose last step returned <see cref="ChangeAnswer.NotConnected"/>.</summary>
+    private readonly HashSet<PartitionId> _awaitingLinks = [];
+
     /// <summary>When each moving partition was first seen without a leader.</summary>
     private Dictionary<PartitionId, long> _leaderlessSince = [];
 
@@ -53,12 +56,17 @@ internal sealed class ReassignmentKeeper(
         Led[] led = [.. LedOf(moving)];
         Dictionary<PartitionId, MoveObstacle> obstacles = FindLeaderless(moving, watch.Image);
         if (led.Length == 0)
+        {
+            _awaitingLinks.Clear();
             blocked.Set(obstacles);
+        }
+
         if (led.Length == 0 || !await watch.BarrierAsync(Patience, cancellation))
             return moving.Length > 0;
 
         ClusterImage image = watch.Image;
         Dictionary<PartitionId, MoveFollowers> followers = await ReadFollowersAsync(led, image, cancellation);
+        _awaitingLinks.Clear();
         int room = mostFilling - followers.Values.Count(each => each.IsCopying);
         var reached = ImmutableArray.CreateBuilder<FinishedMove>();
         foreach (Led group in led)
@@ -139,7 +147,10 @@ internal sealed class ReassignmentKeeper(
                 && await replica.ViewAsync(cancellation) is { Status: { IsLeader: true, Configuration: { } now } } view)
             {
                 followers[replica.Id] = new MoveFollowers(
-                    now, partition, image, view.Followers, timings.ElectionMin, timings.BrokerSession);
+                    now, partition, image, view.Followers, timings.ElectionMin, timings.BrokerSession)
+                {
+                    AwaitsLinks = _awaitingLinks.Contains(replica.Id),
+                };
             }
         }
 
@@ -163,6 +174,8 @@ internal sealed class ReassignmentKeeper(
             return 0;
 
         ChangeAnswer answer = await group.Replica.ChangeConfigurationAsync(next, group.Term, cancellation);
+        if (answer == ChangeAnswer.NotConnected)
+            _awaitingLinks.Add(group.Replica.Id);
         if (answer != ChangeAnswer.Begun)
             return 0;
 

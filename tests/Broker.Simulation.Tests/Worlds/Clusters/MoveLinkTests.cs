@@ -42,9 +42,10 @@ public sealed class MoveLinkTests
 
         routed.Produce(leader, topic, "during");
         Assert.Equal(canElect, IsOn(target));
+        Assert.Equal(!canElect, IsReported());
 
         world.Network.MendAll();
-        routed.Until(() => IsOn(target));
+        routed.Until(() => IsOn(target) && !IsReported());
         routed.Produce(leader, topic, "after");
         Assert.Equal(["before", "during", "after"], routed.ReadAll(leader, topic).Select(RoutedWorld.ValueOf));
 
@@ -53,6 +54,9 @@ public sealed class MoveLinkTests
             Task accepted = world.Workload.Move(partition, Brokers(replicas));
             routed.Until(() => accepted.IsCompleted);
         }
+
+        bool IsReported() => world.Seat(leader).Node!.Host!.Health.Current()
+            .Any(each => each.Message.Contains("target replicas reach each other", StringComparison.Ordinal));
 
         bool IsOn(string replicas) => world.Metadata.Image.FindPartition(partition.Id) is { Reassignment: null } image
             && image.Replicas.SequenceEqual(Brokers(replicas));
