@@ -5,7 +5,12 @@ using Broker.Client;
 using Broker.Interop.Tests.Links;
 using Broker.Model;
 using MassTransit;
+using MassTransit.Logging;
+using MassTransit.RabbitMqTransport;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Xunit;
+using IConnection = RabbitMQ.Client.IConnection;
 
 namespace Broker.Interop.Tests.Rabbit;
 
@@ -14,10 +19,15 @@ namespace Broker.Interop.Tests.Rabbit;
 public sealed class RabbitFailoverTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentBag<int> _confirmed = [];
     private readonly ConcurrentBag<int> _handled = [];
+    private readonly ConcurrentBag<IConnection> _killedConnections = [];
     private string _ledger = "";
+
+    /// <summary>The connection of the latest delivery. The bus also publishes on it.</summary>
+    private volatile IConnection? _connection;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -55,6 +65,12 @@ public sealed class RabbitFailoverTests
         List<HostAndPort> addresses = [.. cluster.EnableAmqp()];
         await cluster.StartAsync(Token);
         using var celery = new CeleryApplication(addresses.Select(address => $"amqp://{address}"), _ledger);
+
+        // The file stays open until the sandbox exits, because the bus still logs after a failure.
+        var log = new StreamWriter(Path.Combine(folder, "masstransit.log")) { AutoFlush = true };
+        LogContext.ConfigureCurrentLogContext(new TextWriterLoggerFactory(
+            TextWriter.Synchronized(log),
+            new OptionsWrapper<TextWriterLoggerOptions>(new() { LogLevel = LogLevel.Debug })));
         IBusControl bus = Bus.Factory.CreateUsingRabbitMq(rabbit =>
         {
             rabbit.Host(
@@ -62,6 +78,8 @@ public sealed class RabbitFailoverTests
                 host => host.UseCluster(nodes => addresses.ForEach(address => nodes.Node($"{address}"))));
             rabbit.ReceiveEndpoint("orders", queue => queue.Handler<OrderPlaced>(async order =>
             {
+                _connection = order.GetPayload<ConnectionContext>().Connection;
+
                 // Some messages are then unacknowledged at each fault.
                 await Task.Delay(200, order.CancellationToken);
                 _handled.Add(order.Message.Number);
@@ -71,7 +89,7 @@ public sealed class RabbitFailoverTests
         Task senders = Task.WhenAll(celery.RunClientAsync(StopFile, 10 * Limit), PublishAsync(bus));
         try
         {
-            await InjectFaultsAsync(cluster, new LinkFilter(network));
+            await InjectFaultsAsync(cluster, addresses, new LinkFilter(network));
         }
         finally
         {
@@ -84,7 +102,7 @@ public sealed class RabbitFailoverTests
         cluster.ThrowIfAnyExited();
     }
 
-    private async Task InjectFaultsAsync(NodeCluster cluster, LinkFilter filter)
+    private async Task InjectFaultsAsync(NodeCluster cluster, List<HostAndPort> addresses, LinkFilter filter)
     {
         await AssertProgressAsync("before any fault");
 
@@ -97,6 +115,8 @@ public sealed class RabbitFailoverTests
         foreach (string queue in (string[])["celery", "orders"])
         {
             Node leader = await LeaderAsync(cluster, queue);
+            if (_connection is { } connection && connection.Endpoint.HostName == addresses[leader.Id - 1].Host)
+                _killedConnections.Add(connection);
             await leader.KillAsync();
             await AssertProgressAsync($"after the leader of {queue} was killed");
             await leader.StartAsync();
@@ -116,10 +136,38 @@ public sealed class RabbitFailoverTests
     {
         for (int number = 0; !File.Exists(StopFile); number++)
         {
-            if (await Record.ExceptionAsync(() => bus.Publish(new OrderPlaced(number), Token)) is null)
+            if (await Record.ExceptionAsync(() => PublishAsync(bus, number)) is { } failure)
+                LogContext.Warning?.Log(failure, "Order {Number} failed", number);
+            else
                 _confirmed.Add(number);
             await Task.Delay(50, Token);
         }
+    }
+
+    /// <summary>
+    /// RabbitMQ.Client 7.2.2 never fails the pending confirms of a channel that MassTransit disposes during its
+    /// shutdown, and a killed broker cannot answer them. Only such a call is cancelled and retried: a running broker
+    /// that omits a confirm must still fail the test.
+    /// </summary>
+    private async Task PublishAsync(IBus bus, int number)
+    {
+        IConnection? connection = _connection;
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        Task publish = bus.Publish(new OrderPlaced(number), cancellation.Token);
+        while (await Task.WhenAny(publish, Task.Delay(PublishTimeout, Token)) != publish)
+        {
+            Token.ThrowIfCancellationRequested();
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                $"order {number} is unconfirmed on {connection}: {connection?.CloseReason?.ReplyText ?? "open"}");
+            if (!cancellation.IsCancellationRequested && _killedConnections.Contains(connection))
+            {
+                await cancellation.CancelAsync();
+                if (await Record.ExceptionAsync(() => publish) is not null)
+                    publish = bus.Publish(new OrderPlaced(number), Token);
+            }
+        }
+
+        await publish;
     }
 
     private async Task AssertProgressAsync(string when)
