@@ -35,7 +35,7 @@ internal sealed class MetadataHandler(
             ? null
             : [.. request.Topics.Select(topic => TopicRef.Of(topic.Name, topic.TopicId, IsById(topic))).Distinct()];
         BrokerId[] unlisted = UnlistedBrokers.Find(cluster, context.Session.Software, context.Version);
-        HashSet<BrokerId> named = [.. KeepListed(unlisted)];
+        HashSet<BrokerId> named = [.. UnlistedBrokers.KeepListed(cluster, unlisted)];
         if (wanted is [] && unlisted.Length > named.Count)
             await Task.Delay(UnlistedBrokers.Delay, time);
 
@@ -86,20 +86,6 @@ internal sealed class MetadataHandler(
 
     private static bool IsUnknown(DescribedTopic topic) =>
         topic.Error is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId;
-
-    // Each removal can deadlock librdkafka, and helps only if the host may be lost while other brokers work. Brokers
-    // are fenced, disconnected and unfenced one at a time, so the list would otherwise change at each of those steps.
-    private IEnumerable<BrokerId> KeepListed(BrokerId[] unlisted) =>
-        unlisted.Length == 0 || UnlistedBrokers.MustBeListed(cluster, unlisted) || IsAlone()
-            ? unlisted
-            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
-
-    private bool IsAlone()
-    {
-        BrokerRegistration[] others = [.. cluster.Image.Brokers.Values.Where(each => each.Id != cluster.Self)];
-        return others.Count(cluster.MayBeRunning) > 1
-            && others.All(each => !cluster.IsAlive(each.Id) || cluster.IsUnreachable(each.Id));
-    }
 
     // Stock admin clients send changes to the controller, and librdkafka does not retry them elsewhere. Any broker of
     // the majority forwards them. The SDK searches for the majority itself.

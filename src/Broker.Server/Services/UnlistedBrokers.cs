@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Controller;
 
@@ -36,6 +37,22 @@ internal static class UnlistedBrokers
     public static bool MustBeListed(IClusterView cluster, BrokerId[] unlisted) =>
         unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1;
 
+    /// <summary>
+    /// A removal helps only if the host may be lost while other brokers work. Brokers are fenced, disconnected and
+    /// unfenced one at a time, so the list would otherwise change at each of those steps.
+    /// </summary>
+    public static IEnumerable<BrokerId> KeepListed(IClusterView cluster, BrokerId[] unlisted) =>
+        unlisted.Length == 0 || MustBeListed(cluster, unlisted) || IsAlone(cluster)
+            ? unlisted
+            : unlisted.Where(broker => !cluster.IsUnreachable(broker));
+
     public static bool IsLibrdkafka(string software) => software.Contains("rdkafka", StringComparison.Ordinal)
         || software.StartsWith("confluent-kafka", StringComparison.Ordinal);
+
+    private static bool IsAlone(IClusterView cluster)
+    {
+        BrokerRegistration[] others = [.. cluster.Image.Brokers.Values.Where(each => each.Id != cluster.Self)];
+        return others.Count(cluster.MayBeRunning) > 1
+            && others.All(each => !cluster.IsAlive(each.Id) || cluster.IsUnreachable(each.Id));
+    }
 }
