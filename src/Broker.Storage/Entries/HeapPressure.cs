@@ -59,9 +59,6 @@ public sealed class HeapPressure
     /// <summary>The rest is for admitted messages, replication and the collector's fragmentation.</summary>
     private long Ceiling => (Limit / 8 * 7) - (Shift / 3);
 
-    /// <summary>Overdue messages can hold the live heap here, so work that needs no admission must fit above.</summary>
-    private long LiveCeiling => Ceiling + (Shift / 6);
-
     /// <summary>The part of a budget that may be used now.</summary>
     public long Scale(long bytes, int maxDivisor = MaxDivisor) =>
         Level is > 0 and int level ? bytes / Math.Min(1 << level, maxDivisor) : bytes;
@@ -90,7 +87,7 @@ public sealed class HeapPressure
         lock (_gate)
         {
             ref TimeSpan? refusedAt = ref _refusedAt[(int)protocol];
-            bool isOverdue = _now - refusedAt >= MaxDelay && _live + _admitted.Sum() + bytes <= LiveCeiling;
+            bool isOverdue = _now - refusedAt >= MaxDelay && _live + _admitted.Sum() + bytes <= Limit / 8 * 7;
             if (!isOverdue && _admitted[(int)protocol] >= _headroom / _admitted.Length)
             {
                 refusedAt ??= _now;

@@ -121,7 +121,7 @@ public sealed class MemoryPressureTests
 
     [Theory]
     [InlineData(95, 4)]
-    [InlineData(103, 0)]
+    [InlineData(105, 4)]
     [InlineData(111, 0)]
     public void Lasting_garbage_slows_large_messages_but_only_a_full_live_heap_stops_them(int liveMiB, int expected)
     {
