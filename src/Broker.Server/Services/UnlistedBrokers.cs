@@ -31,18 +31,12 @@ internal static class UnlistedBrokers
     ];
 
     /// <summary>
-    /// A broker that would list only itself sends clients to the others in turn (decision 0004). It lists them all the
-    /// time, because each removal can deadlock librdkafka.
-    /// </summary>
-    public static bool MustBeListed(IClusterView cluster, BrokerId[] unlisted) =>
-        unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1;
-
-    /// <summary>
-    /// A removal helps only if the host may be lost while other brokers work. Brokers are fenced, disconnected and
-    /// unfenced one at a time, so the list would otherwise change at each of those steps.
+    /// Each removal can deadlock librdkafka, and helps only if the host may be lost while other brokers work (decision
+    /// 0004). Brokers are fenced, disconnected and unfenced one at a time, so the list would change at each step.
     /// </summary>
     public static IEnumerable<BrokerId> KeepListed(IClusterView cluster, BrokerId[] unlisted) =>
-        unlisted.Length == 0 || MustBeListed(cluster, unlisted) || IsAlone(cluster)
+        unlisted.Length == 0 || IsAlone(cluster)
+        || (unlisted.Length > 1 && cluster.Image.Brokers.Keys.Count(cluster.WasAliveLately) <= 1)
             ? unlisted
             : unlisted.Where(broker => !cluster.IsUnreachable(broker));
 
