@@ -74,7 +74,7 @@ public sealed partial class ProtocolWriter : IDisposable
         _kept.Clear();
         _segments.Clear();
         for (int i = 1; i < _chunks.Count; i++)
-            ArrayPool<byte>.Shared.Return(_chunks[i]);
+            PooledArrays.Return(_chunks[i]);
         if (_chunks.Count > 1)
             _chunks.RemoveRange(1, _chunks.Count - 1);
         _chunk = _chunks.Count > 0 ? _chunks[0] : [];
@@ -87,7 +87,7 @@ public sealed partial class ProtocolWriter : IDisposable
     {
         Reset();
         if (_chunks.Count > 0)
-            ArrayPool<byte>.Shared.Return(_chunks[0]);
+            PooledArrays.Return(_chunks[0]);
         _chunks.Clear();
         _chunk = [];
         _scratch?.Dispose();

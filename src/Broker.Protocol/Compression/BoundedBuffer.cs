@@ -48,7 +48,7 @@ public sealed class BoundedBuffer(int maxBytes) : IBufferWriter<byte>, IDisposab
     {
         if (_bytes.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            PooledArrays.Return(_bytes);
         }
 
         _bytes = [];
@@ -73,7 +73,7 @@ public sealed class BoundedBuffer(int maxBytes) : IBufferWriter<byte>, IDisposab
         WrittenSpan.CopyTo(larger);
         if (_bytes.Length > 0)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            PooledArrays.Return(_bytes);
         }
 
         _bytes = larger;

@@ -82,7 +82,7 @@ internal abstract class ChunkDecoder(int maxBytes) : IDisposable
     private void ReturnBuffer()
     {
         if (_buffer.Length > 0)
-            ArrayPool<byte>.Shared.Return(_buffer);
+            PooledArrays.Return(_buffer);
         _buffer = [];
     }
 }
