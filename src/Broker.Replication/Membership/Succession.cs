@@ -14,10 +14,16 @@ internal static class Succession
     public static bool WouldFail(RaftCore core, VoterSet target, PeerTopology topology) =>
         core.Role == RaftRole.Leader && !target.Contains(core.Self)
         && !core.Configuration.IsJoint && core.Configuration.IsVoter(core.Self)
-        && !AreConnected(
-            target.Voters.RemoveAll(voter => core.Progress(voter) is { Abstains: true }), target.Majority, topology);
+        && !AreConnected(target.Voters.RemoveAll(voter => Abstains(core, voter)), target.Majority, topology);
 
-    /// <summary>Whether at least <paramref name="count"/> of the brokers all reach each other.</summary>
+    // The core itself refuses a learner that abstains.
+    private static bool Abstains(RaftCore core, BrokerId member) =>
+        core.Configuration.IsVoter(member) && core.Progress(member) is { Abstains: true };
+
+    /// <summary>
+    /// Whether at least <paramref name="count"/> of the brokers all reach each other. One that reaches the others is
+    /// not enough, because it loses the election if its log is shorter.
+    /// </summary>
     private static bool AreConnected(ImmutableArray<BrokerId> brokers, int count, PeerTopology topology)
     {
         if (count == 0)
