@@ -79,6 +79,7 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
     public async Task<Trial> TryAsync(int seed, string folder, IEnumerable<string> options, CancellationToken token)
     {
         string report = Directory.CreateDirectory(Path.Combine(folder, $"{Name}-{seed}")).FullName;
+        string log = $"{report}.log";
         long started = Stopwatch.GetTimestamp();
         using LaunchedProcess exec = new(
             [
@@ -87,7 +88,7 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
                 .. IsExactlyOnce ? [] : (string[])["--allow", "duplicates"],
                 "--seed", $"{seed}", "--report", report, .. options, "--", Program, .. Arguments,
             ],
-            $"{report}.log",
+            log,
             [new("INVOICES", Path.Combine(report, "invoices.txt"))]);
         int code = await exec.Exited.WaitAsync(token);
         string verdict = Path.Combine(report, "verdict.json");
@@ -98,12 +99,19 @@ internal sealed record SampleService(string Kind, string Version, string? Anomal
                select $"{finding["name"]}",
         ];
         bool isRight = Anomaly is null ? code == 0 : code == 1 && findings.Contains(Anomaly);
-        return new Trial(
-            this, isRight, Stopwatch.GetElapsedTime(started), string.Join(", ", [$"exit code {code}", .. findings]));
+        string result = string.Join(", ", [$"exit code {code}", .. findings]);
+        return new Trial(this, isRight, Stopwatch.GetElapsedTime(started), result, log);
     }
 
     private static string PathOf(string file) => Path.Combine(Tree.Root, "docs", "samples", "Invoicing", file);
 }
 
 /// <param name="IsRight">Whether the bug was found, or the correct version passed.</param>
-internal sealed record Trial(SampleService Service, bool IsRight, TimeSpan Time, string Result);
+internal sealed record Trial(SampleService Service, bool IsRight, TimeSpan Time, string Result, string LogFile)
+{
+    /// <summary>Enough for an error that quotes the end of another log.</summary>
+    private const int TailLines = 30;
+
+    public string Details =>
+        string.Join("\n  ", [$"{Result}; {LogFile} ends with:", .. File.ReadLines(LogFile).TakeLast(TailLines)]);
+}

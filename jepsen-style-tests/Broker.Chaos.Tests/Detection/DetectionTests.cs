@@ -17,19 +17,18 @@ public sealed class DetectionTests
         Requires.Success("PostgreSQL", Path.Combine(Tree.Root, "scripts", "with-postgres"), "true");
         string folder = Directory.CreateTempSubdirectory("chaos-detection-").FullName;
         CancellationToken token = TestContext.Current.CancellationToken;
-        ConcurrentBag<Trial> trials = [];
-        try
-        {
-            await Parallel.ForEachAsync(
-                SampleService.All,
-                new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = token },
-                async (service, stop) => trials.Add(await service.TryAsync(1, folder, [], stop)));
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        ConcurrentBag<string> failures = [];
+        await Parallel.ForEachAsync(
+            SampleService.All,
+            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = token },
+            async (service, stop) =>
+            {
+                Trial trial = await service.TryAsync(1, folder, [], stop);
+                if (!trial.IsRight)
+                    failures.Add($"{service.Name} after {trial.Time.TotalSeconds:0.0} s: {trial.Details}");
+            });
 
-        Assert.All(trials, trial => Assert.True(trial.IsRight, $"{trial.Service.Name}: {trial.Result}"));
+        Assert.True(failures.IsEmpty, string.Join('\n', [$"The reports are kept in {folder}.", .. failures]));
+        Directory.Delete(folder, recursive: true);
     }
 }
