@@ -60,7 +60,7 @@ command_for() {
         for entry in ${slices[$1]}; do command+=(-method "$entry*"); done
     fi
     # The mutant suite's other namespaces are copies of tests that their own suites run.
-    [[ $1 != Broker.Mutants || $2 == full ]] || command+=(-namespace Broker.Mutants)
+    [ "$1" != Broker.Mutants ] || command+=(-namespace Broker.Mutants)
 }
 
 # add_test LANE NAME NEEDS [ARGUMENT]...: runs $command.

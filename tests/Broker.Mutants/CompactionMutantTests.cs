@@ -44,6 +44,10 @@ public sealed class CompactionMutantTests
     public static TheoryData<string> Mutations =>
         [.. Mutant.All.Where(name => name.StartsWith(Folder, StringComparison.Ordinal))];
 
+    // WorldMutantTests runs the storage tests without a mutation.
+    [Fact]
+    public void Without_a_mutation_the_model_passes() => Assert.Null(FirstCatch());
+
     [Theory]
     [MemberData(nameof(Mutations))]
     public void A_mutation_is_caught(string mutation)

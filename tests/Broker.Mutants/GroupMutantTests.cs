@@ -14,6 +14,10 @@ public sealed class GroupMutantTests
     public static TheoryData<string> Mutations =>
         [.. Mutant.All.Where(name => name.StartsWith(Folder, StringComparison.Ordinal))];
 
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Without_a_mutation_the_seeds_pass() => Assert.Null(FirstBrokenSeed());
+
     [Theory]
     [MemberData(nameof(Mutations))]
     public void A_mutation_is_caught(string mutation) =>
