@@ -231,21 +231,12 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         var unfilled = budgets.ToList();
         var unloaded = loads.ToList();
         Dictionary<string, long> peaks = [];
-        int samples = 0;
         try
         {
-            await Deadline.UntilAsync("full budgets", Limit, async () =>
-            {
-                await Task.Delay(250, Token);
-                Dictionary<string, long> metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
-                int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
-                unfilled.RemoveAll(
-                    each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 2);
-                unloaded.RemoveAll(each => metrics[each.Metric] - before[each.Metric] >= each.Growth);
-                foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
-                    peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
-                return ++samples >= MinSamples && unfilled.Count + unloaded.Count + traffic.Unserved.Length == 0;
-            });
+            // These have no common deadline, because a busy machine takes seconds for each.
+            for (int i = 1; i < MinSamples; i++)
+                await SampleAsync();
+            await Deadline.UntilAsync("full budgets", Limit, SampleAsync);
         }
         finally
         {
@@ -253,6 +244,19 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             output.WriteLine($"not loaded: {string.Join(", ", unloaded.Select(each => each.Metric))}");
             output.WriteLine($"not served: {string.Join(", ", traffic.Unserved)}");
             output.WriteLine($"peaks: {string.Join(' ', peaks)}");
+        }
+
+        async Task<bool> SampleAsync()
+        {
+            await Task.Delay(250, Token);
+            Dictionary<string, long> metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
+            int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
+            unfilled.RemoveAll(
+                each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 2);
+            unloaded.RemoveAll(each => metrics[each.Metric] - before[each.Metric] >= each.Growth);
+            foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
+                peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
+            return unfilled.Count + unloaded.Count + traffic.Unserved.Length == 0;
         }
     }
 }
