@@ -39,6 +39,8 @@ internal sealed class MachineBench
     /// <summary>Whether it stores bitmaps and packs nearly all of its index, as a large backlog does.</summary>
     public bool IsCompact { get; init; }
 
+    public int UnpackedEntries { get; init; }
+
     public int BatchRecords { get; init; } = 4;
 
     public int BatchBytes { get; init; } = 1;
@@ -65,7 +67,7 @@ internal sealed class MachineBench
     {
         Machine.Ledger.SelectForm(allowsDense: IsCompact);
         if (IsCompact)
-            Machine.Index?.LimitUnpacked(0);
+            Machine.Index?.LimitUnpacked(UnpackedEntries);
         while (Machine.Index?.End is { } from && from < End)
             Machine.AddToIndex(Scan(from, Math.Min(End, from + 100), null), Math.Min(End, from + 100));
         Machine.Begin(into, maxRecords, completesBatch, fetching ?? [into.Member], End);

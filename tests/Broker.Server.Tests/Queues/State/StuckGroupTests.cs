@@ -28,6 +28,9 @@ public sealed class StuckGroupTests
         var bench = new MachineBench(Ordered, isQueue: true)
         {
             IsCompact = true,
+
+            // Covers the jobs in progress, as in a broker. Otherwise each fetch would pack their blocks again.
+            UnpackedEntries = Tier.IsFull ? 3_328 : 0,
             BatchRecords = 500,
             WindowOf = at => new DeliveryWindow(at < stuck ? Delay : 0, long.MaxValue),
             TraitsOf = at => new(0, GroupOf(at), IsStuck(at) ? 1 + (uint)at : 0),
