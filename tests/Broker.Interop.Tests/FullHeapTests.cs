@@ -143,7 +143,11 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
 
         await Deadline.UntilAsync("the end of the pressure", Limit, async () => !await IsUnderPressureAsync(target));
         Assert.Equal(ErrorCode.None, await state.AddAsync(StateKind.Topics));
-        Assert.All(cluster.Brokers, broker => Assert.DoesNotMatch("(?i)out ?of ?memory", broker.Printed));
+        foreach (BrokerProcess broker in cluster.Brokers)
+        {
+            Match failure = Regex.Match(broker.Printed, "(?im)^.*out ?of ?memory(?s).{0,4000}");
+            Assert.False(failure.Success, $"broker {broker.Id}: {failure.Value}");
+        }
     }
 
     private static Task UseDespiteOverloadAsync(StateFlood state) => Deadline.UntilAsync("service", Limit, async () =>
