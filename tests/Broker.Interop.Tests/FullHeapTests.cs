@@ -235,12 +235,14 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         var unfilled = budgets.ToList();
         var unloaded = loads.ToList();
         Dictionary<string, long> peaks = [];
+        int samples = 0;
         try
         {
-            // These have no common deadline, because a busy machine takes seconds for each.
-            for (int i = 1; i < MinSamples; i++)
-                await SampleAsync();
             await Deadline.UntilAsync("full budgets", Limit, SampleAsync);
+
+            // These only prolong the load, and a busy machine takes seconds for each.
+            while (samples < MinSamples)
+                await SampleAsync();
         }
         finally
         {
@@ -252,6 +254,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
 
         async Task<bool> SampleAsync()
         {
+            samples++;
             await Task.Delay(250, Token);
             Dictionary<string, long> metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
             int divisor = 1 << (int)metrics.GetValueOrDefault("memory_pressure");
