@@ -62,7 +62,8 @@ internal sealed class ClusterView(
             known = own;
         }
 
-        bool isAlive = IsAlive(known.Leader) || (replica == known && IsConnected(known.Leader));
+        bool isAlive = IsAlive(known.Leader) || (replica == known && IsConnected(known.Leader))
+            || (replica is null && MayHaveReturned(known.Leader));
         return isAlive && !FormerLeaders.Contains(known.Leader, id, known.Epoch)
             ? known
             : known with { Leader = BrokerId.None };
@@ -164,6 +165,11 @@ internal sealed class ClusterView(
 
     // A broker that cannot call the controller is fenced, but its Raft groups may work.
     private bool IsConnected(BrokerId broker) => reach is not null && (broker == self || reach.CanDial(broker));
+
+    // Without a metadata leader, a fenced broker stays fenced after its links have recovered.
+    private bool MayHaveReturned(BrokerId broker) =>
+        reach is { IsCutOff: true } && Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
+        && !IsGone(found) && (reach.CanDial(broker) || IsRelayed(broker));
 
     // A firewall that rejects connections looks like the end of the process.
     private bool IsGone(BrokerRegistration broker) =>

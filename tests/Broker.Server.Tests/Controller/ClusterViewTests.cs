@@ -165,6 +165,21 @@ public sealed class ClusterViewTests
         Assert.Equal(new LeaderView(Leader, Epoch), _view.LeaderOf(Topic, 0));
     }
 
+    [Fact]
+    public void Without_a_metadata_leader_a_broker_without_a_replica_names_a_fenced_leader_that_responds()
+    {
+        _own = null;
+        _group.Commit(new BrokerFenced(Leader, ProcessOf(Leader)));
+        _reach.Dialled.Add(Leader);
+        Assert.Equal(BrokerId.None, _view.LeaderOf(Topic, 0).Leader);
+
+        _reach.IsCutOff = true;
+        Assert.Equal(new LeaderView(Leader, Epoch), _view.LeaderOf(Topic, 0));
+
+        _reach.Dialled.Clear();
+        Assert.Equal(BrokerId.None, _view.LeaderOf(Topic, 0).Leader);
+    }
+
     [Theory]
     [InlineData(3, 4)]
     [InlineData(4, 5)]
