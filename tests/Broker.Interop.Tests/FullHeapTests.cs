@@ -141,7 +141,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             }
         }
 
-        await Deadline.UntilAsync("the end of the pressure", Limit, async () => !await IsUnderPressureAsync(target));
+        await UntilPressureEndsAsync(target);
         Assert.Equal(ErrorCode.None, await state.AddAsync(StateKind.Topics));
         foreach (BrokerProcess broker in cluster.Brokers)
         {
@@ -163,6 +163,21 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             return false;
         }
     });
+
+    private async Task UntilPressureEndsAsync(BrokerProcess broker)
+    {
+        try
+        {
+            await Deadline.UntilAsync("pressure to end", Limit, async () => !await IsUnderPressureAsync(broker));
+        }
+        finally
+        {
+            var metrics = await BrokerMetrics.ByBudgetAsync(broker, Token);
+            output.WriteLine($"at the end: {string.Join(' ', metrics.Where(IsMemory))}");
+        }
+    }
+
+    private static bool IsMemory(KeyValuePair<string, long> metric) => Regex.IsMatch(metric.Key, "memory|used");
 
     private async Task<bool> IsUnderPressureAsync(BrokerProcess broker) => Regex.IsMatch(
         await _http.GetStringAsync($"http://{broker.Http}/metrics", Token),
@@ -261,7 +276,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             unfilled.RemoveAll(
                 each => metrics[each.Used] >= metrics[each.Size] / Math.Min(divisor, each.MaxDivisor) / 2);
             unloaded.RemoveAll(each => metrics[each.Metric] - before[each.Metric] >= each.Growth);
-            foreach ((string name, long value) in metrics.Where(each => Regex.IsMatch(each.Key, "memory|used")))
+            foreach ((string name, long value) in metrics.Where(IsMemory))
                 peaks[name] = Math.Max(value, peaks.GetValueOrDefault(name));
             return unfilled.Count + unloaded.Count + traffic.Unserved.Length == 0;
         }

@@ -68,11 +68,7 @@ internal static class BufferPool
     }
 
     // Not pinned: the pinned heap is never compacted, and its fragmentation counts against the heap limit.
-    private static byte[] Allocate(int length)
-    {
-        HeapGuard.BeforeAllocation(length);
-        return GC.AllocateUninitializedArray<byte>(length);
-    }
+    private static byte[] Allocate(int length) => HeapGuard.Allocate(length, isLongLived: true);
 
     private static int ClassOf(int length)
     {

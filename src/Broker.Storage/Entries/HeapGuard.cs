@@ -39,11 +39,24 @@ public static class HeapGuard
     }
 
     /// <summary>An uninitialized array for a payload whose size a client chooses.</summary>
-    public static byte[] Allocate(int bytes)
+    public static byte[] Allocate(int bytes) => Allocate(bytes, isLongLived: bytes >= LargeObjectBytes);
+
+    /// <param name="isLongLived">Whether only a full collection will free the array.</param>
+    internal static byte[] Allocate(int bytes, bool isLongLived)
     {
-        if (bytes >= LargeObjectBytes)
+        if (isLongLived)
             BeforeAllocation(bytes);
-        return GC.AllocateUninitializedArray<byte>(bytes);
+        try
+        {
+            return GC.AllocateUninitializedArray<byte>(bytes);
+        }
+        catch (OutOfMemoryException) when (Limit <= MaxGuardedBytes)
+        {
+            // The runtime gives up while gaps between objects still take a sixth of a small heap.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            HeapPressure.OfProcess.Raise(LiveBytes);
+            return GC.AllocateUninitializedArray<byte>(bytes);
+        }
     }
 
     internal static void BeforeAllocation(int bytes)

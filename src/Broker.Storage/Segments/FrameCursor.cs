@@ -144,6 +144,7 @@ internal sealed class FrameCursor : IDisposable
         {
             // Rent a new buffer each time, because callers may have retained entries of the previous one.
             _piece?.Release();
+            _piece = null; // If renting fails, Dispose must not release it again.
             int want = (int)Math.Min(Math.Max(_pieceSize, length), _end - Position);
             _piece = SharedBuffer.Rent(want);
             int read = _file!.Read(_piece.Span, Position);
