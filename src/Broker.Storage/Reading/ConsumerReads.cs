@@ -85,6 +85,10 @@ internal sealed class ConsumerReads(
                     return ReadOutcome.Ok;
                 }
 
+                // Other fetches may have used up the budget while this one waited for the disk.
+                if (range is null && !request.MemoryOnly && into.ThrottleIfFull())
+                    return ReadOutcome.Ok;
+
                 // The first read of a log's only consumer does not stay cached: it may be the last. A large one still
                 // uses a range, because it would otherwise fill the page cache, and make the kernel read ahead.
                 if (range is null && !request.MemoryOnly)

@@ -94,6 +94,9 @@ public sealed class LogSlices : IDisposable
         return !IsThrottled;
     }
 
+    /// <summary>Call before reading a file, whose buffer is charged only afterwards.</summary>
+    internal bool ThrottleIfFull() => IsThrottled = Budget is { IsFull: true };
+
     private void SwapBatches(LogSlices other)
     {
         (_pieces, other._pieces) = (other._pieces, _pieces);

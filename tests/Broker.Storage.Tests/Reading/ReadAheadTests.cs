@@ -153,6 +153,18 @@ public sealed class ReadAheadTests : IDisposable
         Assert.Equal((true, 0), (_slices.IsThrottled, _slices.Bytes));
     }
 
+    [Fact]
+    public void No_file_is_read_without_response_memory()
+    {
+        _disk.UnreadablePath = Path.Combine(_bench.LogPath, "00000000000000000011.log");
+        _slices.Budget!.Reserve(_slices.Budget.Capacity);
+        Assert.Equal(ReadOutcome.Ok, _bench.Log.ReadBatches(new(10), new(Batches), FetchBytes, true, _slices));
+        Assert.True(_slices.IsThrottled);
+
+        _slices.Budget.Release(_slices.Budget.Capacity);
+        Assert.Equal(ReadOutcome.Damaged, Read(10));
+    }
+
     private ReadAhead PlanFromOffset10()
     {
         Read(0);
