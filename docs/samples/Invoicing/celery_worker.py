@@ -32,4 +32,5 @@ if options.send:
     for line in sys.stdin:
         task.delay(int(line))
 else:
-    app.worker_main(["worker", "--concurrency=4"])
+    # Celery's mingle step ends the worker if a single connection attempt times out.
+    app.worker_main(["worker", "--concurrency=4", "--without-mingle"])
