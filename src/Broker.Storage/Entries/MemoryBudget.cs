@@ -28,7 +28,7 @@ public sealed class MemoryBudget(long capacity)
     /// </summary>
     public bool TryReserve(long bytes)
     {
-        if (Interlocked.Add(ref _used, bytes) - bytes < (bytes <= SmallBytes ? capacity : Limit))
+        if (Interlocked.Add(ref _used, bytes) - bytes < LimitFor(bytes))
             return true;
         Release(bytes);
         return false;
@@ -38,4 +38,6 @@ public sealed class MemoryBudget(long capacity)
     public void Reserve(long bytes) => Interlocked.Add(ref _used, bytes);
 
     public void Release(long bytes) => Interlocked.Add(ref _used, -bytes);
+
+    internal long LimitFor(long bytes) => bytes <= SmallBytes ? capacity : Limit;
 }

@@ -86,7 +86,7 @@ internal sealed class ConsumerReads(
                 }
 
                 // Other fetches may have used up the budget while this one waited for the disk.
-                if (range is null && !request.MemoryOnly && into.ThrottleIfFull())
+                if (range is null && !request.MemoryOnly && into.ThrottleIfFull(request.MaxBytes))
                     return ReadOutcome.Ok;
 
                 // The first read of a log's only consumer does not stay cached: it may be the last. A large one still

@@ -95,7 +95,8 @@ public sealed class LogSlices : IDisposable
     }
 
     /// <summary>Call before reading a file, whose buffer is charged only afterwards.</summary>
-    internal bool ThrottleIfFull() => IsThrottled = Budget is { IsFull: true };
+    internal bool ThrottleIfFull(long bytes) =>
+        IsThrottled = Budget is { } budget && budget.Used >= budget.LimitFor(bytes);
 
     private void SwapBatches(LogSlices other)
     {
