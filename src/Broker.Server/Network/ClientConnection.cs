@@ -127,9 +127,9 @@ public sealed class ClientConnection : IDisposable
 
             NetworkLog.Ended(_logger, _session.Client.Address, "the client disconnected");
         }
-        catch (ClientLostException lost)
+        catch (Exception failure)
         {
-            Report(lost);
+            Report(failure);
             _transport.Abort();
         }
 
@@ -159,9 +159,9 @@ public sealed class ClientConnection : IDisposable
                 ReleaseSent();
             }
         }
-        catch (ClientLostException lost)
+        catch (Exception failure)
         {
-            Report(lost);
+            Report(failure);
         }
 
         // Also ends the read loop, if the broker is stopping or the client no longer reads its responses.
@@ -218,10 +218,12 @@ public sealed class ClientConnection : IDisposable
         }
     }
 
-    private void Report(ClientLostException lost)
+    private void Report(Exception failure)
     {
         string? reason = Interlocked.Exchange(ref _cutOff, "");
-        if (reason == IdleReason)
+        if (failure is not ClientLostException lost)
+            NetworkLog.Failed(_logger, _session.Client.Address, failure);
+        else if (reason == IdleReason)
             NetworkLog.Ended(_logger, _session.Client.Address, reason);
         else if (reason is { Length: > 0 })
             NetworkLog.Closed(_logger, _session.Client.Address, reason);

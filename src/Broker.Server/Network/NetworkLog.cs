@@ -23,4 +23,7 @@ internal static partial class NetworkLog
 
     [LoggerMessage(1006, LogLevel.Warning, "Listener {Name} could not accept a connection: {Reason}")]
     public static partial void AcceptFailed(ILogger logger, string name, string reason);
+
+    [LoggerMessage(1007, LogLevel.Error, "Closing the connection from {Address} after an internal error.")]
+    public static partial void Failed(ILogger logger, string address, Exception failure);
 }

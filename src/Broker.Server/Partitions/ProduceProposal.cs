@@ -89,7 +89,7 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
         }
         else
         {
-            _buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + batch.Length);
+            _buffer = RentReserved(batch.Length);
             _frameStart = 0;
             batch.Buffer.Span.Slice(batch.Start, batch.Length).CopyTo(_buffer.Span[EntryFrame.HeaderSize..]);
         }
@@ -212,6 +212,19 @@ internal sealed class ProduceProposal : Proposal, IValueTaskSource<ProduceOutcom
     void IValueTaskSource<ProduceOutcome>.OnCompleted(
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _answer.OnCompleted(continuation, state, token, flags);
+
+    private SharedBuffer RentReserved(int length)
+    {
+        try
+        {
+            return SharedBuffer.Rent(EntryFrame.HeaderSize + length);
+        }
+        catch (OutOfMemoryException)
+        {
+            _pool.Memory.Release(length);
+            throw;
+        }
+    }
 
     private PartitionFault CheckOpen(in ProducerBatch batch, Term term) =>
         Target.Gate.Check(batch.Producer, batch.Epoch, _token, term, Target.Producers);

@@ -82,6 +82,16 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_connection_that_fails_while_reading_no_longer_counts_against_the_limit()
+    {
+        ClientResources resources = Start();
+        TestClient client = await ConnectAsync();
+        await client.SendAsync(ScriptedDispatcher.Unreadable, 1);
+        Assert.True(await client.IsClosedAsync());
+        await Eventually.HoldsAsync(() => resources.Counts.Total == 0);
+    }
+
+    [Fact]
     public async Task What_was_asked_before_the_client_ended_its_side_is_answered()
     {
         Start();

@@ -18,6 +18,9 @@ internal sealed class ScriptedDispatcher : IRequestDispatcher
     public const short Silent = 3;
     public const short Failing = 4;
 
+    /// <summary>Fails while its request is being read.</summary>
+    public const short Unreadable = 77;
+
     private readonly ResponsePool _pool = new();
     private readonly ConcurrentDictionary<int, TaskCompletionSource> _waits = new();
     private readonly ConcurrentQueue<int> _begun = new();
@@ -30,7 +33,12 @@ internal sealed class ScriptedDispatcher : IRequestDispatcher
     /// <summary>Correlation ids in the order in which the requests began.</summary>
     public IReadOnlyCollection<int> Begun => _begun;
 
-    public string? Objection(short apiKey, short version) => apiKey is >= 0 and <= 4 ? null : $"unknown API {apiKey}";
+    public string? Objection(short apiKey, short version) => apiKey switch
+    {
+        >= 0 and <= 4 => null,
+        Unreadable => throw new InsufficientMemoryException(),
+        _ => $"unknown API {apiKey}",
+    };
 
     public bool Overlaps(short apiKey) => apiKey == Overlapping;
 

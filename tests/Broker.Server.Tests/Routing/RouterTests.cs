@@ -1,3 +1,4 @@
+using System.Buffers;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -67,7 +68,44 @@ public sealed class RouterTests
             result => Assert.Equal(ErrorCode.TopicAuthorizationFailed, result.Error?.Code));
     }
 
+    [Fact]
+    public async Task A_write_that_runs_out_of_memory_is_retried()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Brokers = 1 }, Token);
+        await cluster.CreateTopicAsync("t", new TopicSettings { Partitions = 1, ReplicationFactor = 1 }, Token);
+        using ICallerSession session = Open(cluster[1], Principal.Anonymous);
+        Destination topic = (await session.ResolveAsync("t", AclOperation.Write)).Value!;
+        using var value = new FailsOnce();
+
+        ProduceResult written = Assert.Single(await session.ProduceAsync(topic, [new(null, value.Memory)]));
+
+        Assert.Equal((true, new ProduceResult(0, 0, null)), (value.HasFailed, written));
+    }
+
     private static ICallerSession Open(TestBroker broker, Principal user) => broker.Node.Host!.Router.Open(
         new CallContext(user, "127.0.0.1", "test", "", default) { Timeout = TimeSpan.FromMinutes(1) },
         new UnsettledMessages());
+
+    private sealed class FailsOnce : MemoryManager<byte>
+    {
+        public bool HasFailed { get; private set; }
+
+        public override Memory<byte> Memory => CreateMemory(1);
+
+        public override Span<byte> GetSpan()
+        {
+            if (HasFailed)
+                return new byte[1];
+            HasFailed = true;
+            throw new InsufficientMemoryException();
+        }
+
+        public override MemoryHandle Pin(int elementIndex = 0) => throw new NotSupportedException();
+
+        public override void Unpin() => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+        }
+    }
 }

@@ -103,22 +103,33 @@ internal sealed class FrameReader
         if (!await _account.TakeAsync(length))
             throw new ClientLostException("it closed while waiting for memory", new OperationCanceledException());
 
-        if (!HeapGuard.HasHeadroom(length))
-        {
-            _account.FrameComplete();
-            _account.Give(length);
-            throw new ClientLostException($"the broker has too little free memory for its request of {length} bytes");
-        }
-
         _clock.Received(midFrame: true);
 
         return await ReceiveFrameAsync(length);
     }
 
+    /// <summary>The frame takes over the reservation. A failure releases it.</summary>
+    private RequestFrame Allocate(int length)
+    {
+        try
+        {
+            return HeapGuard.HasHeadroom(length)
+                ? new RequestFrame(SharedBuffer.Rent(RequestFrame.Headroom + length), length, _account)
+                : throw new ClientLostException(
+                    $"the broker has too little free memory for its request of {length} bytes");
+        }
+        catch
+        {
+            _account.FrameComplete();
+            _account.Give(length);
+            throw;
+        }
+    }
+
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     private async ValueTask<RequestFrame?> ReceiveFrameAsync(int length)
     {
-        var frame = new RequestFrame(SharedBuffer.Rent(RequestFrame.Headroom + length), length, _account);
+        RequestFrame frame = Allocate(length);
         try
         {
             _from += LengthSize;
@@ -136,7 +147,7 @@ internal sealed class FrameReader
                 _clock.Received(midFrame: true);
             }
         }
-        catch (ClientLostException)
+        catch
         {
             _account.FrameComplete();
             frame.Release();

@@ -26,6 +26,8 @@ internal sealed class PartitionWriter(
     /// <summary>No budget counts the encoding buffer, and a fan-out has one for each target.</summary>
     private const int MaxKeptBytes = 512 << 10;
 
+    private const string LowMemory = "The broker is short of memory. Retry, reduce the load, or add memory.";
+
     /// <summary>
     /// A partition that has forgotten the producer accepts any sequence, so after this long without an acknowledgement,
     /// only one batch is sent at first.
@@ -181,8 +183,20 @@ internal sealed class PartitionWriter(
     private async Task SendAsync(RecordBatchBuilder builder, ProducerStream stream, Batch batch)
     {
         batch.Result = null;
-        ReadOnlyMemory<byte> bytes = Encode(builder, stream, batch);
-        SharedBuffer buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.Length);
+        ReadOnlyMemory<byte> bytes;
+        SharedBuffer buffer;
+        try
+        {
+            bytes = Encode(builder, stream, batch);
+            buffer = SharedBuffer.Rent(EntryFrame.HeaderSize + bytes.Length);
+        }
+        catch (OutOfMemoryException)
+        {
+            builder.Dispose();
+            batch.Result = new AppendResult(partition.Index, ErrorCode.KafkaStorageError, LowMemory);
+            return;
+        }
+
         bytes.CopyTo(buffer.Memory[EntryFrame.HeaderSize..]);
         if (bytes.Length > MaxKeptBytes)
             builder.Dispose(); // Its next batch rents a new buffer.
