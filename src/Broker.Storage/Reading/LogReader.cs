@@ -39,11 +39,12 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
                 plan = PlanPiece(request, into);
             }
 
-            if (plan.NeedsIndex)
-                files.TryLoadIndex(plan.Segment, state);
-            else if (plan.End <= plan.Start.Position)
+            if (!plan.NeedsIndex && plan.End <= plan.Start.Position)
                 return ReadOutcome.Ok;
-            else if (!TryReadPiece(request, into, plan, out string problem) && IsDamage(plan))
+            bool isRead = plan.NeedsIndex
+                ? TryLoadIndex(plan.Segment, out string problem)
+                : TryReadPiece(request, into, plan, out problem);
+            if (!isRead && IsDamage(plan))
                 return Report(request, into, plan, problem);
         }
     }
@@ -101,7 +102,7 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
             ? state.SegmentOf(request.NextOffset)
             : state.SegmentOf(request.NextIndex))!;
         if (segment.Index is not { } index)
-            return new Plan(segment, default, 0, default, state.Truncations);
+            return new Plan(segment, segment.Beginning, 0, default, state.Truncations);
         IndexRecord start = StartIn(request, segment, index);
         long left = request.MaxBytes - into.Bytes;
         long want = start.Position + Math.Max(left + EntryFrame.HeaderSize, SmallestPiece);
@@ -134,6 +135,21 @@ internal sealed class LogReader(LogFiles files, LogState state, Action<LogDamage
             ? state.Hints.Find(segment, request.NextOffset)
             : state.Hints.Find(segment, request.NextIndex);
         return hint is { } known && known.Position > start.Position ? known : start;
+    }
+
+    private bool TryLoadIndex(Segment segment, out string problem)
+    {
+        try
+        {
+            files.TryLoadIndex(segment, state);
+            problem = "";
+            return true;
+        }
+        catch (StorageException error) when (error is not FlushFailedException)
+        {
+            problem = error.Message;
+            return false;
+        }
     }
 
     /// <summary>Reads and verifies a piece. False if a frame is invalid or the read fails.</summary>

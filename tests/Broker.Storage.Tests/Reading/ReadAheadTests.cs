@@ -165,6 +165,31 @@ public sealed class ReadAheadTests : IDisposable
         Assert.Equal(ReadOutcome.Damaged, Read(10));
     }
 
+    [Fact]
+    public void A_read_error_while_the_index_loads_is_reported_for_its_segment()
+    {
+        _disk.UnreadablePath = Path.Combine(_bench.LogPath, "00000000000000000011.log");
+
+        Assert.Equal(ReadOutcome.Damaged, Read(12));
+        Assert.Equal(new LogIndex(11), _bench.Log.Damage!.At);
+    }
+
+    [Theory]
+    [InlineData(FetchBytes, FetchBytes)]
+    [InlineData(1 << 20, 0)]
+    public void Memory_pressure_spares_small_reads_of_files(int maxBytes, long expected)
+    {
+        var pressure = new HeapPressure();
+        pressure.Sample(limit: 1 << 30, used: 1 << 30, live: 1 << 30, TimeSpan.Zero);
+        var budget = new MemoryBudget(1 << 20) { MaxDivisor = 2, Pressure = pressure };
+        budget.Reserve(budget.Limit);
+        using var slices = new LogSlices { Budget = budget };
+
+        _bench.Log.ReadBatches(new(10), new(Batches), maxBytes, true, slices);
+
+        Assert.Equal(expected, slices.Bytes);
+    }
+
     private ReadAhead PlanFromOffset10()
     {
         Read(0);
