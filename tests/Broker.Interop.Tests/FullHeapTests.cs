@@ -141,6 +141,8 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             }
         }
 
+        // Either schemas or client state may have filled the heap. Most of that state ends with its topic.
+        await client.Admin.DeleteTopicAsync(StateFlood.Topic, Token);
         await UntilPressureEndsAsync(target);
         Assert.Equal(ErrorCode.None, await state.AddAsync(StateKind.Topics));
         foreach (BrokerProcess broker in cluster.Brokers)
