@@ -10,9 +10,8 @@ internal sealed class Inode
     private const int Page = 4096;
 
     private readonly List<Change> _changes = [];
-    private byte[] _bytes = [];
-    private byte[] _durable = [];
-    private int _durableLength;
+    private FileBytes _bytes = new();
+    private FileBytes _durable = new();
 
     /// <summary>
     /// What stood behind the end before it was cut, if the cut is not durable yet though the data is.
@@ -22,7 +21,7 @@ internal sealed class Inode
     /// <summary>The last one.</summary>
     private Decay? _decay;
 
-    public int Length { get; private set; }
+    public int Length => _bytes.Length;
 
     public bool IsDecayed => _decay is { IsSeen: true };
 
@@ -31,10 +30,10 @@ internal sealed class Inode
     /// <summary>A full disk cut a write short, and its remains have not been durably truncated.</summary>
     public bool HasShortWrite { get; set; }
 
-    public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, Length);
+    public ReadOnlySpan<byte> Bytes => _bytes.Span;
 
     /// <summary>What survives for certain.</summary>
-    public ReadOnlySpan<byte> DurableBytes => _durable.AsSpan(0, _durableLength);
+    public ReadOnlySpan<byte> DurableBytes => _durable.Span;
 
     /// <summary>Whoever reads this part reads a decayed bit, and nobody has before.</summary>
     public bool MeetsDecay(long position, int count)
@@ -50,7 +49,7 @@ internal sealed class Inode
         if (position >= Length)
             return 0;
         int count = (int)Math.Min(into.Length, Length - position);
-        _bytes.AsSpan((int)position, count).CopyTo(into);
+        _bytes.Read(into[..count], (int)position);
         return count;
     }
 
@@ -58,8 +57,9 @@ internal sealed class Inode
     {
         if (bytes.Length == 0)
             return;
-        _changes.Add(new Change(position, bytes.ToArray()));
-        Apply(bytes, position);
+        var written = FileBytes.Of(bytes);
+        _changes.Add(new Change(position, written));
+        Apply(written, 0, written.Length, position);
     }
 
     public void SetLength(long length)
@@ -71,7 +71,7 @@ internal sealed class Inode
     /// <summary>fdatasync: the bytes and the length survive, but a cut may still come undone.</summary>
     public void Flush()
     {
-        if (_durableLength > Length)
+        if (_durable.Length > Length)
         {
             _ghost = DurableBytes.ToArray();
             _decay?.IsBehindCut = _decay.IsDurable;
@@ -118,17 +118,15 @@ internal sealed class Inode
     /// <returns>Whether the file is torn: it has neither its flushed nor its written contents, or is empty.</returns>
     public bool Crash(Random? luck)
     {
-        ReadOnlySpan<byte> written = Bytes;
-        int seenLength = Length;
-        Replace(DurableBytes);
+        FileBytes written = _bytes;
+        _bytes = _durable.Copy();
         _decay?.IsSeen = _decay.IsDurable;
         if (luck is not null)
-            KeepSome(seenLength, luck);
-        bool isTorn = Length == 0 || !(Bytes.SequenceEqual(written) || Bytes.SequenceEqual(DurableBytes));
+            KeepSome(written.Length, luck);
+        bool isTorn = Length == 0 || !(_bytes.Matches(written) || _bytes.Matches(_durable));
         _changes.Clear();
         _ghost = [];
-        _durable = Bytes.ToArray();
-        _durableLength = Length;
+        _durable = _bytes.Copy();
         _decay?.IsDurable = _decay.IsSeen;
         _decay?.IsBehindCut = false;
         return isTorn;
@@ -138,8 +136,8 @@ internal sealed class Inode
     {
         if (_ghost.Length > Length && random.Next(2) == 0)
         {
-            Replace([.. DurableBytes, .. _ghost.AsSpan(_durableLength)]);
-            _decay?.IsSeen |= _decay.IsBehindCut && _decay.IsWithin(_durableLength, Length);
+            _bytes = FileBytes.Of([.. DurableBytes, .. _ghost.AsSpan(_durable.Length)]);
+            _decay?.IsSeen |= _decay.IsBehindCut && _decay.IsWithin(_durable.Length, Length);
         }
 
         double kept = random.Next(4) switch { 0 => 0.0, 1 => 1.0, _ => random.NextDouble() };
@@ -159,10 +157,10 @@ internal sealed class Inode
     /// <summary>Decay: it is there for readers at once, and for good.</summary>
     public void FlipBit(long position, int bit)
     {
-        _bytes[position] ^= (byte)(1 << bit);
-        if (position < _durableLength)
-            _durable[position] ^= (byte)(1 << bit);
-        _decay = new Decay(position) { IsDurable = position < _durableLength };
+        _bytes.Span[(int)position] ^= (byte)(1 << bit);
+        if (position < _durable.Length)
+            _durable.Span[(int)position] ^= (byte)(1 << bit);
+        _decay = new Decay(position) { IsDurable = position < _durable.Length };
     }
 
     /// <summary>What stood behind this length is lost, on the medium and for every reader.</summary>
@@ -170,9 +168,8 @@ internal sealed class Inode
     {
         _changes.Clear();
         _ghost = [];
-        Replace(Bytes[..length]);
-        _durable = Bytes.ToArray();
-        _durableLength = length;
+        _bytes = FileBytes.Of(Bytes[..length]);
+        _durable = _bytes.Copy();
         _decay = _decay?.IsWithin(0, length) == true ? _decay : null;
     }
 
@@ -181,21 +178,18 @@ internal sealed class Inode
         int end = Math.Min(position + Page, Length);
         if (end <= position)
             return;
-        Span<byte> page = _bytes.AsSpan(position, end - position);
-        page.Clear();
-        if (position < _durableLength)
-            _durable.AsSpan(position, Math.Min(end, _durableLength) - position).CopyTo(page);
+        _bytes.Write(_durable, position, end - position, position);
         if (_decay?.IsWithin(position, end) == true)
             _decay.IsSeen = _decay.IsDurable;
     }
 
-    private void KeepSome(byte[] bytes, long position, double kept, Random random)
+    private void KeepSome(FileBytes bytes, long position, double kept, Random random)
     {
         for (int at = 0; at < bytes.Length;)
         {
             int count = (int)Math.Min(Sector - ((position + at) % Sector), bytes.Length - at);
             if (random.NextDouble() < kept)
-                Apply(bytes.AsSpan(at, count), position + at);
+                Apply(bytes, at, count, position + at);
             at += count;
         }
     }
@@ -206,11 +200,12 @@ internal sealed class Inode
         foreach (Change change in _changes)
         {
             int end = (int)change.Position + (change.Bytes?.Length ?? 0);
-            if (change.Bytes is null || end > _durableLength)
+            if (change.Bytes is null || end > _durable.Length)
                 ResizeDurable(end);
-            change.Bytes?.CopyTo(_durable.AsSpan((int)change.Position));
-            if (change.Bytes is not null)
-                _decay?.IsDurable &= !_decay.IsWithin(change.Position, end);
+            if (change.Bytes is not { } bytes)
+                continue;
+            _durable.Write(bytes, 0, bytes.Length, (int)change.Position);
+            _decay?.IsDurable &= !_decay.IsWithin(change.Position, end);
         }
 
         _changes.Clear();
@@ -218,39 +213,25 @@ internal sealed class Inode
 
     private void ResizeDurable(int length)
     {
-        if (length > _durable.Length)
-            Array.Resize(ref _durable, Math.Max(length, _durable.Length * 2));
-        if (length < _durableLength)
-            _durable.AsSpan(length, _durableLength - length).Clear();
+        _durable.Resize(length);
         _decay?.IsDurable &= _decay.IsWithin(0, length);
-        _durableLength = length;
     }
 
-    private void Apply(ReadOnlySpan<byte> bytes, long position)
+    private void Apply(FileBytes source, int start, int count, long position)
     {
-        int end = (int)position + bytes.Length;
+        int end = (int)position + count;
         if (end > Length)
             Resize(end);
-        bytes.CopyTo(_bytes.AsSpan((int)position));
+        _bytes.Write(source, start, count, (int)position);
         _decay?.IsSeen &= !_decay.IsWithin(position, end);
     }
 
     private void Resize(int length)
     {
-        if (length > _bytes.Length)
-            Array.Resize(ref _bytes, Math.Max(length, _bytes.Length * 2));
-        if (length < Length)
-            _bytes.AsSpan(length, Length - length).Clear();
+        _bytes.Resize(length);
         _decay?.IsSeen &= _decay.IsWithin(0, length);
-        Length = length;
-    }
-
-    private void Replace(ReadOnlySpan<byte> bytes)
-    {
-        _bytes = bytes.ToArray();
-        Length = bytes.Length;
     }
 
     /// <param name="Bytes">Null for a change of length to Position.</param>
-    private readonly record struct Change(long Position, byte[]? Bytes);
+    private readonly record struct Change(long Position, FileBytes? Bytes);
 }

@@ -83,7 +83,7 @@ internal sealed class SimulatedFile(SimulatedFileSystem disk, Inode inode, strin
 
     private void Put(ReadOnlySpan<byte> bytes, long position)
     {
-        long room = disk.Capacity - disk.UsedBytes;
+        long room = disk.Capacity == long.MaxValue ? long.MaxValue : disk.Capacity - disk.UsedBytes;
         long grows = Math.Max(0, position + bytes.Length - inode.Length);
         if (grows <= room)
         {
