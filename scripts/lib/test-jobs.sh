@@ -25,6 +25,7 @@ begin_jobs() {
 #   KIND   test, or step for a build or a check
 #   LANE   foreground; alone, which fills the foreground; background, which gets only CPU time that is left over; or
 #          timers, for one job at a time that mostly waits. It does not start beside a job that runs alone.
+#          either is foreground or timers, whichever is free first.
 #   NEEDS  names of jobs that must succeed first; a name that was not added is ignored
 add_job() {
     local name=$3
@@ -89,6 +90,12 @@ start_ready_jobs() {
             results[$name]=failed
             problems+=("$name: not run, because a job that it needs failed")
             continue
+        fi
+        if [ "${lanes[$name]}" = either ]; then
+            for lane in timers foreground; do
+                [[ $readiness != ready || ${free[$lane]} -le 0 ]] || lanes[$name]=$lane
+            done
+            [ "${lanes[$name]}" != either ] || { waiting+=("$name"); continue; }
         fi
         lane=${lanes[$name]/alone/foreground} size=1
         [ "${lanes[$name]}" != alone ] || size=${slots[foreground]}

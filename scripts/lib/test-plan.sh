@@ -142,6 +142,8 @@ add_interop() {
 add_suite() {
     local command lane=foreground
     command_for "$1" "$tier" "$filter"
+    # The Interop and chaos tests keep the foreground busy for an hour after the link searches have ended.
+    if [[ $tier == full && ${#wanted[@]} -eq 0 ]] && ! is_in "$1" "${with_processes[@]}"; then lane=either; fi
     if is_in "$1" "${deterministic[@]}" && { [ "$tier" = full ] || is_in "$1" "${slow[@]}"; }; then lane=background; fi
     case $selection:$1 in
         smoke:*) add_test "$lane" "$1" "$2" ;;
@@ -248,7 +250,7 @@ add_tests() {
         add_test foreground "$INTEROP-jit" precompile
     fi
     if [[ $tier == full && -z $filter && ${#wanted[@]} -eq 0 ]]; then
-        add_job step foreground released-tests precompile scripts/released-tests --no-build
+        add_job step either released-tests precompile scripts/released-tests --no-build
     fi
     for check in "${checks[@]}"; do
         add_script background "${check%%=*}" '' "${check#*=}"

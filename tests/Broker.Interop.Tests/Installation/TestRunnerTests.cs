@@ -50,6 +50,20 @@ public sealed class TestRunnerTests : IDisposable
             """));
 
     [Theory]
+    [InlineData("foreground", "running a c d")]
+    [InlineData("timers", "running a c d")]
+    [InlineData("background", "running a c d e")]
+    [InlineData("alone", "running a")]
+    public async Task A_job_for_either_lane_takes_a_free_slot_once_it_is_ready(string lane, string expected) =>
+        Assert.Equal($"{expected}\nexit 0", await RunAsync($$"""
+            add_job step {{lane}} a '' true; add_job step either b a true
+            for name in c d e f; do add_job step either $name '' true; done
+            start_ready_jobs; start_ready_jobs
+            echo running $(printf '%s\n' "${running[@]}" | sort)
+            wait
+            """));
+
+    [Theory]
     [InlineData(@"# Comment\n\nA One\r\nB *\nA Two.b", "0 failed\nexit 0")]
     [InlineData(@"A One Three\nB *", "begins with A.Three; correct tests/slices.txt\n1 failed\nexit 0")]
     [InlineData(@"A One\nB", "B has no slice; add a few of its quick tests to slices\nexit 1")]
