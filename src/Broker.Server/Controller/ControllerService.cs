@@ -222,8 +222,16 @@ internal sealed class ControllerService
     private IReadOnlyList<MetadataRecord> Judge(ClusterImage image)
     {
         lock (_gate)
-            return IsLeftOut() ? [] : _liveness.Decide(image, Now);
+        {
+            IReadOnlyList<MetadataRecord> records = _liveness.Decide(image, Now);
+            return IsLeftOut() ? Recoveries(image, records) : records;
+        }
     }
+
+    // A leader that is left out keeps leading unless the other voters form a majority. Heartbeats that are relayed to
+    // it still show that a broker is alive, but it may hear too few brokers to judge the impaired ones.
+    private MetadataRecord[] Recoveries(ClusterImage image, IReadOnlyList<MetadataRecord> records) =>
+        [.. records.OfType<BrokerUnfenced>().Where(each => !_liveness.IsRunningImpaired(image, each.Broker, Now))];
 
     private bool IsRunningImpaired(ClusterImage image, BrokerId broker)
     {

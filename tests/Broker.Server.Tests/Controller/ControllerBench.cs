@@ -53,7 +53,10 @@ internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerR
                 this,
                 ControllerTimings.Default,
                 Time,
-                NullLogger.Instance);
+                NullLogger.Instance)
+            {
+                IsLeftOut = () => IsLeftOut,
+            };
             Routes[broker] = new ControllerRoute(
                 broker, watch, _services[broker], this, ControllerTimings.Default, Time, NullLogger.Instance);
         }
@@ -83,6 +86,8 @@ internal sealed class ControllerBench : FakePeers<ControllerRequest, ControllerR
 
     /// <summary>Those of others have room for everything.</summary>
     public SortedDictionary<BrokerId, RoomReport> Disks { get; } = [];
+
+    public bool IsLeftOut { get; set; }
 
     public int DisksAsked { get; private set; }
 

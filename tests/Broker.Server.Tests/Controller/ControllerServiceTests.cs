@@ -102,6 +102,22 @@ public sealed class ControllerServiceTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     });
 
+    [Fact]
+    public void A_leader_that_is_left_out_unfences_but_does_not_fence() => OneThread.Run(async () =>
+    {
+        using var stop = new CancellationTokenSource();
+        Task running = await StartAsync(stop.Token);
+        await BeatForAsync(TimeSpan.FromSeconds(7), 1, 2);
+        Assert.Equal([true, true, false], ControllerBench.Brokers.Select(Bench.Group.Image.IsAlive));
+
+        Bench.IsLeftOut = true;
+        await BeatForAsync(TimeSpan.FromSeconds(7), 1, 3);
+        Assert.Equal([true, true, true], ControllerBench.Brokers.Select(Bench.Group.Image.IsAlive));
+
+        stop.Cancel();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+    });
+
     private async Task<Task> StartAsync(CancellationToken cancellation)
     {
         Bench.Group.Lead(new BrokerId(1));

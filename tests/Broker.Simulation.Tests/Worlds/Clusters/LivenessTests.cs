@@ -152,6 +152,33 @@ public sealed class LivenessTests
         Assert.Equal(["before", "after"], routed.ReadAll(entry, topic).Select(RoutedWorld.ValueOf));
     }
 
+    [Fact]
+    public void Without_the_metadata_quorum_a_broker_without_a_replica_finds_a_fenced_leader_that_has_returned()
+    {
+        using var routed = new RoutedWorld();
+        ClusterWorld world = routed.World;
+        Destination topic = routed.Create("orders", isQueue: false, replicas: 1);
+        BrokerId host = routed.LeaderOf(topic);
+        (BrokerId entry, BrokerId third) = routed.FollowersOf(topic);
+        routed.Produce(entry, topic, "before");
+        foreach (BrokerId other in (BrokerId[])[entry, third])
+        {
+            world.Network.Cut(other, host);
+            world.Network.Cut(host, other);
+        }
+
+        routed.Until(() => !world.Seat(entry).Cluster!.Image.IsAlive(host));
+        foreach (BrokerSeat seat in world.Seats)
+            world.Metadata.CutOff(seat.Id);
+        world.RunFor(TimeSpan.FromSeconds(10));
+        world.Network.MendAll();
+        world.RunFor(TimeSpan.FromSeconds(10));
+        routed.Produce(entry, topic, "after");
+
+        Assert.False(world.Metadata.Image.IsAlive(host));
+        Assert.Equal(["before", "after"], routed.ReadAll(entry, topic).Select(RoutedWorld.ValueOf));
+    }
+
     /// <param name="faults">Takes the metadata leader and the two other brokers.</param>
     private static void Check(Func<int, int, int, PermanentFaults> faults) => TrySeeds(
         Calm with { PermanentFaults = leader => faults(leader, (leader % 3) + 1, ((leader + 1) % 3) + 1) },
