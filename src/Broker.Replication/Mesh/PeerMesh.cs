@@ -69,8 +69,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
         _listener = _context.Network.Listen(bind);
         _context.Log.Listening(_listener.Address);
         _accepting = _acceptor.RunAsync(_listener);
-        _pings = _context.Time.CreateTimer(
-            _ => Ping(), null, _context.Options.PingInterval, _context.Options.PingInterval);
+        _pings = _context.Time.CreateTicker(Ping, _context.Options.PingInterval);
         return _listener.Address;
     }
 

@@ -40,7 +40,7 @@ internal sealed class PeerDiscovery : IPeerObserver, IDisposable
     public void Start(HostAndPort advertised)
     {
         _announcement = advertised.ToString();
-        _timer = _time.CreateTimer(_ => Tick(), null, Interval, Interval);
+        _timer = _time.CreateTicker(Tick, Interval);
     }
 
     public void Dispose() => _timer?.Dispose();

@@ -31,7 +31,7 @@ public sealed class PeerMeshTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task An_inbound_connection_is_closed_once_its_pings_stop(bool isBulk)
+    public async Task An_inbound_connection_is_closed_once_its_pings_stop_but_not_after_a_local_stall(bool isBulk)
     {
         var time = new FakeTimeProvider();
         await using var one = new MeshUnderTest(1);
@@ -42,16 +42,33 @@ public sealed class PeerMeshTests
         TimeSpan limit = two.Mesh.Context.Options.SilenceLimit;
         for (int i = 0; i < 5; i++)
         {
-            await connection.SendAsync([new PeerFrame().Begin(PeerFrameKind.Ping).Seal()], Token);
-            Assert.Equal(PeerFrameKind.Pong, (await connection.ReceiveAsync(100, deadline.Token))?.Kind);
-            time.Advance(2 * limit);
+            await PingAsync();
+            TickFor(2 * limit);
         }
 
-        time.Advance(3 * limit);
+        // The timer's callbacks run in a burst, as they do after the thread pool was starved.
+        await PingAsync();
+        time.Advance(10 * limit);
+        await PingAsync();
+
+        TickFor(5 * limit);
 
         Exception? end = await Record.ExceptionAsync(
             async () => Assert.Null(await connection.ReceiveAsync(100, deadline.Token)));
         Assert.True(end is null or PeerConnectionException && !deadline.IsCancellationRequested, $"{end}");
+
+        async Task PingAsync()
+        {
+            await connection.SendAsync([new PeerFrame().Begin(PeerFrameKind.Ping).Seal()], Token);
+            Assert.Equal(PeerFrameKind.Pong, (await connection.ReceiveAsync(100, deadline.Token))?.Kind);
+        }
+
+        void TickFor(TimeSpan duration)
+        {
+            TimeSpan interval = two.Mesh.Context.Options.PingInterval;
+            for (TimeSpan elapsed = TimeSpan.Zero; elapsed < duration; elapsed += interval)
+                time.Advance(interval);
+        }
     }
 
     [Fact]
