@@ -57,6 +57,9 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     public TimeSpan HealTimeout { get; init; } = DefaultHealTimeout;
 
+    /// <summary>How long <see cref="BootstrapAsync"/> took, which shows how slow the machine is.</summary>
+    public TimeSpan BootstrapTime { get; private set; }
+
     public string Bootstrap => string.Join(',', Nodes.Select(node => node.Addresses.ClientAdvertised));
 
     /// <summary>The command that runs <c>broker</c>.</summary>
@@ -102,7 +105,12 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>The first start, which also sets up security.</summary>
-    public Task BootstrapAsync(CancellationToken token) => _access?.StartAsync(token) ?? StartAsync(token);
+    public async Task BootstrapAsync(CancellationToken token)
+    {
+        long started = Stopwatch.GetTimestamp();
+        await (_access?.StartAsync(token) ?? StartAsync(token));
+        BootstrapTime = Stopwatch.GetElapsedTime(started);
+    }
 
     /// <summary>Starts all that do not run, and waits until each says that it is ready.</summary>
     public async Task StartAsync(CancellationToken token)

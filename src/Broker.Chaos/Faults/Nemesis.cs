@@ -10,7 +10,7 @@ namespace Broker.Chaos.Faults;
 /// <summary>Breaks the cluster by a schedule, one round after another, and writes down what it does.</summary>
 internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 {
-    private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MinReadyTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
 
@@ -33,6 +33,13 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
     /// <summary>The names of the faults injected so far.</summary>
     public IEnumerable<string> Fired => _fired;
+
+    /// <summary>
+    /// How long after a fault a broker that is not ready counts as impaired. A slow machine needs longer to start it,
+    /// but another fault may keep it from becoming ready at all.
+    /// </summary>
+    public static TimeSpan ReadyTimeout(TimeSpan bootstrapTime, bool hasOtherFault) =>
+        hasOtherFault || 3 * bootstrapTime < MinReadyTimeout ? MinReadyTimeout : 3 * bootstrapTime;
 
     /// <summary>Keeps some faults active while <paramref name="play"/> injects the others.</summary>
     public async Task RunAsync(IReadOnlyList<Strike> throughout, Func<Task> play)
@@ -120,7 +127,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         // A link counts as soon as it is healed, but a broker only when it is ready.
         if (strike.Fault is PeerLinkFault)
             SetImpaired(strike.Fault, null);
-        await WaitReadyAsync();
+        await WaitReadyAsync(strike.Fault);
         if (strike.Fault.Effect is { } effect)
             Tell(Functions.Effect + strike.Fault.Name, effect);
         Tell(Functions.Stop + strike.Fault.Name, strike.Fault.Outcome);
@@ -143,15 +150,19 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         }
     }
 
-    /// <summary>
-    /// A broker that starts is not back yet. It may be kept from it by another fault, so nobody waits for ever.
-    /// </summary>
-    private async Task WaitReadyAsync()
+    private async Task WaitReadyAsync(Fault ended)
     {
         long started = Stopwatch.GetTimestamp();
-        while (!await rig.Cluster.AreReadyAsync() && Stopwatch.GetElapsedTime(started) < ReadyLimit)
+        while (!await rig.Cluster.AreReadyAsync()
+            && Stopwatch.GetElapsedTime(started) < ReadyTimeout(rig.Cluster.BootstrapTime, HasOtherFault()))
         {
             await Task.Delay(LookAgain);
+        }
+
+        bool HasOtherFault()
+        {
+            lock (_impaired)
+                return _impaired.Keys.Any(fault => fault != ended);
         }
     }
 
