@@ -30,6 +30,8 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
 
     public bool IsRunning => _process is { IsRunning: true };
 
+    public bool IsDisposed { get; private set; }
+
     public string Printed => _printedBeforeDisposal + (File.Exists(_log) ? File.ReadAllText(_log) : "");
 
     /// <param name="executable">Of which version; this one if not said.</param>
@@ -41,6 +43,8 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
             _log,
             [BrokerSettings.ExitOnReplicaFailure]);
         _runs.Add(_process);
+        if (_runs.Count == 1)
+            BrokerLogsAttribute.Add(this);
     }
 
     public async Task<bool> IsReadyAsync(HttpClient requests)
@@ -76,7 +80,11 @@ internal sealed class BrokerProcess(int id, string? configuration, string client
     public static void DisposeAll(IReadOnlyCollection<BrokerProcess> brokers)
     {
         foreach (BrokerProcess broker in brokers)
+        {
             broker._process?.Dispose();
+            broker.IsDisposed = true;
+        }
+
         string[] exits =
         [
             .. from broker in brokers

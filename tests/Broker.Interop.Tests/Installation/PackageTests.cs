@@ -17,7 +17,12 @@ public sealed class PackageTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("install-").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose()
+    {
+        // A failed chaos run names its report there, which is beside its brokers' logs.
+        if (TestContext.Current.TestState?.Result != TestResult.Failed)
+            Directory.Delete(_folder, recursive: true);
+    }
 
     [Fact]
     public async Task The_native_executable_runs_a_cluster_without_other_files()

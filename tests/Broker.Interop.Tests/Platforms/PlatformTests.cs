@@ -171,6 +171,7 @@ public sealed class PlatformTests
         catch
         {
             dev.Dispose();
+            TestContext.Current.TestOutputHelper!.WriteLine(File.ReadAllText(log));
             throw;
         }
     }
