@@ -51,7 +51,7 @@ internal sealed class FeatureRounds(string release, string oldExecutable, string
 
         if (round.Number == 0)
             await Task.WhenAll(_uses.Select(use => use.CreateAsync(round)));
-        await Leadership.MoveAsync(round, except: loadTopic);
+        await Leadership.MoveAsync(round, topic => topic != loadTopic);
         await Task.WhenAll(_uses.Select(use => use.RunAsync(round)));
         await _store.WaitForPointAsync();
     }

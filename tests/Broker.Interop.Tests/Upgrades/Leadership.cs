@@ -6,8 +6,8 @@ namespace Broker.Interop.Tests.Upgrades;
 /// <summary>Decides which broker, and so which version, serves a round.</summary>
 internal static class Leadership
 {
-    /// <summary>Makes the round's leader the preferred replica of every partition, and waits until it leads.</summary>
-    public static async Task MoveAsync(Round round, string except)
+    /// <summary>Makes the round's leader the preferred replica of these topics, and waits until it leads.</summary>
+    public static async Task MoveAsync(Round round, Func<string, bool> isMoved)
     {
         BrokerId leader = new(round.Leader);
         await Task.WhenAll(
@@ -34,7 +34,7 @@ internal static class Leadership
 
         async Task<IEnumerable<(TopicPartition Name, PartitionDescription State)>> ListAsync() =>
             from topic in await round.Client.Admin.ListTopicsAsync(round.Token)
-            where topic.Name != except
+            where isMoved(topic.Name)
             from partition in topic.Partitions
             select (new TopicPartition(topic.Name, partition.Index), partition);
     }

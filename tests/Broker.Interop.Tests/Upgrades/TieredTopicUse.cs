@@ -35,11 +35,15 @@ internal sealed class TieredTopicUse : IFeatureUse
 
         BrokerProcess leader = round.Cluster.Broker(round.Leader);
         double before = await BrokerMetrics.DownloadedBytesAsync(leader, round.Token);
-        Assert.Equal(_written, (await round.ReadAllAsync<string>(Topic)).Select(record => record.Value));
 
-        // The metrics endpoint caches its response for a moment.
-        await round.UntilAsync("the leader to report the download", async () =>
-            await BrokerMetrics.DownloadedBytesAsync(leader, round.Token) >= before + (RecordsPerRound * RecordBytes));
+        // A busy machine can move the leadership, and the metrics endpoint caches its response for a moment.
+        await round.UntilAsync($"broker {leader.Id} to serve the records from the store", async () =>
+        {
+            await Leadership.MoveAsync(round, topic => topic == Topic);
+            Assert.Equal(_written, (await round.ReadAllAsync<string>(Topic)).Select(record => record.Value));
+            double downloaded = await BrokerMetrics.DownloadedBytesAsync(leader, round.Token) - before;
+            return downloaded >= RecordsPerRound * RecordBytes;
+        });
     }
 
     private async Task WaitForEvictionAsync(Round round)
