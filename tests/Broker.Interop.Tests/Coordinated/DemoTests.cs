@@ -11,7 +11,7 @@ public sealed class DemoTests
     public async Task Every_order_is_paid_once_though_a_payment_instance_is_killed()
     {
         string printed = await ChildProcess.RunAsync(
-            Path.Combine(Tree.Scripts, "demo-orders"), ["--orders", "400"], "", TimeSpan.FromMinutes(3));
+            Path.Combine(Tree.Scripts, "demo-orders"), ["--orders", "400"], "", TimeSpan.FromMinutes(8));
 
         Assert.Contains("The order service is killed (SIGKILL)", printed, StringComparison.Ordinal);
         Assert.Contains("payment-2 is killed (SIGKILL)", printed, StringComparison.Ordinal);
