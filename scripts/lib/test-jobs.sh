@@ -142,7 +142,7 @@ run_jobs() {
     local session name pending
     start_ready_jobs
     while [ ${#running[@]} -gt 0 ]; do
-        sleep 0.1
+        sleep 0.5 # Each pause starts a process, so ten a second take 2% of two cores.
         for session in "${!running[@]}"; do
             kill -0 "$session" 2>/dev/null && continue
             collect_job "$session"
