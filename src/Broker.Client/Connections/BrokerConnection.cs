@@ -103,7 +103,10 @@ internal sealed class BrokerConnection : IAsyncDisposable
             {
                 return isRetry
                     ? throw TlsHandshake.Failure(
-                        address, "the client certificate is missing, expired or not trusted; see the broker's log", e)
+                        address,
+                        "the server closed the connection. Either this port is not a client listener, or the client "
+                        + "certificate is missing, expired or not trusted; see the broker's log",
+                        e)
                     : await OpenAsync(address, options, names, closing, isRetry: true).ConfigureAwait(false);
             }
 
@@ -359,7 +362,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 await _socket.ReadFullAsync(length, _closing.Token).ConfigureAwait(false);
                 int size = BinaryPrimitives.ReadInt32BigEndian(length);
                 if (size >> 16 == TlsAlertRecord)
-                    throw TlsHandshake.Failure(Address, "this listener requires TLS, but the client uses plaintext");
+                {
+                    throw TlsHandshake.Failure(
+                        Address, "this listener requires TLS, but the client uses plaintext; check its TLS settings");
+                }
+
                 if (size is < sizeof(int) or > MaxResponseBytes)
                 {
                     throw new ProtocolException(

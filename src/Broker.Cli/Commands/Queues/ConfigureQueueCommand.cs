@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Client.Groups;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 
@@ -10,6 +11,9 @@ namespace Broker.Cli.Commands.Queues;
 /// <summary><c>broker queue configure GROUP</c></summary>
 internal sealed class ConfigureQueueCommand : ClientCommand
 {
+    // The configs are changed by then, so a broker that hangs must not hold up the command.
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Argument<string> _group = CommonOptions.Group();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly PolicyOptions _policies = new();
@@ -58,6 +62,30 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             ["CONFIG", "VALUE", "SOURCE"],
             configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
         PolicyOptions.Print(policies);
+
+        // A user who may not describe the group sees no policies, and would not find it in the list either.
+        if (policies is not null && await IsMissingAsync(client, group, token))
+        {
+            await Console.Error.WriteLineAsync(
+                $"broker: no queue or share group is named '{group}' yet. These configs apply once it is created.");
+        }
+    }
+
+    /// <summary>False if in doubt.</summary>
+    private static async Task<bool> IsMissingAsync(BrokerClient client, string group, CancellationToken token)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
+        timeout.CancelAfter(ListTimeout);
+        try
+        {
+            GroupSurvey found = await client.Queues.ListAsync(timeout.Token);
+            return found.Silent.Count == 0 && found.Groups.All(each => each.Id != group);
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException or OperationCanceledException
+            && !token.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 
     private static async Task<QueuePolicies?> DescribePoliciesAsync(

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol;
 using Broker.Protocol.Compression;
 
 namespace Broker.Cli.Commands.Records;
@@ -11,6 +12,9 @@ namespace Broker.Cli.Commands.Records;
 /// <summary><c>broker produce</c>: writes records from standard input or files.</summary>
 internal sealed class ProduceCommand : ClientCommand
 {
+    /// <summary>Long enough for a broker to create the topic automatically.</summary>
+    private static readonly TimeSpan MissingTopicDelay = TimeSpan.FromSeconds(2);
+
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<string?> _separator = new("--key-separator", "-k")
@@ -105,6 +109,8 @@ internal sealed class ProduceCommand : ClientCommand
             CloseTimeout = TimeSpan.Zero,
         });
         ProduceRun run = new(producer, input, position => Report(position, format));
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(token);
+        Task notice = ReportMissingTopicAsync(client, parsed.GetRequiredValue(_topic), run, ended.Token);
         try
         {
             await run.RunAsync(token);
@@ -117,8 +123,35 @@ internal sealed class ProduceCommand : ClientCommand
             await Console.Error.WriteLineAsync($"Interrupted: {run.Acknowledged} records acknowledged.{later}");
             throw;
         }
+        finally
+        {
+            await ended.CancelAsync();
+            await notice;
+        }
 
         await Console.Error.WriteLineAsync($"{run.Acknowledged} records acknowledged");
+    }
+
+    // The producer waits up to a minute for a topic, because another program may be about to create it.
+    private static async Task ReportMissingTopicAsync(
+        BrokerClient client, string topic, ProduceRun run, CancellationToken token)
+    {
+        try
+        {
+            await run.Started.WaitAsync(token);
+            await Task.Delay(MissingTopicDelay, token);
+            if (run.Acknowledged == 0)
+                await client.Admin.DescribeTopicAsync(topic, token);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.UnknownTopicOrPartition)
+        {
+            await Console.Error.WriteLineAsync(
+                $"broker: waiting for topic '{topic}', which does not exist. Check the name, or create it.");
+        }
+        catch (Exception e) when (e is RequestException or UnreachableException or OperationCanceledException)
+        {
+            // The run reports whatever else keeps it from writing.
+        }
     }
 
     private RecordInput InputOf(ParseResult parsed, InputSchema? key, InputSchema? value, RecordConverter converter)

@@ -13,10 +13,14 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
     private readonly Channel<(InputPosition, Task<RecordPosition>)> _inFlight =
         Channel.CreateBounded<(InputPosition, Task<RecordPosition>)>(10_000);
 
+    private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (InputPosition Position, Exception Cause, long Before)? _firstError;
 
     /// <summary>How long to wait for the records in flight after an interruption.</summary>
     public TimeSpan InterruptTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Completes when the first record has been read.</summary>
+    public Task Started => _started.Task;
 
     public long Acknowledged { get; private set; }
 
@@ -32,7 +36,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
                 return null;
 
             string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
-            return $"{at}: {cause.Message.TrimEnd('.')}. {Acknowledged} records were written{later}.";
+            return $"{at}: {Describe(cause).TrimEnd('.')}. {Acknowledged} records were written{later}.";
         }
     }
 
@@ -71,6 +75,16 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
         }
     }
 
+    // The runtime appends the SDK's parameter name and value, which mean nothing on the command line.
+    private static string Describe(Exception cause)
+    {
+        string message = cause is ArgumentException ? cause.Message.Split(" (Parameter '")[0] : cause.Message;
+        return cause is ArgumentOutOfRangeException { ParamName: "record", ActualValue: int partition }
+            ? $"{message}, so partition {partition} does not exist. Add partitions, correct --partition, or ignore "
+                + "those of JSON input with --repartition"
+            : message;
+    }
+
     private async Task SendAsync(CancellationToken reading, CancellationToken token, CancellationToken waiting)
     {
         try
@@ -78,6 +92,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
             await foreach (ProducerRecord record in input.ReadAsync(reading))
             {
                 reading.ThrowIfCancellationRequested();
+                _started.TrySetResult();
                 Task<RecordPosition> result = await producer.EnqueueAsync(record, token);
                 await _inFlight.Writer.WriteAsync((input.Position, result), waiting);
             }

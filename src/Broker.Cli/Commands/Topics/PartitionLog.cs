@@ -2,6 +2,7 @@ using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Disks;
 using Broker.Model;
+using Broker.Protocol;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -22,7 +23,10 @@ internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes
         ClusterDescription cluster = await client.Admin.DescribeClusterAsync(token);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
         timeout.CancelAfter(LeaderTimeout);
+        bool areSizesDenied = false;
         await Task.WhenAll(cluster.Brokers.Select(broker => QueryAsync(broker, timeout.Token)));
+        if (areSizesDenied)
+            await Console.Error.WriteLineAsync("broker: sizes are omitted, because they need Describe on the cluster.");
         return logs;
 
         async Task QueryAsync(BrokerDescription broker, CancellationToken limit)
@@ -47,6 +51,10 @@ internal readonly record struct PartitionLog(long? Start, long? End, long? Bytes
                 DiskDescription disk = await client.Disks.DescribeAsync(broker, limit);
                 foreach (TopicPartition each in led.Where(disk.Replicas.ContainsKey))
                     logs[each.Partition] = logs[each.Partition] with { Bytes = disk.Replicas[each] };
+            }
+            catch (RequestException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
+            {
+                areSizesDenied = true;
             }
             catch (Exception e) when (e is RequestException or UnreachableException or OperationCanceledException
                 && !token.IsCancellationRequested)

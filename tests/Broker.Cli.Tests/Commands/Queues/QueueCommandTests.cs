@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Queues;
@@ -84,6 +85,22 @@ public sealed class QueueCommandTests(CliFixture cli)
             await RunAsync("queue configure ruled --ttl 0 --overflow drop-oldest --single-active-consumer false "
                 + "--consumer-timeout 1m --delete-config broker.queue.unused.expiry.ms"));
         Assert.Equal(5, (int)(await JsonAsync("queue describe ruled"))["policies"]!["maxLength"]!);
+    }
+
+    [Fact]
+    public async Task Configuring_a_queue_that_does_not_exist_succeeds_with_a_notice()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, TestContext.Current.CancellationToken);
+        (await RunHereAsync("queue create alerts")).Success();
+
+        CliResult existing = await RunHereAsync("queue configure alerts --ttl 1h");
+        CliResult mistyped = await RunHereAsync("queue configure alrts --ttl 1h");
+
+        Assert.Equal((0, "", 0), (existing.Code, existing.Error, mistyped.Code));
+        Assert.Contains("no queue or share group is named 'alrts' yet", mistyped.Error);
+
+        Task<CliResult> RunHereAsync(string command) =>
+            cli.RunAsync([.. command.Split(' '), "-b", cluster.BootstrapServers]);
     }
 
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();

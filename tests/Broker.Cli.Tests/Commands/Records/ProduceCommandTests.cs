@@ -53,6 +53,33 @@ public sealed class ProduceCommandTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task A_partition_that_the_topic_lacks_is_reported_with_its_remedies()
+    {
+        CliResult result = await cli.PipeAsync(
+            """{"partition":4,"value":"a"}""", "produce", await cli.NewTopicAsync(3), "--input", "json");
+
+        Assert.Equal(2, result.Code);
+        Assert.Matches("has 3 partitions, so partition 4 does not exist.*--repartition. 0 records", result.Error);
+    }
+
+    [Fact]
+    public async Task The_wait_for_a_missing_topic_is_reported_and_ends_with_its_creation()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var options = new TestClusterOptions { Brokers = 1, Settings = { ["auto.create.topics.enable"] = "false" } };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
+        using Process produce = cli.Start("produce", "late", "-b", cluster.BootstrapServers);
+        await produce.StandardInput.WriteLineAsync("first");
+        produce.StandardInput.Close();
+
+        Assert.Contains("waiting for topic 'late'", await produce.StandardError.ReadLineAsync(token));
+        await cluster.CreateTopicAsync("late", 1, token);
+
+        Assert.Equal(0, await CliFixture.WaitForExitAsync(produce));
+        Assert.Equal("1 records acknowledged\n", await produce.StandardError.ReadToEndAsync(token));
+    }
+
+    [Fact]
     public async Task An_interruption_during_an_outage_ends_the_command_and_reports_the_count()
     {
         CancellationToken token = TestContext.Current.CancellationToken;

@@ -22,6 +22,14 @@ public sealed class RestoreTimeTests(CliFixture cli)
             "topic", "restore", "orders", "--as=old", "--time=2999-01-01T12:00:00", "-b", broker.Address);
         Assert.Contains(Note, plan.Success());
 
+        Assert.Contains(
+            "No backup point from 2001-01-01 12:00:00Z or earlier has a topic",
+            await ErrorAsync("--time=2001-01-01T12:00:00"));
+        Assert.Contains("Backup point 9999 does not exist", await ErrorAsync("--point=9999"));
+
+        async Task<string> ErrorAsync(string option) =>
+            (await cli.RunAsync("topic", "restore", "orders", "--as=old", option, "-b", broker.Address)).Error;
+
         async Task<string> NotesAsync(string time)
         {
             string body = $$"""{"topic":"orders","newName":"old","time":"{{time}}"}""";

@@ -1,10 +1,33 @@
 using System.Text.Json.Nodes;
+using Broker.Testing;
 using Xunit;
 
 namespace Broker.Cli.Tests.Commands.Topics;
 
 public sealed class TopicCommandTests(CliFixture cli)
 {
+    [Fact]
+    public async Task Describe_without_access_to_the_cluster_omits_the_sizes_with_one_notice()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var options = new TestClusterOptions { Brokers = 3 };
+        options.Settings["authorizer.class.name"] = "StandardAuthorizer";
+        options.Settings["allow.everyone.if.no.acl.found"] = "true";
+        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
+        await cluster.CreateTopicAsync("orders", 3, token);
+        (await RunAsync("acl add --principal User:other --cluster --operation Describe")).Success();
+
+        CliResult result = await RunAsync("topic describe orders --format json");
+
+        JsonArray partitions = JsonNode.Parse(result.Success())!["partitions"]!.AsArray();
+        Assert.All(partitions, each => Assert.Null(each!["sizeBytes"]));
+        Assert.Single(result.Error.Split('\n'), line => line.Contains("need Describe on the cluster"));
+        Assert.DoesNotContain("CLUSTER_AUTHORIZATION_FAILED", result.Error);
+
+        Task<CliResult> RunAsync(string command) =>
+            cli.RunAsync([.. command.Split(' '), "-b", cluster.BootstrapServers]);
+    }
+
     [Fact]
     public async Task Describe_shows_added_partitions_with_offsets_and_sizes()
     {

@@ -80,10 +80,7 @@ internal sealed class TopicRestorer(
         try
         {
             var draft = new Draft(await catalog.FindAsync(request.Topic, request.Time, request.Point, either.Token)
-                ?? throw new AdminException(
-                    ErrorCode.ResourceNotFound,
-                    $"No such backup point has a topic {AuditLog.Quote(request.Topic)}. Check the name, and the "
-                    + "retained points with 'broker backup list'."));
+                ?? throw NotFound(request));
             if (request.Time > time.GetUtcNow().AddSeconds(5))
             {
                 draft.Notes.Add(
@@ -113,6 +110,20 @@ internal sealed class TopicRestorer(
             string cause = failure is IOException ? failure.Message : "it took too long; name a point";
             throw new AdminException(ErrorCode.KafkaStorageError, $"The backup cannot be read: {cause}");
         }
+    }
+
+    private static AdminException NotFound(TopicRestoreRequest request)
+    {
+        string topic = AuditLog.Quote(request.Topic);
+        string cause = request switch
+        {
+            { Point: { } point } => $"Backup point {point} does not exist, or has no topic {topic}.",
+            { Time: { } latest } => $"No backup point from {latest:u} or earlier has a topic {topic}.",
+            _ => $"No backup point has a topic {topic}.",
+        };
+        return new AdminException(
+            ErrorCode.ResourceNotFound,
+            $"{cause} Check the name, and the retained points with 'broker backup list --config FILE'.");
     }
 
     private async Task RestoreSubjectsAsync(CallContext call, Draft draft, bool validateOnly)
