@@ -38,8 +38,8 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     /// How long after a fault a broker that is not ready counts as impaired. A slow machine needs longer to start it,
     /// but another fault may keep it from becoming ready at all.
     /// </summary>
-    public static TimeSpan ReadyTimeout(TimeSpan bootstrapTime, bool hasOtherFault) =>
-        hasOtherFault || 3 * bootstrapTime < MinReadyTimeout ? MinReadyTimeout : 3 * bootstrapTime;
+    public static TimeSpan ReadyTimeout(TimeSpan bootstrapTime) =>
+        3 * bootstrapTime < MinReadyTimeout ? MinReadyTimeout : 3 * bootstrapTime;
 
     /// <summary>Keeps some faults active while <paramref name="play"/> injects the others.</summary>
     public async Task RunAsync(IReadOnlyList<Strike> throughout, Func<Task> play)
@@ -127,7 +127,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         // A link counts as soon as it is healed, but a broker only when it is ready.
         if (strike.Fault is PeerLinkFault)
             SetImpaired(strike.Fault, null);
-        await WaitReadyAsync(strike.Fault);
+        await WaitReadyAsync();
         if (strike.Fault.Effect is { } effect)
             Tell(Functions.Effect + strike.Fault.Name, effect);
         Tell(Functions.Stop + strike.Fault.Name, strike.Fault.Outcome);
@@ -150,19 +150,13 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         }
     }
 
-    private async Task WaitReadyAsync(Fault ended)
+    private async Task WaitReadyAsync()
     {
         long started = Stopwatch.GetTimestamp();
-        while (!await rig.Cluster.AreReadyAsync()
-            && Stopwatch.GetElapsedTime(started) < ReadyTimeout(rig.Cluster.BootstrapTime, HasOtherFault()))
+        TimeSpan timeout = ReadyTimeout(rig.Cluster.BootstrapTime);
+        while (!await rig.Cluster.AreReadyAsync() && Stopwatch.GetElapsedTime(started) < timeout)
         {
             await Task.Delay(LookAgain);
-        }
-
-        bool HasOtherFault()
-        {
-            lock (_impaired)
-                return _impaired.Keys.Any(fault => fault != ended);
         }
     }
 

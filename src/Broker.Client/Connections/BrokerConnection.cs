@@ -364,7 +364,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 if (size >> 16 == TlsAlertRecord)
                 {
                     throw TlsHandshake.Failure(
-                        Address, "this listener requires TLS, but the client uses plaintext; check its TLS settings");
+                        Address, "this listener requires TLS, but the client uses plaintext; enable TLS in the client");
                 }
 
                 if (size is < sizeof(int) or > MaxResponseBytes)

@@ -19,7 +19,7 @@ public sealed class PackageTests : IDisposable
 
     public void Dispose()
     {
-        // A failed chaos run names its report there, which is beside its brokers' logs.
+        // Keep a failed chaos run's report and broker logs.
         if (TestContext.Current.TestState?.Result != TestResult.Failed)
             Directory.Delete(_folder, recursive: true);
     }

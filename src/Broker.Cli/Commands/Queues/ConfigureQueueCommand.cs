@@ -46,6 +46,14 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             await client.Queues.ConfigureAsync(group, all, token);
         var configs = await client.Queues.DescribeConfigsAsync(group, token);
         QueuePolicies? policies = await DescribePoliciesAsync(client, group, token);
+
+        // A user who may not describe the group sees no policies, and would not find it in the list either.
+        if (policies is not null && await IsMissingAsync(client, group, token))
+        {
+            await Console.Error.WriteLineAsync(
+                $"broker: no queue or share group is named '{group}' yet. Its configs apply once it is created.");
+        }
+
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             JsonNode? values = configs.ToDictionary(config => config.Name, config => config.Value).ToJson();
@@ -62,13 +70,6 @@ internal sealed class ConfigureQueueCommand : ClientCommand
             ["CONFIG", "VALUE", "SOURCE"],
             configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
         PolicyOptions.Print(policies);
-
-        // A user who may not describe the group sees no policies, and would not find it in the list either.
-        if (policies is not null && await IsMissingAsync(client, group, token))
-        {
-            await Console.Error.WriteLineAsync(
-                $"broker: no queue or share group is named '{group}' yet. These configs apply once it is created.");
-        }
     }
 
     /// <summary>False if in doubt.</summary>

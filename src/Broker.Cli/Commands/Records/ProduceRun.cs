@@ -81,7 +81,7 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
         string message = cause is ArgumentException ? cause.Message.Split(" (Parameter '")[0] : cause.Message;
         return cause is ArgumentOutOfRangeException { ParamName: "record", ActualValue: int partition }
             ? $"{message}, so partition {partition} does not exist. Add partitions, correct --partition, or ignore "
-                + "those of JSON input with --repartition"
+                + "the partitions in JSON input with --repartition"
             : message;
     }
 
