@@ -96,10 +96,15 @@ build_chaos() {
 }
 
 build_all() {
+    build_solution all Broker.sln
+}
+
+# build_solution NAME TARGET: TARGET must have every project that a script builds on its own.
+build_solution() {
     local folders=(src tests jepsen-style-tests scripts/lib/{docs,package})
     [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
-    build_once all Broker.sln "${folders[@]}"
-    touch -r "$STATE/all.built" "$STATE"/{broker,chaos,docs,invoicing,orders,simulation}.built
+    build_once "$1" "$2" "${folders[@]}"
+    touch -r "$STATE/$1.built" "$STATE"/{broker,chaos,docs,invoicing,orders,simulation}.built
 }
 
 # build_projects PROJECT...: builds part of the solution. Paths are relative to the root.

@@ -65,6 +65,9 @@ public sealed class ProjectGraphTests
 
             // The library with which suites test thread interleavings.
             "Broker.Interleaving",
+
+            // The program of scripts/test, and its tests.
+            "Broker.TestRunner", "Broker.TestRunner.Tests",
         ];
         var rooms = Repository.Projects.Where(project => project.IsInSource)
             .Select(project => project.Name + ".Tests");

@@ -8,7 +8,10 @@ using Xunit.v3;
 
 namespace Tiers;
 
-/// <summary>Gives a timeout to every test that declares none, so that a test that hangs fails by name.</summary>
+/// <summary>
+/// Gives a timeout to every test that declares none, so that a test that hangs fails by name. It also runs only the
+/// test cases of this <see cref="Part"/>.
+/// </summary>
 internal sealed class TimeLimits : XunitTestFramework
 {
     /// <summary>scripts/test sets the variable to suit the tier and the priority of the process.</summary>
@@ -30,7 +33,7 @@ internal sealed class TimeLimits : XunitTestFramework
             PropertyInfo timeout = typeof(XunitTestCase).GetProperty(nameof(XunitTestCase.Timeout))!;
             foreach (IXunitTestCase test in testCases.Where(test => test.Timeout == 0))
                 timeout.SetValue(test, (int)Limit.TotalMilliseconds);
-            return base.RunTestCases(testCases, executionMessageSink, executionOptions, cancellationToken);
+            return base.RunTestCases(Part.Of(testCases), executionMessageSink, executionOptions, cancellationToken);
         }
     }
 }

@@ -1,0 +1,85 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Broker.TestRunner.Checkouts;
+
+/// <summary>The working tree, with the contents that its files had when they were first hashed.</summary>
+internal sealed class Checkout
+{
+    public const string JobTable = ".ci/jobs.tsv";
+
+    /// <summary>Every build reads these.</summary>
+    public static readonly string[] BuildFiles =
+        ["Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "global.json"];
+
+    private readonly Lazy<(string Path, string Hash)[]?> _files;
+
+    public Checkout(string root)
+    {
+        Root = root;
+        Commit = Git("rev-parse", "--verify", "--quiet", "HEAD")?.Trim()[..8];
+        _files = new(HashFiles);
+    }
+
+    public string Root { get; }
+
+    /// <summary>Abbreviated. Null outside a clone.</summary>
+    public string? Commit { get; }
+
+    public string PathOf(string path) => Path.Combine(Root, path);
+
+    /// <summary>
+    /// A hash of the files whose paths begin with any of the prefixes, committed or not. Unlike a commit, it survives a
+    /// rebase and a shallow clone. Null if git cannot list the files: nothing then counts as unchanged.
+    /// </summary>
+    public string? Fingerprint(IEnumerable<string> prefixes, string salt = "")
+    {
+        string[] wanted = [.. prefixes];
+        IEnumerable<string>? lines = _files.Value
+            ?.Where(file => wanted.Any(prefix => file.Path.StartsWith(prefix, StringComparison.Ordinal)))
+            .Select(file => $"{file.Path} {file.Hash}");
+        return lines is null ? null : Hash(Encoding.UTF8.GetBytes(string.Join('\n', lines.Prepend(salt))))[..12];
+    }
+
+    public bool HasCommit(string name) =>
+        Git("rev-parse", "--verify", "--quiet", "--end-of-options", $"{name}^{{commit}}") is not null;
+
+    /// <summary>Also true if they are the same commit. False if the clone lacks either.</summary>
+    public bool IsAncestor(string ancestor, string commit) =>
+        Git("merge-base", "--is-ancestor", "--end-of-options", ancestor, commit) is not null;
+
+    private static string Hash(byte[] bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+
+    private (string, string)[]? HashFiles() =>
+        Git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
+            ?.Split('\0', StringSplitOptions.RemoveEmptyEntries)
+            .Where(path => path != JobTable && File.Exists(PathOf(path)))
+            .Distinct().Order(StringComparer.Ordinal)
+            .Select(path => (path, Hash(File.ReadAllBytes(PathOf(path))))).ToArray();
+
+    /// <summary>Null if git fails, or if the root is not that of a clone.</summary>
+    private string? Git(params string[] arguments)
+    {
+        if (!Path.Exists(PathOf(".git")))
+            return null;
+        try
+        {
+            using Process git = Process.Start(
+                new ProcessStartInfo("git", ["-c", "safe.directory=*", "-C", Root, .. arguments])
+                {
+                    RedirectStandardOutput = true,
+                    RedirectStandardError = true,
+                })!;
+            git.BeginErrorReadLine();
+            string output = git.StandardOutput.ReadToEnd();
+            git.WaitForExit();
+            return git.ExitCode == 0 ? output : null;
+        }
+        catch (Win32Exception)
+        {
+            return null; // git is not installed.
+        }
+    }
+}

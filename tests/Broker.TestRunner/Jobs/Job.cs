@@ -1,0 +1,67 @@
+using Broker.TestRunner.Checkouts;
+using Broker.TestRunner.Planning;
+using Broker.TestRunner.Running;
+
+namespace Broker.TestRunner.Jobs;
+
+/// <summary>When the gate runs a job.</summary>
+internal enum GateRule
+{
+    Never,
+
+    /// <summary>Unless it has passed with the present contents of what it covers.</summary>
+    IfChanged,
+
+    Always,
+}
+
+/// <summary>A check of at most ten minutes, whose last result is recorded: tests of a suite, or a command.</summary>
+internal sealed record Job(string Name)
+{
+    public static readonly TimeSpan MaxLength = TimeSpan.FromMinutes(10);
+
+    /// <summary>Null for a command.</summary>
+    public TestSelection? Tests { get; init; }
+
+    /// <summary>A shell command, which runs in the root.</summary>
+    public string? Command { get; init; }
+
+    public Lane Lane { get; init; }
+
+    /// <summary>The <see cref="Steps"/> that it needs besides those of its suite.</summary>
+    public string[] Needs { get; init; } = [];
+
+    /// <summary>Prefixes of the paths that it is mainly a check of.</summary>
+    public string[] Covers { get; init; } = [];
+
+    public GateRule Gate { get; init; }
+
+    /// <summary>How long each search runs new seeds. Without it, only fixed seeds run.</summary>
+    public int? SearchSeconds { get; init; }
+
+    /// <summary>Whether it starts the JIT build although the others start the native executable.</summary>
+    public bool UsesJit { get; init; }
+
+    /// <summary>The name that its parts share.</summary>
+    public string Family => Tests?.Part is null ? Name : Name[..Name.LastIndexOf('-')];
+
+    /// <summary>A hash of everything that can change its result.</summary>
+    public string? InputsIn(Checkout checkout)
+    {
+        string[] prefixes = Tests?.Suite switch
+        {
+            null => ["src/", "scripts/"],
+            { Kind: SuiteKind.Processes } suite =>
+                [.. ProjectInputs.Of(checkout, suite.Project), "src/", "scripts/", "cluster-configs/", "docs/samples/"],
+            var suite => [.. ProjectInputs.Of(checkout, suite.Project)],
+        };
+        return Fingerprint(checkout, [.. prefixes, "tests/Tiers/"]);
+    }
+
+    /// <summary>A hash of what it covers.</summary>
+    public string? CoveredIn(Checkout checkout) => Fingerprint(checkout, []);
+
+    // A job that selects other tests than before is a different job.
+    private string? Fingerprint(Checkout checkout, string[] prefixes) => checkout.Fingerprint(
+        [.. prefixes, .. Covers, .. Checkout.BuildFiles], Command ?? string.Join(' ', Tests!.Describe()));
+}

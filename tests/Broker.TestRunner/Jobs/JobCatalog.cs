@@ -1,0 +1,135 @@
+using Broker.TestRunner.Checkouts;
+using Broker.TestRunner.Planning;
+using Broker.TestRunner.Running;
+
+namespace Broker.TestRunner.Jobs;
+
+/// <summary>
+/// Every job. A suite that is not listed here is one job, and a test that no prefix matches belongs to its suite's job
+/// without prefixes. Split a job when <c>scripts/test --due --list</c> reports that it is too long.
+/// </summary>
+internal static class JobCatalog
+{
+    public const string FileName = "tests/Broker.TestRunner/Jobs/JobCatalog.cs";
+
+    private const string Consensus = "src/Broker.Raft/ src/Broker.Replication/ src/Broker.Metadata src/Broker.Storage/";
+    private const string Server = $"src/Broker.Server/ src/Broker.Protocol/ src/Broker.Model/ {Consensus}";
+
+    private static readonly Entry[] Interop =
+    [
+        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.2.0")] },
+        // The .NET tool is the JIT build, so one cluster runs on that.
+        Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, UsesJit = true },
+        // The matrix and the silent host test run all stock clients at once.
+        Default("matrix", "Compatibility.CompatibilityTests.") with
+        {
+            Lane = Lane.Alone,
+            GateOn = "src/Broker.Protocol/ src/Broker.Server/Handlers/ docs/reference/compatibility.md",
+        },
+        Default("links", "Links. MinorityTests.") with { GateOn = Consensus },
+        Default("default", "") with
+        {
+            Parts = 2,
+            GateOn = $"{Server} src/Broker.Amqp/ src/Broker.Cli/ src/Broker.Tiering/ scripts/ cluster-configs/",
+        },
+        new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
+        new("upgrade-1.0", "UpgradeTests.Release_1_0") { Needs = [Steps.Release("1.0.0")] },
+        new("upgrade-0.1", "UpgradeTests.") { Needs = [Steps.Release("0.1.0-level8"), Steps.Release("0.1.0-level6")] },
+        new("matrix-kills", "Compatibility.") { Lane = Lane.Alone },
+        new("silent-host", "Links.SilentHostTests.") { Lane = Lane.Alone },
+        new("dropped-packets", "Links.DroppedPacketTests.") { Parts = 4 },
+        new("blocked-dials", "Links.BlockedDialTests.") { Parts = 4 },
+        new("random-links", "Links.RandomLinkTests.") { SearchSeconds = 240 },
+        new("distant", "Links.DistantClusterTests."),
+        new("amqp", "AmqpTests. Rabbit.") { GateOn = "src/Broker.Amqp/" },
+        new("schemas", "SchemaRegistryTests.")
+        {
+            GateOn = "src/Broker.Schema src/Broker.Client.SchemaRegistry",
+        },
+        new("coordinators", "Coordinated."),
+        new("balancer", "BalancerTests."),
+        new("moves", "DrainTests. ReassignmentTests. RebuildTests."),
+        new("disks", "HealingTests. SickBrokerTests. ReadOnlyDiskTests. CopiedDirectoryTests."),
+        new("heap", "HeapLimitTests. FullHeapTests."),
+        new("kills", "ChaosTests. Logs."),
+        new("restore", "RestoreTests. Hosts.BackupTests."),
+        new("hosts", "Hosts."),
+        new("helm", "Hosts.HelmChartTests.") { Parts = 2, Lane = Lane.Alone },
+        new("image", "Installation.ImageTests.") { GateOn = "scripts/lib/package/ cluster-configs/docker/" },
+        new("packages", "Installation.PackageTests.") { Needs = [Steps.Packages] },
+        new("packages-aspire", "Installation.PackageTests.An_aspire") { Needs = [Steps.Packages] },
+        new("packages-clone", "Installation.PackageTests.A_clone"),
+        new("templates", "Installation.TemplateTests.") { Parts = 2, Needs = [Steps.Packages] },
+        new("platforms", "Platforms.") { Parts = 2, Needs = [Steps.Packages] },
+    ];
+
+    private static readonly Entry[] Chaos =
+    [
+        Default("default", "") with
+        {
+            GateOn = "src/Broker.Chaos/ jepsen-style-tests/ scripts/chaos docs/samples/Invoicing/",
+        },
+        Default("production", "Production. Soak.") with
+        {
+            GateOn = $"{Server} src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Amqp/ jepsen-style-tests/",
+        },
+        new("stress", "Production.Stress.") { RepeatsDefaultTier = true },
+        new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")] },
+        new("runs", "Runs.") { Parts = 2 },
+        new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
+        new("detection", "Detection.") { Parts = 3 },
+        new("histories", "Checkers.LargeHistoryTests.") { Parts = 3, Lane = Lane.Background },
+        new("") { Parts = 3 },
+    ];
+
+    private static readonly Dictionary<string, Entry[]> BySuite = new()
+    {
+        [Suite.Interop] = Interop,
+        ["Chaos"] = Chaos,
+        ["Cli"] =
+        [
+            Default("default", "") with
+            {
+                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Server/ docs/reference/ "
+                    + "docs/operate/ cluster-configs/ CHANGELOG.md",
+            },
+        ],
+        ["Browser"] = [Default("default", "") with { GateOn = "src/Broker.HttpApi/" }, new("") { Parts = 2 }],
+        ["Aspire"] = [Default("default", "") with { GateOn = "src/Broker.Aspire.Hosting/ src/Broker.Client.Aspire/" }],
+        [Suite.Mutants] = [Default("default", "") with { GateOn = "tests/Broker.Mutants/" }, new("") { Parts = 8 }],
+        ["Simulation"] = [new("") { Parts = 6, SearchSeconds = 20 }],
+        ["Server"] = [new("threads", "Threads."), new("") { Parts = 3 }],
+        // An interleaving test takes two minutes without progress for a hang, so it must not be starved.
+        ["Storage"] = [new("threads", "Threads.") { Lane = Lane.Foreground }, new("") { Parts = 2 }],
+        ["MetadataQuorum"] = [new("search", "QuorumSearchTests.") { SearchSeconds = 240 }],
+        ["Raft"] = [new("") { SearchSeconds = 20 }],
+    };
+
+    private static readonly Job[] Commands =
+    [
+        new("docs")
+        {
+            Command = "scripts/docs",
+            Lane = Lane.Background,
+            Gate = GateRule.IfChanged,
+            Covers = ["docs/", "scripts/docs", "scripts/lib/docs/", "src/Broker.Client", "src/Broker.Testing/"],
+        },
+        Released("client", "Client Testing"),
+        Released("hosting", "Client.Hosting Client.SchemaRegistry Client.EntityFrameworkCore"),
+        Released("http", "HttpApi Aspire"),
+        Released("cli", "Cli"),
+    ];
+
+    public static List<Job> Create(IReadOnlyList<Suite> suites) =>
+        [.. suites.SelectMany(suite => SuiteJobs.Of(suite, BySuite.GetValueOrDefault(suite.Name, []))), .. Commands];
+
+    private static Entry Default(string name, string prefixes) => new(name, prefixes) { Tier = Tier.Default };
+
+    /// <summary>The last release's own tests of these suites.</summary>
+    private static Job Released(string name, string suites) => new($"released-{name}")
+    {
+        Command = $"scripts/released-tests --no-build {suites}",
+        Needs = [Steps.Precompile],
+        Covers = ["tests/released/", .. suites.Split(' ').Select(each => $"src/Broker.{each}")],
+    };
+}

@@ -1,0 +1,66 @@
+using Broker.TestRunner.Checkouts;
+using Broker.TestRunner.Running;
+
+namespace Broker.TestRunner.Jobs;
+
+/// <summary>In the order in which jobs are due.</summary>
+internal enum JobState
+{
+    Failed,
+    NeverRun,
+    Stale,
+
+    /// <summary>Last, because on a machine that lacks a tool it will be skipped again.</summary>
+    Skipped,
+
+    Passed,
+}
+
+/// <summary>A job, its last result, and what that result says about the working tree.</summary>
+internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, string? Inputs, string? Covered)
+{
+    public bool IsDue => State != JobState.Passed;
+
+    public bool IsInGate => Job.Gate switch
+    {
+        GateRule.IfChanged => Last?.Outcome != Outcome.Passed || Covered is null || Covered != Last.Covered,
+        _ => Job.Gate == GateRule.Always,
+    };
+
+    /// <summary>A failed job may have ended early.</summary>
+    public TimeSpan ExpectedTime => TimeSpan.FromSeconds(Math.Max(
+        Last?.Seconds ?? 0, Last?.Outcome == Outcome.Passed ? 0 : Job.MaxLength.TotalSeconds / 2));
+
+    /// <summary>The time of a job at the lowest priority depends on the others, so its CPU time counts.</summary>
+    public bool IsTooLong => Last is not null && Job.MaxLength.TotalSeconds
+        < (Job.Lane == Lane.Background ? Math.Min(Last.Seconds, Last.CpuSeconds) : Last.Seconds);
+
+    /// <param name="since">A job that passed at this commit or later is stale only if what it covers changed.</param>
+    public static JobStatus Of(Job job, JobResult? last, Checkout checkout, string? since)
+    {
+        (string? inputs, string? covered) = (job.InputsIn(checkout), job.CoveredIn(checkout));
+        JobState state = last switch
+        {
+            null => JobState.NeverRun,
+            { Outcome: Outcome.Failed } => JobState.Failed,
+            { Outcome: Outcome.Skipped } => JobState.Skipped,
+            _ when inputs is not null && inputs == last.Inputs => JobState.Passed,
+            { Commit: { } commit } when since is not null && covered is not null && covered == last.Covered
+                && checkout.IsAncestor(since, commit) => JobState.Passed,
+            _ => JobState.Stale,
+        };
+        return new(job, last, state, inputs, covered);
+    }
+
+    /// <summary>The most urgent first. Among equals, the oldest result comes first.</summary>
+    public static IEnumerable<JobStatus> ByUrgency(IEnumerable<JobStatus> jobs) =>
+        jobs.OrderBy(job => job.State).ThenBy(job => job.Last?.Ended);
+
+    /// <summary>
+    /// Derived from the commit, and above every fixed seed. A failed search repeats its seeds, or a new commit would
+    /// hide the failure.
+    /// </summary>
+    public int? FirstNewSeed(string? commit) => Job.SearchSeconds is null ? null
+        : Last is { Outcome: Outcome.Failed, Seed: { } failed } ? failed
+        : 1_000_000 + (int)(Convert.ToUInt32(commit ?? "0", 16) % 1_000_000_000);
+}

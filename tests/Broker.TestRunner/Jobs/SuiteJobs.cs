@@ -1,0 +1,91 @@
+using Broker.TestRunner.Checkouts;
+using Broker.TestRunner.Planning;
+using Broker.TestRunner.Running;
+
+namespace Broker.TestRunner.Jobs;
+
+/// <summary>One line of the catalog: the tests that begin with any of some prefixes, separated by spaces.</summary>
+/// <param name="Name">Follows the suite's name. The job without prefixes has the tests that no other job has.</param>
+internal sealed record Entry(string Name, string Prefixes = "")
+{
+    /// <summary>A job of the default tier has no test with the trait Tier=Full, and runs only fixed seeds.</summary>
+    public Tier Tier { get; init; } = Tier.Full;
+
+    /// <summary>Divides its test cases among this many jobs.</summary>
+    public int Parts { get; init; } = 1;
+
+    public Lane? Lane { get; init; }
+
+    public string[] Needs { get; init; } = [];
+
+    /// <summary>Prefixes of paths, separated by spaces. The gate runs the job when they have changed.</summary>
+    public string? GateOn { get; init; }
+
+    public bool IsAlwaysInGate { get; init; }
+
+    public int SearchSeconds { get; init; } = 2;
+
+    /// <summary>For a suite that starts processes: repeats default-tier tests at their full size.</summary>
+    public bool RepeatsDefaultTier { get; init; }
+
+    /// <summary>Repeats tests of another job on the JIT build.</summary>
+    public bool UsesJit { get; init; }
+
+    public string[] PrefixList => Prefixes.Split(' ');
+}
+
+/// <summary>Divides a suite among jobs, so that each test belongs to one of them, whatever tests are added.</summary>
+internal static class SuiteJobs
+{
+    public static IEnumerable<Job> Of(Suite suite, IReadOnlyList<Entry> entries)
+    {
+        // Only the suites that start processes divide their tiers. The others run every test in the full tier.
+        Tier[] tiers = suite.Kind == SuiteKind.Processes ? [Tier.Default, Tier.Full] : [Tier.Full];
+        List<Entry> all =
+        [
+            .. entries,
+            .. from tier in tiers
+               where !entries.Any(entry => entry.Tier == tier && entry.Prefixes == "")
+               select tier == Tier.Full ? new Entry("") : new Entry("default") { Tier = tier, GateOn = "src/" },
+        ];
+        return all.SelectMany(entry => Enumerable.Range(1, entry.Parts).Select(part => JobOf(suite, entry, part, all)));
+    }
+
+    private static Job JobOf(Suite suite, Entry entry, int part, List<Entry> all)
+    {
+        string[] words = [suite.Name, entry.Name, entry.Parts > 1 ? $"{part}" : ""];
+        return new Job(string.Join('-', words.Where(word => word != "")))
+        {
+            Tests = new(suite, entry.Tier)
+            {
+                Prefixes = entry.PrefixList,
+                // A test belongs to the job with its longest prefix.
+                Except =
+                [
+                    .. from other in all
+                       where other != entry && other.Tier == entry.Tier && !other.UsesJit
+                       from prefix in other.PrefixList
+                       where entry.PrefixList.Except([prefix])
+                           .Any(own => prefix.StartsWith(own, StringComparison.Ordinal))
+                       select prefix,
+                ],
+                OnlyFullTrait = suite.Kind == SuiteKind.Processes && !entry.RepeatsDefaultTier,
+                Part = entry.Parts > 1 ? (part, entry.Parts) : null,
+            },
+            Lane = entry.Lane ?? (suite.Kind == SuiteKind.Deterministic ? Lane.Background : Lane.Foreground),
+            Needs = entry.Needs,
+            Covers = CoversOf(suite, entry),
+            Gate = entry.IsAlwaysInGate ? GateRule.Always : entry.GateOn is null ? GateRule.Never : GateRule.IfChanged,
+            SearchSeconds = entry.Tier == Tier.Full ? entry.SearchSeconds : null,
+            UsesJit = entry.UsesJit,
+        };
+    }
+
+    /// <summary>The gate runs the default tier of a suite whose tests have changed, but not its longer jobs.</summary>
+    private static string[] CoversOf(Suite suite, Entry entry) => (entry.GateOn?.Split(' '), entry.Tier) switch
+    {
+        (null, _) => [suite.Folder, $"src/Broker.{suite.Name}/"],
+        (var paths, Tier.Default) => [suite.Folder, .. paths],
+        (var paths, _) => paths,
+    };
+}
