@@ -11,6 +11,9 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  jobs:
+    uses: ./.github/workflows/jobs.yml
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -43,7 +46,7 @@ jobs:
           path: .build/site
 
   publish:
-    needs: [test, build]
+    needs: [test, jobs, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
