@@ -31,7 +31,7 @@ public sealed class DeliveryProperties : IAsyncLifetime
         DeadLetteringHandler,
     }
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, Tier.Scale(21))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(Search.FirstNewSeed ?? 0, Tier.Scale(21))];
 
     public async ValueTask InitializeAsync() => _test = await CreateAsync(Partitions);
 

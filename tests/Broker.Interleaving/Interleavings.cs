@@ -16,13 +16,13 @@ public static class Interleavings
     // Scenarios share the static fields and locks of the instrumented assemblies.
     private static readonly Lock OneRun = new();
 
-    /// <summary>Tries the seeds from 1 on, and twenty times as many in the full tier.</summary>
+    /// <summary>Tries this many seeds from 1 on, and in a job also new ones.</summary>
     /// <exception cref="InterleavingException">A schedule failed.</exception>
     public static void Explore(Func<Run, Task> scenario, int seeds = 300, PlantedRace? planted = null)
     {
         IEnumerable<int> chosen = Environment.GetEnvironmentVariable(SeedVariable) is { Length: > 0 } only
             ? [int.Parse(only, CultureInfo.InvariantCulture)]
-            : Enumerable.Range(1, Tier.IsFull ? seeds * 20 : seeds);
+            : Search.Seeds(seeds);
         foreach (int seed in chosen)
             Replay(scenario, seed, planted);
     }

@@ -347,7 +347,7 @@ public sealed class BadInputTests
 
     private static void Fuzz(int fullSeeds, Action<Random> run)
     {
-        for (int seed = 0; seed < Tier.Scale(fullSeeds); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(fullSeeds), first: 0))
         {
             long before = GC.GetAllocatedBytesForCurrentThread();
             var failure = Record.Exception(() => run(new Random(seed)));

@@ -8,8 +8,14 @@ namespace Broker.Chaos.Tests.Detection;
 [Trait("Tier", "Full")]
 public sealed class DetectionTests
 {
-    [Fact]
-    public async Task The_default_run_finds_each_bug_of_the_sample_and_passes_its_correct_versions()
+    /// <summary>A trial mostly waits, so several run at once.</summary>
+    private const int TrialsPerBatch = 4;
+
+    public static TheoryData<int> Batches => [.. SampleService.All.Chunk(TrialsPerBatch).Select((_, index) => index)];
+
+    [Theory]
+    [MemberData(nameof(Batches))]
+    public async Task The_default_run_finds_each_bug_of_the_sample_and_passes_its_correct_versions(int batch)
     {
         Requires.Success("python3-confluent-kafka", "/usr/bin/python3", "-c", "import confluent_kafka");
         Requires.Success(
@@ -19,8 +25,8 @@ public sealed class DetectionTests
         CancellationToken token = TestContext.Current.CancellationToken;
         ConcurrentBag<string> failures = [];
         await Parallel.ForEachAsync(
-            SampleService.All,
-            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = token },
+            SampleService.All.Chunk(TrialsPerBatch).ElementAt(batch),
+            new ParallelOptions { MaxDegreeOfParallelism = TrialsPerBatch, CancellationToken = token },
             async (service, stop) =>
             {
                 Trial trial = await service.TryAsync(1, folder, [], stop);

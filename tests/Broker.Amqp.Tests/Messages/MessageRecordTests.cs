@@ -105,7 +105,7 @@ public sealed class MessageRecordTests
     {
         var selector = Selector.Parse("int < 0 AND text LIKE '_' OR JMSMessageID = JMSCorrelationID");
         OutgoingRecord original = RecordOf(Sample.Everything);
-        (var random, int stored, int cases) = (new Random(1), 0, Tier.Scale(140_000));
+        (var random, int stored, int cases) = (new Random(Search.FirstNewSeed ?? 1), 0, Tier.Scale(140_000));
         for (int i = 0; i < cases; i++)
         {
             byte[] message = Sample.Mutate(Sample.Everything, random);

@@ -36,7 +36,7 @@ public sealed class FrameFuzzTests : IAsyncLifetime, IBrokerExtension, ILogger
     public async Task Mutated_conversations_end_cleanly()
     {
         Assert.DoesNotContain(" - ", await RunAsync(Conversation()));
-        for (int seed = 0; seed < Tier.Scale(3500); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(3500), first: 0))
         {
             var random = new Random(seed);
             List<byte[]> frames = Conversation();

@@ -1,14 +1,16 @@
 using Broker.Chaos.Network;
-using Broker.Chaos.Sweeps;
 using Xunit;
 
 namespace Broker.Interop.Tests.Links;
 
-/// <summary>Each part of the matrix is a class, because the runner assigns classes to processes.</summary>
+/// <summary>Brokers that lose every packet that they send to another.</summary>
 public sealed class DroppedPacketTests
 {
-    [Fact]
+    public static TheoryData<int> Batches => LinkTrial.BatchesOfThree(LinkFault.Drop);
+
+    [Theory]
+    [MemberData(nameof(Batches))]
     [Trait("Tier", "Full")]
-    public Task A_healthy_majority_of_three_keeps_serving_whichever_links_drop_packets() =>
-        LinkTrial.RunAsync(3, Enumerable.Range(0, 64).Select(number => LinkPattern.OfThree(LinkFault.Drop, number)));
+    public Task A_healthy_majority_of_three_keeps_serving_whichever_links_drop_packets(int batch) =>
+        LinkTrial.RunAsync(3, LinkTrial.BatchOfThree(LinkFault.Drop, batch));
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Harness.Clients;
+using Broker.Chaos.Network;
 using Broker.Chaos.Sweeps;
 using Broker.Client;
 using Broker.Client.Replicas;
@@ -24,6 +25,8 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
     private const string Variable = "BROKER_LINK_PATTERNS";
 
     private const int LogLines = 120;
+    private const int PatternsOfThree = 64;
+    private const int PatternsPerBatch = 16;
 
     /// <summary>Longer than the broker session and the rebuild delay together, and than a peer's timeout.</summary>
     private static readonly TimeSpan Hold = 4 * LinkCluster.Timer;
@@ -35,12 +38,24 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    public static string Selector { get; } = Environment.GetEnvironmentVariable(Variable) ?? "";
+
+    /// <summary>The batches that have a selected pattern. Without any, the first one reports that.</summary>
+    public static TheoryData<int> BatchesOfThree(LinkFault fault) =>
+    [
+        .. Enumerable.Range(0, PatternsOfThree / PatternsPerBatch)
+            .Where(batch => BatchOfThree(fault, batch).Any(IsSelected)).DefaultIfEmpty(),
+    ];
+
+    public static IEnumerable<LinkPattern> BatchOfThree(LinkFault fault, int batch) => Enumerable
+        .Range(batch * PatternsPerBatch, PatternsPerBatch).Select(number => LinkPattern.OfThree(fault, number));
+
     /// <summary>Runs the patterns on one cluster in a sandbox, and goes on after one has failed.</summary>
+    /// <param name="all">Enumerated as they run, so that a search can end in time.</param>
     public static Task RunAsync(int brokers, IEnumerable<LinkPattern> all)
     {
-        string selector = Environment.GetEnvironmentVariable(Variable) ?? "";
-        LinkPattern[] patterns = [.. all.Where(each => Regex.IsMatch(each.Name, selector))];
-        Requires.That(patterns.Length > 0, $"a pattern that {Variable} selects");
+        IEnumerable<LinkPattern> patterns = all.Where(IsSelected);
+        Requires.That(patterns.Any(), $"a pattern that {Variable} selects");
         return Sandboxed.RunAsync(async folder =>
         {
             await using LinkCluster cluster = await LinkCluster.CreateAsync(folder, brokers);
@@ -57,6 +72,8 @@ internal sealed class LinkTrial(LinkCluster cluster, IReadOnlyList<SteadyClients
             Assert.True(failed.Count == 0, $"failed: {string.Join(", ", failed)}");
         });
     }
+
+    private static bool IsSelected(LinkPattern pattern) => Regex.IsMatch(pattern.Name, Selector);
 
     private async Task<bool> PassesAsync(LinkPattern pattern)
     {

@@ -31,7 +31,7 @@ internal static class Sandboxed
                     "env", $"TMPDIR={folder}", "sh", "-c", """exec "$@" >"$0" 2>&1""", log,
                     Path.Combine(AppContext.BaseDirectory, typeof(Sandboxed).Assembly.GetName().Name!),
                     "-noColor", "-noLogo", "-showLiveOutput",
-                    "-method", $"{context.TestClass!.TestClassName}.{context.TestMethod!.MethodName}",
+                    "-preEnumerateTheories", "-displayName", context.Test!.TestDisplayName,
                 ],
                 context.CancellationToken);
             string output = await File.ReadAllTextAsync(log, context.CancellationToken);

@@ -7,13 +7,13 @@ public sealed class QuorumSearchTests
 {
     private const int SeedsPerBatch = 3;
 
-    public static TheoryData<int> Batches => [.. Enumerable.Range(0, Tier.IsFull ? 20 : 1)];
-
     /// <summary>A seed mostly waits for timers, so several run at once.</summary>
-    [Theory]
-    [MemberData(nameof(Batches))]
-    public Task A_healthy_majority_makes_progress_and_loses_nothing(int batch) =>
-        Task.WhenAll(Enumerable.Range(1 + (batch * SeedsPerBatch), SeedsPerBatch).Select(RunAsync));
+    [Fact]
+    public async Task A_healthy_majority_makes_progress_and_loses_nothing()
+    {
+        foreach (int[] batch in Search.Seeds(SeedsPerBatch).Chunk(SeedsPerBatch))
+            await Task.WhenAll(batch.Select(RunAsync));
+    }
 
     private static Task RunAsync(int seed) => Task.Run(async () =>
     {

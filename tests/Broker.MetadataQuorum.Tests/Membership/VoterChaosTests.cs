@@ -10,11 +10,14 @@ public sealed class VoterChaosTests
 {
     private const int Rounds = 10;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Scale(3))];
+    [Fact]
+    public async Task What_was_committed_stays_while_voters_change_and_brokers_die()
+    {
+        foreach (int seed in Search.Seeds(1))
+            await RunAsync(seed);
+    }
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public async Task What_was_committed_stays_while_voters_change_and_brokers_die(int seed)
+    private static async Task RunAsync(int seed)
     {
         var random = new Random(seed);
         await using TestQuorum quorum = await TestQuorum.StartAsync(

@@ -10,7 +10,7 @@ namespace Broker.Protocol.Tests.Fuzz;
 public sealed class FuzzTests(ITestOutputHelper output)
 {
     private static readonly long Count = Setting("BROKER_FUZZ_COUNT", 150_000);
-    private static readonly int Seed = (int)Setting("BROKER_FUZZ_SEED", 20);
+    private static readonly int Seed = (int)Setting("BROKER_FUZZ_SEED", Search.FirstNewSeed ?? 20);
 
     [Fact]
     public void Broken_frames_are_refused_or_read()

@@ -26,7 +26,7 @@ public sealed class CandidateTests : IDisposable
     {
         await Service.SetConfigAsync(Caller, new("") { Compatibility = CompatibilityLevel.None });
         await _bench.RegisterAsync("bin", Request(Bin));
-        for (int seed = 0; seed < Tier.Scale(300); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(300), first: 0))
         {
             // The two versions differ in one value.
             var (first, second) = (Generate(seed, value: 1), Generate(seed, value: 2));

@@ -12,7 +12,7 @@ public sealed class AvroEvolutionTests
     public void Data_of_one_schema_can_be_read_with_every_compatible_one()
     {
         int compatible = 0, incompatible = 0;
-        for (int seed = 0; seed < Tier.Scale(7_000); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(7_000), first: 0))
         {
             string writerText = Quoted(RecordType(new Choices(seed, 0, 4), "R", 0).Type);
             string readerText = Quoted(RecordType(new Choices(seed, 1, 4), "R", 0).Type);
@@ -24,7 +24,7 @@ public sealed class AvroEvolutionTests
             Assert.True(failure is null, $"seed {seed}\nwriter {writerText}\nreader {readerText}\n{failure}");
         }
 
-        Assert.InRange(Math.Min(compatible, incompatible), Tier.Scale(700), int.MaxValue);
+        Assert.InRange(Math.Min(compatible, incompatible), Tier.FixedSeeds(700), int.MaxValue);
     }
 
     private static void Exchange(ParsedSchema ours, string readerText, Random random)

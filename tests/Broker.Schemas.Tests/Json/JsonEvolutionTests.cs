@@ -19,7 +19,7 @@ public sealed class JsonEvolutionTests
         string[] values = [.. Scalars.Concat(Enumerable.Range(0, 200).Select(_ => Value(random, 0))).Distinct()];
         JsonElement[] elements = [.. values.Select(value => JsonElement.Parse(Quoted(value)))];
         int compatible = 0, incompatible = 0;
-        for (int seed = 0; seed < Tier.Scale(420); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(420), first: 0))
         {
             var versions = Enumerable.Range(0, Versions).Select(variant => Root(new Choices(seed, variant, 5)))
                 .Distinct().Select(text => (Ours: Parse(SchemaFormat.Json, text), Accepts: Accepted(text, elements)))
@@ -42,7 +42,7 @@ public sealed class JsonEvolutionTests
             }
         }
 
-        Assert.InRange(Math.Min(compatible, incompatible), Tier.Scale(420), int.MaxValue);
+        Assert.InRange(Math.Min(compatible, incompatible), Tier.FixedSeeds(420), int.MaxValue);
     }
 
     private static bool[] Accepted(string text, JsonElement[] values)

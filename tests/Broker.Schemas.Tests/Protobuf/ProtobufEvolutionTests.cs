@@ -15,7 +15,7 @@ public sealed class ProtobufEvolutionTests
     public void Data_of_one_schema_can_be_read_with_every_compatible_one()
     {
         int compatible = 0, incompatible = 0;
-        for (int seed = 0; seed < Tier.Scale(3_500); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(3_500), first: 0))
         {
             var (writerText, readerText) = (Schema(new Choices(seed, 0, 5)), Schema(new Choices(seed, 1, 5)));
             var writer = Parse(SchemaFormat.Protobuf, writerText);
@@ -26,7 +26,7 @@ public sealed class ProtobufEvolutionTests
             Assert.True(failure is null, $"seed {seed}\nwriter {writerText}\nreader {readerText}\n{failure}");
         }
 
-        Assert.InRange(Math.Min(compatible, incompatible), Tier.Scale(350), int.MaxValue);
+        Assert.InRange(Math.Min(compatible, incompatible), Tier.FixedSeeds(350), int.MaxValue);
     }
 
     private static void Exchange(ParsedSchema ours, string readerText, Random random)

@@ -253,7 +253,7 @@ public sealed class ProtobufSchemaTests
         byte[] original = new FileDescriptorSet { File = { StructReflection.Descriptor.ToProto() } }.ToByteArray();
         var parser = FileDescriptorSet.Parser.WithDiscardUnknownFields(true);
         int valid = 0;
-        for (int seed = 0; seed < Tier.Scale(14_000); seed++)
+        foreach (int seed in Search.Seeds(Tier.FixedSeeds(14_000), first: 0))
         {
             byte[] payload = [0, .. BadInputTests.Mutate(new Random(seed), original)];
             if (schema.Validate(payload) is null)

@@ -10,7 +10,7 @@ public sealed class OffsetSetTests
     [Fact]
     public void It_matches_an_array_of_flags()
     {
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 200 : 20))
+        foreach (int seed in Search.Seeds(20))
         {
             (Random random, OffsetSet set, bool[] flags) = (new(seed), new(), new bool[Span]);
             for (int step = 0; step < 100; step++)

@@ -17,7 +17,7 @@ public sealed class RecordPickerTests
     [Fact]
     public void Fetches_take_exactly_what_a_search_of_the_whole_backlog_finds()
     {
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 400 : 30))
+        foreach (int seed in Search.Seeds(30))
             new Model(seed).Run();
     }
 
