@@ -20,6 +20,9 @@ public static class ImageHash
     /// <summary>Likewise, the fields that release 1.1.0 hashes at the next level.</summary>
     private const int NextLevelFields = 18;
 
+    /// <summary>Likewise, the fields that release 1.2.0 hashes at level 11.</summary>
+    private const int Level11Fields = 22;
+
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a
     /// sample image, so it changes when a field is added to a broker, topic or partition.
@@ -34,6 +37,7 @@ public static class ImageHash
         {
             <= LayoutLevel => LayoutFields,
             LayoutLevel + 1 => NextLevelFields,
+            LayoutLevel + 2 => Level11Fields,
             _ => fields,
         };
         return HashOfNext(ref reader, hashed, asArray: true);

@@ -54,6 +54,11 @@ public sealed class ImageCodecTests
         Assert.Equal(isNew, ImageHash.Of(created) != ImageHash.Of(created with { AdaptsCatchUp = !isNew }));
     }
 
+    /// <summary>During an upgrade, brokers of both versions compare these hashes.</summary>
+    [Fact]
+    public void An_image_of_level_11_has_the_hash_that_release_1_2_computes() => Assert.Equal(
+        0x088AFA3FBF222334UL, ImageHash.Of(ClusterImage.Empty.Then(new ClusterCreated(Cluster.Id, 11))));
+
     [Fact]
     public void The_remote_storage_claim_is_in_a_snapshot_and_has_one_successor()
     {
