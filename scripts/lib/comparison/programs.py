@@ -7,7 +7,7 @@ from pathlib import Path
 
 from brokers import ROOT, ClusterError
 
-BASELINE = "f27e0f59"  # Release 1.1.0.
+BASELINE = "5101921e"  # Release 1.2.0.
 RABBITMQ = "rabbitmq-server=4.2.5"
 
 
