@@ -24,7 +24,11 @@ public sealed class UpgradeTests
 
     [Fact]
     public Task The_last_release_is_upgraded_with_queues_subscriptions_schemas_tiering_and_a_backup_in_use() =>
-        UpgradeWithFeaturesAsync("1.1.0");
+        UpgradeWithFeaturesAsync("1.2.0");
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public Task Release_1_1_is_upgraded_with_the_features_that_it_has_in_use() => UpgradeWithFeaturesAsync("1.1.0");
 
     [Fact]
     [Trait("Tier", "Full")]
@@ -75,6 +79,7 @@ public sealed class UpgradeTests
         // Until the level is raised there is a way back.
         await RestartAsync(cluster, 1, Tree.Executable);
         await UseFeaturesAsync(leader: 1, oldBrokers: [2, 3]);
+        await FinalizeIfNothingIsNewAsync(cluster);
         await RestartAsync(cluster, 1, old);
         await UseFeaturesAsync(leader: 1, oldBrokers: [1, 2, 3]);
         await RestartAsync(cluster, 1, Tree.Executable);
@@ -151,6 +156,14 @@ public sealed class UpgradeTests
             string held = await RefusedAsync(cluster, "cluster", "finalize");
             Assert.Contains("broker 3 supports feature levels", held, StringComparison.Ordinal);
         }
+    }
+
+    /// <summary>Without a newer level, finalizing succeeds and still allows a downgrade.</summary>
+    private static async Task FinalizeIfNothingIsNewAsync(ProcessCluster cluster)
+    {
+        (int? level, int?[] newest) = await FeaturesAsync(cluster);
+        if (newest.All(each => each == level))
+            Assert.Contains($"already at feature level {level}", await cluster.RunAsync("cluster", "finalize"));
     }
 
     private static async Task FinalizeAsync(ProcessCluster cluster)

@@ -5,21 +5,36 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Upgrades;
 
-/// <summary>Uses the features of the last release at each stage of an upgrade, and in a restored cluster.</summary>
-/// <param name="release">The version that the old brokers must report.</param>
-/// <param name="loadTopic">Its leaders stay spread over the brokers.</param>
-internal sealed class FeatureRounds(string release, string oldExecutable, string loadTopic) : IDisposable
+/// <summary>Uses the features of a release at each stage of an upgrade, and in a restored cluster.</summary>
+internal sealed class FeatureRounds : IDisposable
 {
     private static readonly string ThisVersion = typeof(BrokerClient).Assembly.GetName().Version!.ToString(3);
 
-    private readonly IFeatureUse[] _uses =
-    [
-        new QueueUse(), new SubscriptionUse(), new ConsumerGroupUse(), new SchemaUse(), new TieredTopicUse(),
-        new AdminUse(oldExecutable),
-    ];
-
+    private readonly string _release;
+    private readonly string _loadTopic;
+    private readonly List<IFeatureUse> _uses;
+    private readonly AmqpListeners _amqp = new();
     private readonly BackupStore _store = new();
     private int _rounds;
+
+    /// <param name="release">The version that the old brokers must report, 1.0.0 or later.</param>
+    /// <param name="loadTopic">Its leaders stay spread over the brokers.</param>
+    public FeatureRounds(string release, string oldExecutable, string loadTopic)
+    {
+        (_release, _loadTopic) = (release, loadTopic);
+        _uses =
+        [
+            new QueueUse(), new SubscriptionUse(_amqp), new ConsumerGroupUse(), new SchemaUse(), new TieredTopicUse(),
+            new AdminUse(oldExecutable),
+        ];
+        if (HasLevel11)
+        {
+            _uses.AddRange(
+                new ExchangeUse(_amqp), new QueuePolicyUse(), new TeamUse(), new SetupFileUse(oldExecutable));
+        }
+    }
+
+    private bool HasLevel11 => Version.Parse(_release) >= new Version(1, 2, 0);
 
     public void Configure(JsonObject settings)
     {
@@ -27,6 +42,9 @@ internal sealed class FeatureRounds(string release, string oldExecutable, string
         settings["balancer.enable"] = false;
         settings["raft.election.min.ms"] = 3000;
         settings["raft.election.max.ms"] = 6000;
+        if (HasLevel11)
+            settings["slow.broker.demotion.enable"] = false;
+        _amqp.Configure(settings);
         _store.Configure(settings);
         foreach (IFeatureUse use in _uses)
             use.Configure(settings);
@@ -42,16 +60,16 @@ internal sealed class FeatureRounds(string release, string oldExecutable, string
             await BrokerClient.ConnectAsync(ClientOptions.For(cluster.Bootstrap), deadline.Token);
         Round round = new(_rounds++, cluster, client, leader, deadline.Token);
         TestContext.Current.TestOutputHelper?.WriteLine(
-            $"round {round.Number}: leader {leader}; brokers on {release}: [{string.Join(", ", oldBrokers)}]");
+            $"round {round.Number}: leader {leader}; brokers on {_release}: [{string.Join(", ", oldBrokers)}]");
         foreach (BrokerProcess broker in cluster.Brokers)
         {
-            string expected = oldBrokers.Contains(broker.Id) ? release : ThisVersion;
+            string expected = oldBrokers.Contains(broker.Id) ? _release : ThisVersion;
             Assert.Equal(expected, await BrokerMetrics.VersionAsync(broker, round.Token));
         }
 
         if (round.Number == 0)
             await Task.WhenAll(_uses.Select(use => use.CreateAsync(round)));
-        await Leadership.MoveAsync(round, topic => topic != loadTopic);
+        await Leadership.MoveAsync(round, topic => topic != _loadTopic);
         await Task.WhenAll(_uses.Select(use => use.RunAsync(round)));
         await _store.WaitForPointAsync();
     }

@@ -1,3 +1,4 @@
+using System.Text;
 using Broker.Client;
 using Broker.Interop.Tests.Cluster;
 using Broker.Model;
@@ -41,6 +42,21 @@ internal sealed record Round(
             new Dictionary<TopicPartition, StartPosition> { [partition] = StartPosition.Earliest }, Token);
         var ends = await Client.Partitions.ListOffsetsAsync([partition], StartPosition.Latest, token: Token);
         return await consumer.ReadUntilAsync(ends, Token).ToListAsync(Token);
+    }
+
+    /// <summary>The values of a queue's unfinished jobs.</summary>
+    public async Task<List<string>> PeekAsync(string queue)
+    {
+        List<string> values = [];
+        string? next = null;
+        do
+        {
+            var page = await Client.Queues.PeekAsync(queue, new() { After = next }, Token);
+            values.AddRange(page.Jobs.Select(job => Encoding.UTF8.GetString(job.Value!)));
+            next = page.Next;
+        }
+        while (next is not null);
+        return values;
     }
 
     public Task UntilAsync(string what, Func<Task<bool>> holds) => Deadline.UntilAsync(what, Limit, holds);

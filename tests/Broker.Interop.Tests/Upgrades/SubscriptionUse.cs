@@ -1,8 +1,6 @@
-using System.Text.Json.Nodes;
 using Amqp;
 using Amqp.Framing;
 using Amqp.Types;
-using Broker.Interop.Tests.Cluster;
 using Xunit;
 
 namespace Broker.Interop.Tests.Upgrades;
@@ -11,17 +9,12 @@ namespace Broker.Interop.Tests.Upgrades;
 /// Two durable AMQP subscriptions: one with a selector, attached at the leader, and a shared one, attached at a
 /// follower. Each round leaves them a message that was published while they were detached.
 /// </summary>
-internal sealed class SubscriptionUse : IFeatureUse
+internal sealed class SubscriptionUse(AmqpListeners listeners) : IFeatureUse
 {
     private const string Topic = "events";
     private const string Container = "app";
     private const ulong SelectorFilter = 0x0000468C00000004;
     private const uint Durable = 2;
-
-    private readonly int[] _ports = FreePorts.Take(3);
-
-    public void Configure(JsonObject settings) =>
-        settings["amqp.bind"] = $"127.0.0.1:{_ports[(int)settings["broker.id"]! - 1]}";
 
     public Task CreateAsync(Round round) => round.CreateTopicAsync(Topic);
 
@@ -84,6 +77,6 @@ internal sealed class SubscriptionUse : IFeatureUse
     private async Task<Session> OpenAsync(int broker)
     {
         ConnectionFactory factory = new() { AMQP = { ContainerId = Container } };
-        return new(await factory.CreateAsync(new Address($"amqp://127.0.0.1:{_ports[broker - 1]}")));
+        return new(await factory.CreateAsync(new Address(listeners.UrlOf(broker))));
     }
 }
