@@ -8,6 +8,10 @@ internal sealed class SteadyWriter(IStockClient client, string topic, int partit
     private const int Batch = 30;
 
     private readonly List<PlacedRecord> _acknowledged = [];
+
+    /// <summary>Retention would delete records with old timestamps once a test has run for five minutes.</summary>
+    private readonly long _timestamp = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
     private int _ends;
     private int _written;
 
@@ -41,6 +45,6 @@ internal sealed class SteadyWriter(IStockClient client, string topic, int partit
     private ClientRecord Next()
     {
         int number = _written++;
-        return new ClientRecord(number % partitions, null, $"value {number}", number + 1, "");
+        return new ClientRecord(number % partitions, null, $"value {number}", _timestamp, "");
     }
 }
