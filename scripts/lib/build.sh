@@ -97,6 +97,7 @@ build_chaos() {
 
 build_all() {
     build_solution all Broker.sln
+    inherit_stamps most all
 }
 
 # build_solution NAME TARGET: TARGET must have every project that a script builds on its own.
@@ -107,12 +108,22 @@ build_solution() {
     touch -r "$STATE/$1.built" "$STATE"/{broker,chaos,docs,invoicing,orders,simulation}.built
 }
 
+# inherit_stamps PART WHOLE: a build of WHOLE also counts as one of PART.
+inherit_stamps() {
+    local kind
+    for kind in built analyzed; do
+        [ ! "$STATE/$2.$kind" -nt "$STATE/$1.$kind" ] || touch -r "$STATE/$2.$kind" "$STATE/$1.$kind"
+    done
+}
+
 # build_projects PROJECT...: builds part of the solution. Paths are relative to the root.
 build_projects() {
     local name list
     name=part-$(cksum <<<"$*" | cut -d ' ' -f 1)
     list=$(printf '"%s",' "$@")
     mkdir -p "$STATE"
+    inherit_stamps "$name" all
+    [[ $* == *Broker.Mutants* ]] || inherit_stamps "$name" most
     echo "{\"solution\": {\"path\": \"../Broker.sln\", \"projects\": [${list%,}]}}" >"$STATE/$name.slnf"
     build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests scripts/lib/{docs,package}
 }
