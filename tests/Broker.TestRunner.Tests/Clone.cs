@@ -18,11 +18,11 @@ internal sealed class Clone : IDisposable
     {
         Write("scripts/lib/test-session.sh", File.ReadAllText($"{RealRoot}/scripts/lib/test-session.sh"));
         Write("scripts/lib/test-steps.sh", """
-            for step in build_all build_most build_projects compiler_server check_syntax; do
+            for step in build_all build_most build_projects compiler_server check_syntax dotnet; do
                 eval "$step() { echo $step >>.build/steps; }"
             done
             """);
-        foreach (string check in new[] { "check-style", "lint", "check-api" })
+        foreach (string check in new[] { "lint", "check-api" })
             Write($"scripts/{check}", "#!/bin/sh");
         Write(".gitignore", ".build/\nbin/");
         Write("src/Broker.A/Broker.A.csproj", "");

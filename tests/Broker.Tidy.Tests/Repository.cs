@@ -14,6 +14,10 @@ internal static class Repository
 
     public static IReadOnlyList<SourceFile> Sources => LoadedSources.Value;
 
+    /// <summary>The C# files outside the product and its tests.</summary>
+    public static IEnumerable<SourceFile> ToolsAndSamples =>
+        FilesBelow("scripts", "*.cs").Concat(FilesBelow("docs", "*.cs")).Select(SourceFile.Load);
+
     /// <summary>Files below a folder, as paths from the root, without what builds leave behind.</summary>
     public static IEnumerable<string> FilesBelow(string folder, string pattern)
     {

@@ -10,7 +10,9 @@ internal sealed class Plan
     private static readonly (string Name, string Command)[] GateChecks =
     [
         ("syntax", "check_syntax"),
-        ("style", "scripts/check-style"),
+        ("whitespace", "dotnet format whitespace --folder --verify-no-changes --exclude .build '**/obj' '**/bin'"),
+        // Only the order of using directives. The Tidy suite checks the other style rules, in a fraction of the time.
+        ("style", "dotnet format style scripts/lib/lint/Imports.csproj --verify-no-changes --diagnostics IMPORTS"),
         ("lint", "scripts/lint"),
         ("api", "scripts/check-api"),
     ];
