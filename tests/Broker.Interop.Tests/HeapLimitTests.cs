@@ -6,7 +6,7 @@ using static Broker.Interop.Tests.Cluster.SmallHeaps;
 
 namespace Broker.Interop.Tests;
 
-/// <summary>Brokers under a real heap limit. <c>.ci/run</c> runs this class on the native executable.</summary>
+/// <summary>Brokers under a real heap limit.</summary>
 [Trait("Tier", "Full")]
 public sealed class HeapLimitTests
 {

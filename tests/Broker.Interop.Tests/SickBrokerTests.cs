@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests;
 
-/// <summary>Faults that leave a broker running. <c>.ci/run</c> runs this class on the native executable.</summary>
+/// <summary>Faults that leave a broker running.</summary>
 [Trait("Tier", "Full")]
 public sealed class SickBrokerTests
 {
