@@ -35,6 +35,12 @@ internal sealed class Inode
     /// <summary>What survives for certain.</summary>
     public ReadOnlySpan<byte> DurableBytes => _durable.Span;
 
+    /// <summary>A flushed file with the contents that survive for certain.</summary>
+    public Inode CopyDurable() => new() { _bytes = _durable.Copy(), _durable = _durable.Copy() };
+
+    /// <summary>A flushed file with the contents that readers see now.</summary>
+    public Inode CopyPresent() => new() { _bytes = _bytes.Copy(), _durable = _bytes.Copy() };
+
     /// <summary>Whoever reads this part reads a decayed bit, and nobody has before.</summary>
     public bool MeetsDecay(long position, int count)
     {

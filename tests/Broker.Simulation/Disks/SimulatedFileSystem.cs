@@ -96,14 +96,14 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     {
         foreach ((string path, Inode file) in _names.Durable.Files)
         {
-            if (DirectoryOf(path) == directory && file.DurableBytes.IndexOf(bytes) >= 0)
+            if (IsIn(directory, path) && file.DurableBytes.IndexOf(bytes) >= 0)
                 return true;
         }
 
         foreach ((string path, Inode file) in _names.Durable.Files)
         {
-            if (DirectoryOf(path) == "/data/journal" && JournalSearch.Contains(file.DurableBytes, bytes))
-                return _names.Durable.Files.Keys.Any(name => DirectoryOf(name) == directory);
+            if (IsIn("/data/journal", path) && JournalSearch.Contains(file.DurableBytes, bytes))
+                return _names.Durable.Files.Keys.Any(name => IsIn(directory, name));
         }
 
         return false;
@@ -114,7 +114,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     {
         foreach ((string path, Inode file) in _names.Now.Files)
         {
-            if (DirectoryOf(path) == directory && file.Bytes.IndexOf(bytes) >= 0)
+            if (IsIn(directory, path) && file.Bytes.IndexOf(bytes) >= 0)
                 return true;
         }
 
@@ -123,18 +123,13 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
 
     /// <summary>What all files of a directory hold, one behind the other, written or flushed.</summary>
     public byte[] Written(string directory) =>
-    [
-        .. from file in _names.Now.Files
-           where DirectoryOf(file.Key) == directory
-           from one in file.Value.Bytes.ToArray()
-           select one,
-    ];
+        [.. _names.Now.Files.Where(file => IsIn(directory, file.Key)).SelectMany(file => file.Value.Bytes.ToArray())];
 
     /// <summary>Another disk, with what on this one is certain to survive.</summary>
-    public SimulatedFileSystem Durable() => Copy(_names.Durable, file => file.DurableBytes.ToArray());
+    public SimulatedFileSystem Durable() => Copy(_names.Durable, file => file.CopyDurable());
 
     /// <summary>Another disk, with all that is to be read on this one now.</summary>
-    public SimulatedFileSystem Present() => Copy(_names.Now, file => file.Bytes.ToArray());
+    public SimulatedFileSystem Present() => Copy(_names.Now, file => file.CopyPresent());
 
     public byte[] Contents(string path) => Find(path).Bytes.ToArray();
 
@@ -177,10 +172,10 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     }
 
     public IReadOnlyList<string> ListFiles(string directory) =>
-        [.. Now.Files.Keys.Where(path => DirectoryOf(path) == directory).Select(path => Path.GetFileName(path))];
+        [.. Now.Files.Keys.Where(path => IsIn(directory, path)).Select(path => Path.GetFileName(path))];
 
     public IReadOnlyList<string> ListDirectories(string directory) =>
-        [.. Now.Directories.Where(path => DirectoryOf(path) == directory).Select(path => Path.GetFileName(path))];
+        [.. Now.Directories.Where(path => IsIn(directory, path)).Select(path => Path.GetFileName(path))];
 
     public void Rename(string from, string to)
     {
@@ -293,7 +288,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
         }
     }
 
-    private static SimulatedFileSystem Copy(NameTable.Names names, Func<Inode, byte[]> bytesOf)
+    private static SimulatedFileSystem Copy(NameTable.Names names, Func<Inode, Inode> copyOf)
     {
         var copy = new SimulatedFileSystem(new Random(0));
         foreach (string directory in names.Directories)
@@ -304,9 +299,7 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
 
         foreach ((string path, Inode file) in names.Files)
         {
-            var same = new Inode();
-            same.Write(bytesOf(file), 0);
-            same.FlushWithMetadata();
+            Inode same = copyOf(file);
             copy._names.Now.Files.Add(path, same);
             copy._names.Durable.Files.Add(path, same);
         }
@@ -334,6 +327,10 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
     private Inode Find(string path) => _names.Now.Files[path];
 
     private static string DirectoryOf(string path) => Path.GetDirectoryName(path) ?? "/";
+
+    // The checks ask this for every file, so it does not allocate.
+    private static bool IsIn(string directory, string path) =>
+        path.AsSpan(0, Math.Max(1, path.LastIndexOf('/'))).SequenceEqual(directory);
 
     private void ThrowIfCrashed()
     {

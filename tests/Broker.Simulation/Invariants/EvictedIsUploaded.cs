@@ -8,7 +8,9 @@ namespace Broker.Simulation.Invariants;
 /// A replica evicts a record only after some replica has committed a manifest that lists it, and every acknowledged
 /// batch that was evicted is in the bucket. The bucket is searched for its bytes, so no manifest is trusted for that.
 /// </summary>
-internal sealed class EvictedIsUploaded(Findings findings, Func<byte[], bool> isInBucket)
+/// <param name="ledgerOf">Returns null if the partition's clients keep their own records.</param>
+internal sealed class EvictedIsUploaded(
+    Findings findings, Func<byte[], bool> isInBucket, Func<PartitionId, PartitionLedger?> ledgerOf)
 {
     private readonly Dictionary<PartitionId, Progress> _partitions = [];
 
@@ -16,8 +18,7 @@ internal sealed class EvictedIsUploaded(Findings findings, Func<byte[], bool> is
     public long Evicted => _partitions.Values.Sum(progress => progress.Evicted.Value);
 
     /// <param name="uploaded">The end of the replica's committed manifest.</param>
-    /// <param name="ledger">Null if the partition's clients keep their own records.</param>
-    public void Observe(PartitionId id, Offset logStart, Offset localStart, Offset uploaded, PartitionLedger? ledger)
+    public void Observe(PartitionId id, Offset logStart, Offset localStart, Offset uploaded)
     {
         if (!_partitions.TryGetValue(id, out Progress? known))
             _partitions.Add(id, known = new Progress());
@@ -29,7 +30,7 @@ internal sealed class EvictedIsUploaded(Findings findings, Func<byte[], bool> is
         known.Evicted = localStart;
         if (localStart > known.Uploaded)
             findings.Add($"EvictedIsUploaded: {id} is evicted below {localStart}, and uploaded below {known.Uploaded}");
-        foreach (ClientBatch batch in ledger is { Topic.IsGoing: false } ? ledger.Acknowledged : [])
+        foreach (ClientBatch batch in ledgerOf(id) is { Topic.IsGoing: false } ledger ? ledger.Acknowledged : [])
         {
             if (batch.AcknowledgedAt is { } at && at >= from && at < localStart && !isInBucket(batch.Token))
                 findings.Add($"EvictedIsUploaded: {batch} at {at} is evicted, and is not in the bucket");

@@ -62,17 +62,26 @@ internal sealed class ClientEnd(ClientNetwork network, string client, BrokerId b
     public ValueTask SendAsync(List<ArraySegment<byte>> segments)
     {
         ThrowIfBroken();
-        Send([.. segments.SelectMany(segment => segment)]);
+        byte[] bytes = new byte[segments.Sum(segment => segment.Count)];
+        int at = 0;
+        foreach (ArraySegment<byte> segment in segments)
+        {
+            segment.AsSpan().CopyTo(bytes.AsSpan(at));
+            at += segment.Count;
+        }
+
+        Send(bytes);
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Takes ownership of the array.</summary>
     public void Send(byte[] bytes)
     {
         ThrowIfBroken();
         int cut = bytes.Length > 1 && network.Queue.Chance(0.1) ? network.Queue.Random.Next(1, bytes.Length) : 0;
         if (cut > 0)
             Put(bytes[..cut]);
-        Put(bytes[cut..]);
+        Put(cut > 0 ? bytes[cut..] : bytes);
     }
 
     /// <summary>Nobody waits for it here: a simulated client sends when it likes.</summary>

@@ -8,7 +8,10 @@ public sealed class EventQueue
 {
     public const long TicksPerMillisecond = TimeSpan.TicksPerMillisecond;
 
-    private readonly PriorityQueue<Event, (long At, long Sequence)> _events = new();
+    // The heap holds only indexes into the events. Moving references in it would cost a write barrier at every level.
+    private readonly PriorityQueue<int, Due> _order = new();
+    private readonly List<Event> _events = [];
+    private readonly Stack<int> _freeSlots = new();
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private Life? _diskRoundOf;
     private long _diskIsDoneAt = long.MaxValue;
@@ -21,7 +24,12 @@ public sealed class EventQueue
         World = new Life("world", this);
     }
 
-    private readonly record struct Event(long At, Life Life, string What, Action Run);
+    private readonly record struct Event(Life Life, string What, Action Run);
+
+    private readonly record struct Due(long At, long Sequence) : IComparable<Due>
+    {
+        public int CompareTo(Due other) => At != other.At ? At.CompareTo(other.At) : Sequence.CompareTo(other.Sequence);
+    }
 
     public Random Random { get; }
 
@@ -54,7 +62,14 @@ public sealed class EventQueue
         if (IsElsewhere)
             throw new InvalidOperationException($"{life.Name}: '{what}' was queued by another thread");
 
-        _events.Enqueue(new Event(Now + ticks, life, what, run), (Now + ticks, _sequence++));
+        if (!_freeSlots.TryPop(out int slot))
+        {
+            slot = _events.Count;
+            _events.Add(default);
+        }
+
+        _events[slot] = new Event(life, what, run);
+        _order.Enqueue(slot, new Due(Now + ticks, _sequence++));
     }
 
     /// <summary>Runs what is due until then, or until the condition holds. False: it never held.</summary>
@@ -62,7 +77,7 @@ public sealed class EventQueue
     {
         while (!isDone())
         {
-            if (!_events.TryPeek(out _, out (long At, long Sequence) next) || next.At > until)
+            if (!_order.TryPeek(out _, out Due next) || next.At > until)
             {
                 Now = Math.Max(Now, until);
                 return false;
@@ -122,8 +137,11 @@ public sealed class EventQueue
 
     private void Step()
     {
-        Event next = _events.Dequeue();
-        Now = Math.Max(Now, next.At);
+        _order.TryDequeue(out int slot, out Due due);
+        Event next = _events[slot];
+        _events[slot] = default;
+        _freeSlots.Push(slot);
+        Now = Math.Max(Now, due.At);
         if (!next.Life.IsAlive)
             return;
 

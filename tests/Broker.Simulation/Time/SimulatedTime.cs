@@ -15,12 +15,12 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new Timer(queue, life, () => callback(state));
+        var timer = new Timer(queue, life, callback, state);
         timer.Change(dueTime, period);
         return timer;
     }
 
-    private sealed class Timer(EventQueue queue, Life life, Action callback) : ITimer
+    private sealed class Timer(EventQueue queue, Life life, TimerCallback callback, object? state) : ITimer
     {
         private long _setting;
         private TimeSpan _period;
@@ -65,7 +65,7 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
                 Arm(_period);
             else
                 life.Timers.Remove(this);
-            callback();
+            callback(state);
         }
     }
 }

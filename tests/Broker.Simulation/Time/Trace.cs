@@ -14,19 +14,14 @@ public sealed class Trace(TextWriter? lines)
 
     public bool IsOn => lines is not null;
 
-    public void Mix(long value)
-    {
-        unchecked
-        {
-            ulong mixed = (Hash ^ (ulong)value) * Prime;
-            Hash = mixed ^ (mixed >> 29);
-        }
-    }
+    public void Mix(long value) => Hash = Mixed(Hash, value);
 
     public void Mix(string text)
     {
+        ulong hash = Hash;
         foreach (char letter in text)
-            Mix(letter);
+            hash = Mixed(hash, letter);
+        Hash = hash;
     }
 
     /// <summary>A line for the reader, which must not change anything: formatting happens only when it is on.</summary>
@@ -37,5 +32,11 @@ public sealed class Trace(TextWriter? lines)
 
         double time = TimeSpan.FromTicks(now).TotalMilliseconds;
         lines.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{time,11:F3}  {who,-9} {what}"));
+    }
+
+    private static ulong Mixed(ulong hash, long value)
+    {
+        ulong mixed = unchecked((hash ^ (ulong)value) * Prime);
+        return mixed ^ (mixed >> 29);
     }
 }

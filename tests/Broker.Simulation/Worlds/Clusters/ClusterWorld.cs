@@ -300,8 +300,12 @@ public sealed class ClusterWorld : World
 
     private void Count()
     {
-        for (int down = _seats.Count(seat => !seat.IsThere || seat.Pace.IsHung); down > 0; down--)
-            _downAt[down] = Queue.Now;
+        int down = 0;
+        foreach (BrokerSeat seat in _seats)
+        {
+            if (!seat.IsThere || seat.Pace.IsHung)
+                _downAt[++down] = Queue.Now;
+        }
     }
 
     private string? SurvivePowerCut()

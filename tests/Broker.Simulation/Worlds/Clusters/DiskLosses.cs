@@ -175,8 +175,7 @@ internal sealed class DiskLosses(ClusterWorld world)
         if (!seat.IsReady || seat.MetadataIndex < world.Metadata.Last)
             return false;
 
-        // Not only in memory: else a crash now would make it abstain once more, perhaps beside another one.
-        using VoteJournal? survives = VotesOn(seat.Disk.Durable(), seat.Id);
+        List<PartitionId> inherited = [];
         foreach (TopicImage topic in image.Topics.Values)
         {
             for (int i = 0; i < topic.Partitions.Count; i++)
@@ -184,14 +183,16 @@ internal sealed class DiskLosses(ClusterWorld world)
                 var id = new PartitionId(topic.Id, i);
                 if (!topic.Partitions[i].Replicas.Contains(seat.Id))
                     continue;
-                bool isTakenIn = survives?.Get(id).IsTakenIn == true
-                    || !image.IsPredecessors(topic.Partitions[i], seat.Id);
-                if (!seat.Counts(id) || !isTakenIn)
+                if (!seat.Counts(id))
                     return false;
+                if (image.IsPredecessors(topic.Partitions[i], seat.Id))
+                    inherited.Add(id);
             }
         }
 
-        return true;
+        // Not only in memory: else a crash now would make it abstain once more, perhaps beside another one.
+        using VoteJournal? survives = inherited.Count > 0 ? VotesOn(seat.Disk.Durable(), seat.Id) : null;
+        return inherited.TrueForAll(id => survives?.Get(id).IsTakenIn == true);
     }
 
     private bool IsDecayed() => _decayed is { } path && _hurt is { } seat && seat.Disk.IsDecayed(path);

@@ -6,6 +6,7 @@ using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Services.Admin.Restoring;
 using Broker.Simulation.Invariants;
+using Broker.Simulation.Invariants.Clients;
 using Broker.Simulation.Time;
 using Broker.Tiering;
 using Broker.Tiering.Stores;
@@ -35,7 +36,7 @@ internal sealed class SimulatedBucket
     {
         (_world, _queue) = (world, world.Queue);
         _objects = new MemoryBucket(new SimulatedTime(_queue, _queue.World));
-        _evictions = new EvictedIsUploaded(world.Findings, Contains);
+        _evictions = new EvictedIsUploaded(world.Findings, Contains, LedgerOf);
         foreach (BrokerSeat seat in world.Seats)
             _faults[seat.Id] = new StoreFaults { Latency = HealthyLatency, Jitter = HealthyLatency };
         Observe();
@@ -180,15 +181,17 @@ internal sealed class SimulatedBucket
         }
     }
 
+    private PartitionLedger? LedgerOf(PartitionId id) =>
+        _world.Workload.Topics.SelectMany(topic => topic.Partitions).FirstOrDefault(each => each.Id == id);
+
     private void Observe() => _queue.After(10 * Millisecond, _queue.World, "evictions", () =>
     {
-        var ledgers = _world.Workload.Topics.SelectMany(topic => topic.Partitions).ToDictionary(each => each.Id);
         foreach (Partition partition in _hosts.Values.Where(each => each.Life.IsAlive)
             .SelectMany(each => each.Host.Partitions.All()).Where(each => each.IsAttached))
         {
             _evictions.Observe(
                 partition.Id, partition.Replica.LogStart, partition.Replica.LocalStart,
-                partition.Remote.Manifest?.End ?? Offset.Zero, ledgers.GetValueOrDefault(partition.Id));
+                partition.Remote.Manifest?.End ?? Offset.Zero);
         }
 
         Observe();
