@@ -5,25 +5,26 @@ namespace Broker.Raft.Tests;
 
 public sealed class WorldTests
 {
-    private static readonly int Seeds = Tier.Scale(600);
+    private const int FixedSeeds = 50;
 
     [Fact]
-    public void Every_invariant_holds_in_bad_worlds_and_progress_returns() => TrySeeds(WorldSetup.Draw);
+    public void Every_invariant_holds_in_bad_worlds_and_progress_returns() => TrySeeds("raft", WorldSetup.Draw);
 
     /// <summary>Lesson 12: changes of membership, crossed with partitions and crashes.</summary>
     [Fact]
-    public void Lesson_12_Every_invariant_holds_where_members_change_all_the_time() => TrySeeds(WorldSetup.DrawMoving);
+    public void Lesson_12_Every_invariant_holds_where_members_change_all_the_time() =>
+        TrySeeds("raft-members", WorldSetup.DrawMoving);
 
     [Fact]
     public void Every_invariant_holds_where_nodes_sleep_and_who_lost_its_leader_asleep_has_another() =>
-        TrySeeds(WorldSetup.DrawSleeping);
+        TrySeeds("raft-sleep", WorldSetup.DrawSleeping);
 
     [Fact]
     public void Every_invariant_holds_where_what_is_written_counts_and_power_fails() =>
-        TrySeeds(WorldSetup.DrawRelaxed);
+        TrySeeds("raft-relaxed", WorldSetup.DrawRelaxed);
 
     [Fact]
-    public void Every_invariant_holds_with_torn_tails_and_one_bad_disk() => TrySeeds(WorldSetup.DrawTorn);
+    public void Every_invariant_holds_with_torn_tails_and_one_bad_disk() => TrySeeds("raft-torn", WorldSetup.DrawTorn);
 
     [Fact]
     public void The_worlds_whose_members_change_show_what_they_are_for()
@@ -59,14 +60,14 @@ public sealed class WorldTests
         Assert.True(seen is { ByAll: >= 10, Losses: >= 1 }, $"{seen.ByAll} by all, {seen.Losses} losses");
     }
 
-    private static void TrySeeds(Func<int, WorldSetup> draw)
+    private static void TrySeeds(string world, Func<int, WorldSetup> draw)
     {
         int first = int.TryParse(Environment.GetEnvironmentVariable("RAFT_FIRST_SEED"), out int seed) ? seed : 1;
-        int count = int.TryParse(Environment.GetEnvironmentVariable("RAFT_SEEDS"), out int seeds) ? seeds : Seeds;
-        for (int i = first; i < first + count; i++)
+        int count = int.TryParse(Environment.GetEnvironmentVariable("RAFT_SEEDS"), out int seeds) ? seeds : FixedSeeds;
+        foreach (int i in Search.Seeds(count, first))
         {
             if (SeedRun.Try(draw(i)) is not null)
-                Assert.Fail(SeedRun.Explain(draw(i)));
+                Assert.Fail($"Replay: scripts/simulate --world {world} {i} --trace\n{SeedRun.Explain(draw(i))}");
         }
     }
 }

@@ -1,13 +1,12 @@
 using System.Diagnostics;
+using Broker.Simulation.Running;
 using Xunit;
 
 namespace Broker.Simulation.Tests;
 
-/// <summary>A seed is one story: told twice, by two processes, it is the same, event by event.</summary>
+/// <summary>A seed has the same events in the test process, after other worlds, and in a new process.</summary>
 public sealed class ReplayTests
 {
-    private static readonly int Seeds = Tier.IsFull ? 10 : 1;
-
     public static TheoryData<string> Worlds => Tier.IsFull
         ? ["replica", "cluster", "losses", "groups", "moves", "gone", "operator"]
         : ["replica", "groups"];
@@ -16,17 +15,28 @@ public sealed class ReplayTests
     [MemberData(nameof(Worlds))]
     public async Task Seeds_have_the_same_traces_in_two_processes(string world)
     {
-        string[] once = await RunAsync(world);
-        string[] again = await RunAsync(world);
-
-        Assert.Equal(Seeds, once.Length);
-        Assert.Equal(once, again);
+        await CompareAsync(WorldKind.Named(world), [1001]);
+        await CompareAsync(WorldKind.Named(world), Search.NewSeeds());
     }
 
-    private static async Task<string[]> RunAsync(string world)
+    private static async Task CompareAsync(WorldKind kind, IEnumerable<int> consecutiveSeeds)
+    {
+        (int Seed, string Line)[] here =
+            [.. consecutiveSeeds.Select(seed => (seed, $"seed {seed}: {kind.Run(seed, null)}"))];
+        if (here.Length == 0)
+            return;
+
+        string[] there = await RunAsync(kind.Name, here[0].Seed, here.Length);
+        foreach (((int seed, string line), string other) in here.Zip(there))
+            Assert.True(line == other, $"{line}\nbut in a new process:\n{other}\nReplay: {kind.ReplayCommand(seed)}");
+        Assert.Equal(here.Length, there.Length);
+    }
+
+    private static async Task<string[]> RunAsync(string world, int first, int count)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "Broker.Simulation.dll");
-        var start = new ProcessStartInfo("dotnet", ["exec", program, "--world", world, "1001", "--seeds", $"{Seeds}"])
+        string[] arguments = ["exec", program, "--world", world, $"{first}", "--seeds", $"{count}"];
+        var start = new ProcessStartInfo("dotnet", arguments)
         {
             RedirectStandardOutput = true,
         };

@@ -20,7 +20,7 @@ public sealed record SimulationOptions
                        transactions; moves: four brokers, and replicas that move; gone: one of the four is lost;
                        draining: brokers are decommissioned; raft, raft-members, raft-sleep, raft-relaxed: the
                        consensus core alone, with members that change, with groups that sleep, with relaxed ones;
-                       operator: random admin operations
+                       raft-torn: with torn log tails; operator: random admin operations
           --steps      with --world operator: run this sequence instead of the seed's, and do not shrink it
           --trace      print every event
           --seeds N    run N seeds, starting at SEED

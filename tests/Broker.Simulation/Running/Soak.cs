@@ -74,7 +74,7 @@ public sealed class Soak(SimulationOptions options, TextWriter output)
             {
                 lap.Broken++;
                 output.WriteLine($"FOUND in {lap.Kind.Name} {seed}: {finding.Split('\n')[0]}");
-                output.WriteLine($"   scripts/simulate --world {lap.Kind.Name} {seed} --trace");
+                output.WriteLine($"   {lap.Kind.ReplayCommand(seed)}");
             }
 
             if (_clock.Elapsed - _told >= Pause)

@@ -2,6 +2,7 @@ using Broker.Raft.Tests.Worlds;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
 using Broker.Simulation.Worlds.Replicas;
+using World = Broker.Simulation.Worlds.World;
 
 namespace Broker.Simulation.Running;
 
@@ -11,34 +12,52 @@ public sealed record WorldKind(string Name, Func<int, TextWriter?, WorldOutcome>
 {
     public static readonly IReadOnlyList<WorldKind> All =
     [
-        new("replica", (seed, lines) => WorldOutcome.Of(new ReplicaWorld(seed, WorldOptions.Default, lines))),
-        new("relaxed", (seed, lines) => WorldOutcome.Of(new ReplicaWorld(seed, WorldOptions.Relaxed, lines))),
-        new("cluster", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Default, lines))),
-        new("losses", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Losing, lines))),
-        new("groups", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Committing, lines))),
-        new("streams", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Streaming, lines))),
-        new("configs", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Configuring, lines))),
-        new("transactions", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Transacting, lines))),
-        new("compaction", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Compacting, lines))),
-        new("queues", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Queueing, lines))),
-        new("jobs", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.QueueTransacting, lines))),
-        new("tiering", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Tiering, lines))),
-        new("stalls", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Stalling, lines))),
-        new("liveness", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Liveness, lines))),
-        new("liveness-5", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.LivenessOfFive, lines))),
-        new("distant", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Distant, lines))),
-        new("moves", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Moving, lines))),
-        new("gone", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Gone, lines))),
-        new("draining", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.Draining, lines))),
-        new("large-hosts", (seed, lines) => WorldOutcome.Of(new ClusterWorld(seed, WorldOptions.LargeHosts, lines))),
+        OfReplicas("replica", WorldOptions.Default),
+        OfReplicas("relaxed", WorldOptions.Relaxed),
+        OfClusters("cluster", WorldOptions.Default),
+        OfClusters("losses", WorldOptions.Losing),
+        OfClusters("groups", WorldOptions.Committing),
+        OfClusters("streams", WorldOptions.Streaming),
+        OfClusters("configs", WorldOptions.Configuring),
+        OfClusters("transactions", WorldOptions.Transacting),
+        OfClusters("compaction", WorldOptions.Compacting),
+        OfClusters("queues", WorldOptions.Queueing),
+        OfClusters("jobs", WorldOptions.QueueTransacting),
+        OfClusters("tiering", WorldOptions.Tiering),
+        OfClusters("stalls", WorldOptions.Stalling),
+        OfClusters("liveness", WorldOptions.Liveness),
+        OfClusters("liveness-5", WorldOptions.LivenessOfFive),
+        OfClusters("distant", WorldOptions.Distant),
+        OfClusters("moves", WorldOptions.Moving),
+        OfClusters("gone", WorldOptions.Gone),
+        OfClusters("draining", WorldOptions.Draining),
+        OfClusters("large-hosts", WorldOptions.LargeHosts),
+        OfReplicas("replica-large-hosts", WorldOptions.LargeHosts),
         new("operator", (seed, lines) => OperatorWorld.Search(seed, new(), lines)),
         new("raft", (seed, lines) => OfCores(WorldSetup.Draw(seed), lines)),
         new("raft-members", (seed, lines) => OfCores(WorldSetup.DrawMoving(seed), lines)),
         new("raft-sleep", (seed, lines) => OfCores(WorldSetup.DrawSleeping(seed), lines)),
         new("raft-relaxed", (seed, lines) => OfCores(WorldSetup.DrawRelaxed(seed), lines)),
+        new("raft-torn", (seed, lines) => OfCores(WorldSetup.DrawTorn(seed), lines)),
     ];
 
     public static string Names => string.Join('|', All.Select(kind => kind.Name));
+
+    /// <summary>Creates the world of a seed without running it. Null for the operator and the Raft core.</summary>
+    public Func<int, TextWriter?, World>? Create { get; private init; }
+
+    public static WorldKind Named(string name) => All.Single(kind => kind.Name == name);
+
+    public string ReplayCommand(int seed) => $"scripts/simulate --world {Name} {seed} --trace";
+
+    private static WorldKind OfReplicas(string name, WorldOptions options) =>
+        Of(name, (seed, lines) => new ReplicaWorld(seed, options, lines));
+
+    private static WorldKind OfClusters(string name, WorldOptions options) =>
+        Of(name, (seed, lines) => new ClusterWorld(seed, options, lines));
+
+    private static WorldKind Of(string name, Func<int, TextWriter?, World> create) =>
+        new(name, (seed, lines) => WorldOutcome.Of(create(seed, lines))) { Create = create };
 
     private static WorldOutcome OfCores(WorldSetup setup, TextWriter? lines)
     {

@@ -11,11 +11,8 @@ namespace Broker.Simulation.Tests.Worlds.Channels;
 [Trait("Tier", "Default")]
 public sealed class ChannelFaultTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 30 : 4)];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Through_faults_every_target_gets_every_message_in_order(int seed)
+    [Fact]
+    public void Through_faults_every_target_gets_every_message_in_order() => Searches.Run(4, seed =>
     {
         using var world = new RoutedWorld(seed);
         Destination log = world.Create("log", isQueue: false);
@@ -56,7 +53,7 @@ public sealed class ChannelFaultTests
         Assert.Equal("k", Encoding.UTF8.GetString(records[0].Key!.Value.Span));
         Assert.Equal(seed % 2 == 0 ? sent.Count : 0, client.Confirmed.Count(each => each.Value));
         Assert.Empty(sent.Except(delayed.Received.Select(each => ChannelClient.Show(each).TrimEnd('*'))));
-    }
+    });
 
     [Fact]
     public void The_acknowledgement_of_a_lost_lock_is_no_error()

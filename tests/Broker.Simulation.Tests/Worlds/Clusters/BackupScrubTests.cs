@@ -19,11 +19,8 @@ public sealed class BackupScrubTests
         VerifyInterval = TimeSpan.FromSeconds(1),
     };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 20 : 2)];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void What_the_disks_have_is_uploaded_again_and_health_reports_the_older_points(int seed)
+    [Fact]
+    public void What_the_disks_have_is_uploaded_again_and_health_reports_the_older_points() => Searches.Run(2, seed =>
     {
         using var world = new RoutedWorld(seed, isTiered: true, backup: Backup);
         (SimulatedBucket bucket, var checker) = (world.World.Bucket!, new HealthyIsRestorable(world.World));
@@ -46,7 +43,7 @@ public sealed class BackupScrubTests
         world.World.RunFor(TimeSpan.FromSeconds(35));
         Assert.Empty(checker.Warnings);
         Assert.Null(checker.Check());
-    }
+    });
 
     [Fact]
     public void An_only_copy_is_reported_across_a_failover_until_it_is_back()

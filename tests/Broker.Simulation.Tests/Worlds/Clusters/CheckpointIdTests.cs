@@ -17,11 +17,8 @@ public sealed class CheckpointIdTests
     private const int IdBytes = 40_000;
     private const int ProducerBytes = 16_000;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Scale(12))];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void A_job_commits_each_checkpoint_once_through_restarts_and_failovers(int seed)
+    [Fact]
+    public void A_job_commits_each_checkpoint_once_through_restarts_and_failovers() => Searches.Run(2, seed =>
     {
         using var world = new RoutedWorld(seed);
         Destination topic = Prepare(world);
@@ -39,7 +36,7 @@ public sealed class CheckpointIdTests
 
         world.Until(() => BudgetsOf(world).All(budgets => budgets.TransactionalIds.Limit == IdBytes
             && !budgets.TransactionalIds.IsNearlyFull && !budgets.Producers.IsNearlyFull));
-    }
+    });
 
     [Fact]
     public void Idle_producers_and_open_transactions_outlast_a_job_and_an_evicted_producer_stays_fenced()

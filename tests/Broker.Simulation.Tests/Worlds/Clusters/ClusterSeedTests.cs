@@ -6,79 +6,41 @@ using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
-/// <summary>
-/// A fixed range of clusters of whole brokers. <c>scripts/simulate --world cluster SEED --trace</c> tells the story of
-/// one that fails.
-/// </summary>
+/// <summary>Searches in clusters of whole brokers.</summary>
 public sealed class ClusterSeedTests
 {
-    private const int Seeds = 60;
-    private const int PerTest = 10;
-
-    public static TheoryData<int> Firsts => [.. Enumerable.Range(0, Seeds / PerTest).Select(i => 1 + (i * PerTest))];
-
-    [Theory]
-    [MemberData(nameof(Firsts))]
-    public void Clusters_keep_every_promise_from_seed(int first) => TrySeeds(first, WorldOptions.Default);
-
-    [Theory]
-    [MemberData(nameof(Firsts))]
-    public void Replicas_move_and_every_promise_is_kept_from_seed(int first) => TrySeeds(first, WorldOptions.Moving);
-
-    [Theory]
-    [MemberData(nameof(Firsts))]
-    public void Replicas_of_a_lost_broker_are_rebuilt_and_every_promise_is_kept_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Gone);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void Brokers_are_drained_and_every_promise_is_kept_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Draining);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    public void Disks_lose_what_they_had_and_every_promise_is_kept_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Losing);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void Offsets_are_committed_and_never_fetched_older_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Committing);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void An_active_task_has_one_owner_and_all_tasks_resume_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Streaming);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void Configs_are_changed_and_no_answered_change_is_denied_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Configuring);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    [InlineData(1 + (2 * PerTest))]
-    public void Lesson_6_transactions_are_visible_whole_or_not_at_all_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Transacting);
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(1 + PerTest)]
-    public void Logs_are_compacted_and_no_key_is_lost_or_comes_back_from_seed(int first) =>
-        TrySeeds(first, WorldOptions.Compacting);
+    [Fact]
+    public void Clusters_keep_every_promise() => Searches.RunWorlds("cluster", 6);
 
     [Fact]
-    public void Leadership_leaves_a_stalled_disk_and_operations_resume() => TrySeeds(1, WorldOptions.Stalling);
+    public void Replicas_move_and_every_promise_is_kept() => Searches.RunWorlds("moves", 4);
+
+    [Fact]
+    public void Replicas_of_a_lost_broker_are_rebuilt_and_every_promise_is_kept() => Searches.RunWorlds("gone", 4);
+
+    [Fact]
+    public void Brokers_are_drained_and_every_promise_is_kept() => Searches.RunWorlds("draining", 3);
+
+    [Fact]
+    public void Disks_lose_what_they_had_and_every_promise_is_kept() => Searches.RunWorlds("losses", 2);
+
+    [Fact]
+    public void Offsets_are_committed_and_never_fetched_older() => Searches.RunWorlds("groups", 3);
+
+    [Fact]
+    public void An_active_task_has_one_owner_and_all_tasks_resume() => Searches.RunWorlds("streams", 3);
+
+    [Fact]
+    public void Configs_are_changed_and_no_answered_change_is_denied() => Searches.RunWorlds("configs", 3);
+
+    [Fact]
+    public void Lesson_6_transactions_are_visible_whole_or_not_at_all() => Searches.RunWorlds("transactions", 3);
+
+    [Fact]
+    public void Logs_are_compacted_and_no_key_is_lost_or_comes_back() => Searches.RunWorlds("compaction", 2);
+
+    [Fact]
+    public void Leadership_leaves_a_stalled_disk_and_operations_resume() => Searches.RunWorlds("stalls", 1);
 
     [Fact]
     [Trait("Tier", "Full")]
@@ -104,14 +66,5 @@ public sealed class ClusterSeedTests
 
         Assert.Equal(first, WorldOutcome.Of(new ClusterWorld(14, WorldOptions.Gone)));
         small.ForEach(buffer => buffer.Release());
-    }
-
-    private static void TrySeeds(int first, WorldOptions options)
-    {
-        for (int seed = first; seed < first + (Tier.IsFull ? PerTest : 1); seed++)
-        {
-            string? finding = new ClusterWorld(seed, options).Run();
-            Assert.True(finding is null, $"seed {seed}: {finding}");
-        }
     }
 }

@@ -1,7 +1,6 @@
 using Broker.Simulation.Running;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
-using Broker.Simulation.Worlds.Replicas;
 using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;
@@ -9,17 +8,11 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 /// <summary>Random faults while appends use several connections per peer.</summary>
 public sealed class LargeHostTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(2, Tier.IsFull ? 40 : 2)];
+    [Fact]
+    public void Clusters_keep_their_guarantees() => Searches.RunWorlds("large-hosts", 2, first: 2);
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Clusters_keep_their_guarantees(int seed) =>
-        Assert.Null(new ClusterWorld(seed, WorldOptions.LargeHosts).Run());
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Groups_replicate_hibernate_and_fail_over(int seed) =>
-        Assert.Null(new ReplicaWorld(seed, WorldOptions.LargeHosts).Run());
+    [Fact]
+    public void Groups_replicate_hibernate_and_fail_over() => Searches.RunWorlds("replica-large-hosts", 2, first: 2);
 
     [Fact]
     public void A_majority_stays_available_under_permanent_faults() =>

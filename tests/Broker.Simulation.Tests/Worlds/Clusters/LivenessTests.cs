@@ -26,7 +26,7 @@ public sealed class LivenessTests
     [Fact]
     public void Clients_leave_a_minority_of_five_that_had_the_metadata_leader()
     {
-        TrySeeds(Calm with { Brokers = 5, PermanentFaults = Split }, first: 4, count: Tier.IsFull ? 4 : 1);
+        TrySeeds(Calm with { Brokers = 5, PermanentFaults = Split });
 
         static PermanentFaults Split(int leader)
         {
@@ -63,17 +63,17 @@ public sealed class LivenessTests
         Check((leader, other, third) =>
             new([(other, leader, Rejected), (other, third, Rejected), (third, other, Rejected)]));
 
-    [Theory]
+    [Fact]
     [Trait("Tier", "Full")]
-    [InlineData(3, 1)]
-    [InlineData(3, 16)]
-    [InlineData(5, 1)]
-    public void A_healthy_majority_stays_available_from_seed(int brokers, int first) =>
-        TrySeeds(WorldOptions.Liveness with { Brokers = brokers }, first, count: 15);
+    public void A_healthy_majority_of_three_stays_available() => Searches.RunWorlds("liveness", 1);
 
     [Fact]
     [Trait("Tier", "Full")]
-    public void Distant_brokers_stay_available() => TrySeeds(WorldOptions.Distant, first: 1, count: 8);
+    public void A_healthy_majority_of_five_stays_available() => Searches.RunWorlds("liveness-5", 1);
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Distant_brokers_stay_available() => Searches.RunWorlds("distant", 1);
 
     [Fact]
     public void A_broker_whose_disk_stays_hung_loses_its_replicas_and_returns_when_it_recovers()
@@ -181,16 +181,11 @@ public sealed class LivenessTests
 
     /// <param name="faults">Takes the metadata leader and the two other brokers.</param>
     private static void Check(Func<int, int, int, PermanentFaults> faults) => TrySeeds(
-        Calm with { PermanentFaults = leader => faults(leader, (leader % 3) + 1, ((leader + 1) % 3) + 1) },
-        first: 4,
-        count: Tier.IsFull ? 4 : 1);
+        Calm with { PermanentFaults = leader => faults(leader, (leader % 3) + 1, ((leader + 1) % 3) + 1) });
 
-    private static void TrySeeds(WorldOptions options, int first, int count)
+    private static void TrySeeds(WorldOptions options) => Searches.Run(1, first: 4, test: seed =>
     {
-        for (int seed = first; seed < first + count; seed++)
-        {
-            string? finding = new ClusterWorld(seed, options).Run();
-            Assert.True(finding is null, $"seed {seed}: {finding}");
-        }
-    }
+        if (new ClusterWorld(seed, options).Run() is { } violation)
+            Assert.Fail(violation);
+    });
 }

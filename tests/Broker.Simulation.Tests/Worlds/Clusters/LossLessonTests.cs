@@ -17,12 +17,9 @@ public sealed class LossLessonTests
 
     private static readonly WorldOptions Calm = WorldOptions.Default with { HasNemesis = false, HasLosses = true };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.Scale(4))];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_11_a_broker_that_leads_comes_back_without_the_ends_of_its_logs(int seed) =>
-        Tell(seed, world =>
+    [Fact]
+    public void Lesson_11_a_broker_that_leads_comes_back_without_the_ends_of_its_logs() =>
+        Tell(world =>
         {
             // The fault needs an entry below a flush mark, and the workload also deletes topics.
             for (int attempt = 0; attempt < 5 && world.Losses.Count == 0; attempt++)
@@ -33,22 +30,18 @@ public sealed class LossLessonTests
             }
         });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_18_two_brokers_are_wiped_one_after_the_other_and_all_lose_their_power(int seed) =>
-        Tell(seed, world => Both(world, world.Losses.Wipe));
+    [Fact]
+    public void Lesson_18_two_brokers_are_wiped_one_after_the_other_and_all_lose_their_power() =>
+        Tell(world => Both(world, world.Losses.Wipe));
 
     // Whoever was taken in again remembers that: else two of three would abstain after the power cut, and no partition
     // had a leader ever again.
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_two_brokers_lose_their_votes_one_after_the_other_and_all_lose_their_power(int seed) =>
-        Tell(seed, world => Both(world, world.Losses.LoseVotes));
+    [Fact]
+    public void Lesson_28_two_brokers_lose_their_votes_one_after_the_other_and_all_lose_their_power() =>
+        Tell(world => Both(world, world.Losses.LoseVotes));
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_29_one_bit_of_one_broker_in_five_costs_nothing(int seed) => Tell(
-        seed,
+    [Fact]
+    public void Lesson_29_one_bit_of_one_broker_in_five_costs_nothing() => Tell(
         world =>
         {
             foreach (BrokerSeat seat in world.Seats)
@@ -61,7 +54,7 @@ public sealed class LossLessonTests
         },
         brokers: 5);
 
-    private static void Tell(int seed, Action<ClusterWorld> story, int brokers = 3)
+    private static void Tell(Action<ClusterWorld> story, int brokers = 3) => Searches.Run(1, seed =>
     {
         var world = new ClusterWorld(seed, Calm with { Brokers = brokers });
         try
@@ -78,7 +71,7 @@ public sealed class LossLessonTests
         {
             world.End();
         }
-    }
+    });
 
     private static void Both(ClusterWorld world, Action<BrokerSeat> loss)
     {

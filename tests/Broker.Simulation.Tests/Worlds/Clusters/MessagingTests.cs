@@ -13,11 +13,8 @@ public sealed class MessagingTests
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 30 : 2)];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Through_leader_changes_each_confirmed_job_has_exactly_one_result(int seed)
+    [Fact]
+    public void Through_leader_changes_each_confirmed_job_has_exactly_one_result() => Searches.Run(2, seed =>
     {
         using var world = new RoutedWorld(seed);
         (Destination queue, Destination results) = (world.Create("jobs", 2), world.Create("results", isQueue: false));
@@ -54,7 +51,7 @@ public sealed class MessagingTests
         Assert.All(sender.Published, result => Assert.Null(result.Error));
         Assert.Equal(Enumerable.Range(0, sent).Select(job => $"{job}").Order(), stored.Order());
         Assert.Equal(stored, sender.Received.Select(each => each.Value));
-    }
+    });
 
     [Fact]
     public void A_consumer_claims_its_unsettled_messages_after_a_leadership_transfer()

@@ -11,24 +11,21 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 [Trait("Tier", "Default")]
 public sealed class OperatorWorldTests
 {
-    public static TheoryData<int> FirstSeeds => [.. Enumerable.Range(0, Tier.IsFull ? 8 : 1).Select(i => 1 + (30 * i))];
-
     private static IEnumerable<string> AdminOperations =>
         from type in typeof(QueueOperations).Assembly.GetExportedTypes()
         from property in type.GetProperties(BindingFlags.Public | BindingFlags.Static)
         where property.PropertyType.Name == typeof(AdminOperation<,>).Name
         select (string)property.PropertyType.GetProperty("Name")!.GetValue(property.GetValue(null))!;
 
-    [Theory]
-    [MemberData(nameof(FirstSeeds))]
-    public void Random_sequences_keep_both_laws_and_run_every_admin_operation(int first)
+    [Fact]
+    public void Random_sequences_keep_both_laws() => RunSequences(Enumerable.Range(1, 3));
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Random_sequences_keep_both_laws_and_run_every_admin_operation()
     {
-        Tally tally = new();
-        foreach (int seed in Enumerable.Range(first, 30))
-        {
-            string? finding = OperatorWorld.Search(seed, tally).Finding;
-            Assert.True(finding is null, $"seed {seed}: {finding}");
-        }
+        // The fixed seeds alone reach every minimum, and keep the ratios from depending on a few new ones.
+        Tally tally = RunSequences(Search.Seeds(30));
 
         // The registry is not simulated.
         TestContext.Current.TestOutputHelper!.WriteLine($"{tally}");
@@ -69,5 +66,20 @@ public sealed class OperatorWorldTests
         await shrinker.ShrinkAsync(maxRuns: 100);
 
         Assert.Equal(("grow x more; reset x", "Lost: again"), (Step.Format(shrinker.Steps), shrinker.Violation));
+    }
+
+    private static Tally RunSequences(IEnumerable<int> seeds)
+    {
+        Tally tally = new();
+        foreach (int seed in seeds)
+        {
+            Searches.RunSeed(seed, WorldKind.Named("operator").ReplayCommand(seed), () =>
+            {
+                if (OperatorWorld.Search(seed, tally).Finding is { } violation)
+                    Assert.Fail(violation);
+            });
+        }
+
+        return tally;
     }
 }

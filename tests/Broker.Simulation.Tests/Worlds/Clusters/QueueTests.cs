@@ -1,5 +1,4 @@
 using Broker.Simulation.Invariants.Clients;
-using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
 using Xunit;
 
@@ -23,14 +22,11 @@ public sealed class QueueTests
         (int accepted, int deadLettered) = (0, 0);
 
         // In seed 64, a broker that has missed the group's config becomes the leader.
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 20 : 1).Append(64))
+        Searches.RunWorlds<ClusterWorld>("queues", Search.Seeds(1).Prepend(64), world =>
         {
-            var world = new ClusterWorld(seed, WorldOptions.Queueing);
-            string? violation = world.Run();
-            Assert.True(violation is null, $"seed {seed}: {violation}");
             accepted += world.Workload.Queues!.Ledger.Accepted;
             deadLettered += world.Workload.Queues.Ledger.DeadLettered;
-        }
+        });
 
         Assert.True(accepted > 20 && deadLettered > 0, $"{accepted} accepted, {deadLettered} dead-lettered");
     }
@@ -39,14 +35,11 @@ public sealed class QueueTests
     public void Jobs_and_their_results_are_atomic_under_faults()
     {
         (int published, int aborted) = (0, 0);
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 20 : 2))
+        Searches.RunWorlds<ClusterWorld>("jobs", Search.Seeds(2), world =>
         {
-            var world = new ClusterWorld(seed, WorldOptions.QueueTransacting);
-            string? violation = world.Run();
-            Assert.True(violation is null, $"seed {seed}: {violation}");
             published += world.Workload.Queues!.Ledger.Results;
             aborted += world.Workload.Queues.Ledger.AbortedResults;
-        }
+        });
 
         Assert.True(published > 5 && aborted > 0, $"{published} results published, {aborted} aborted");
     }

@@ -18,9 +18,8 @@ public sealed class RoutingTests
     private static CancellationToken Never => CancellationToken.None;
 
     [Fact]
-    public void Faults_neither_duplicate_nor_reorder_writes_and_no_accepted_job_returns()
-    {
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 30 : 3))
+    public void Faults_neither_duplicate_nor_reorder_writes_and_no_accepted_job_returns() =>
+        Searches.Run(3, seed =>
         {
             using var world = new RoutedWorld(seed);
             Destination queue = world.Create("jobs", partitions: 2);
@@ -45,8 +44,7 @@ public sealed class RoutingTests
             ReadPosition[] ends =
                 world.Run(other, () => world.Open(other).FindOffsetsAsync(queue, ReadPosition.Latest)).Value!;
             Assert.Equal(results.Length, ends.Sum(end => end.Offset));
-        }
-    }
+        });
 
     [Fact]
     public void Locks_last_until_their_session_or_its_broker_ends()

@@ -15,8 +15,6 @@ public sealed class SoleConsumerTests
 {
     private const string SingleActive = "share.single.active.consumer.enable=true";
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 30 : 3)];
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -176,9 +174,8 @@ public sealed class SoleConsumerTests
         Assert.True(worker.Settle(0, Settlement.Accept) && worker.Settle(2, Settlement.Accept));
     }
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Competing_workers_never_hold_jobs_at_the_same_time(int seed)
+    [Fact]
+    public void Competing_workers_never_hold_jobs_at_the_same_time() => Searches.Run(3, seed =>
     {
         using var world = new QueueWorld(3, SingleActive);
         (RoutedWorld brokers, Random random) = (world.Brokers, new Random(seed));
@@ -218,7 +215,7 @@ public sealed class SoleConsumerTests
 
             return true;
         }
-    }
+    });
 
     private static ICallerSession Named(QueueWorld world, string name, ConsumerTraits traits = ConsumerTraits.None)
     {

@@ -8,14 +8,7 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 public sealed class TieringTests
 {
     [Fact]
-    public void Clients_read_every_record_from_either_tier()
-    {
-        foreach (int seed in Enumerable.Range(1, Tier.IsFull ? 30 : 1))
-        {
-            string? finding = new ClusterWorld(seed, WorldOptions.Tiering).Run();
-            Assert.True(finding is null, $"seed {seed}: {finding}");
-        }
-    }
+    public void Clients_read_every_record_from_either_tier() => Searches.RunWorlds("tiering", 1);
 
     [Fact]
     [Trait("Tier", "Full")]

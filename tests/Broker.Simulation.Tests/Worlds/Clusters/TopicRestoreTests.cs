@@ -12,8 +12,6 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 /// <summary>A restore is held up halfway by a missing object, and its leaders are killed there.</summary>
 public sealed class TopicRestoreTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Tier.IsFull ? 8 : 1)];
-
     [Fact]
     public void Dead_letters_wait_until_their_topic_is_restored()
     {
@@ -43,9 +41,8 @@ public sealed class TopicRestoreTests
         Assert.Equal(["old", "new"], world.ReadAll(entry, letters).Select(ValueOf));
     }
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void A_restore_serves_no_client_keeps_its_point_and_survives_a_failover(int seed)
+    [Fact]
+    public void A_restore_serves_no_client_keeps_its_point_and_survives_a_failover() => Searches.Run(1, seed =>
     {
         using var world = new RoutedWorld(
             seed, isTiered: true, backup: new() { Interval = TimeSpan.FromSeconds(2), RetainedPoints = 4 });
@@ -82,5 +79,5 @@ public sealed class TopicRestoreTests
 
         (long, long, string)[] Read(Destination topic) =>
             [.. world.ReadAll(entry, topic).Select(each => (each.Offset, each.Timestamp, ValueOf(each)))];
-    }
+    });
 }

@@ -9,11 +9,8 @@ namespace Broker.Simulation.Tests.Worlds.Replicas;
 /// <summary>Lessons of others (design: lessons) that end with something acknowledged that is gone.</summary>
 public sealed class DurabilityLessonTests
 {
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_10_one_loses_power_while_another_is_paused(int seed)
+    [Fact]
+    public void Lesson_10_one_loses_power_while_another_is_paused() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -27,11 +24,10 @@ public sealed class DurabilityLessonTests
         awake.Start();
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_14_a_group_of_one_answers_after_its_own_flush(int seed)
+    [Fact]
+    public void Lesson_14_a_group_of_one_answers_after_its_own_flush() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed, brokers: 1);
         scenario.Propose(10);
@@ -39,11 +35,10 @@ public sealed class DurabilityLessonTests
         scenario.Seats[0].PowerOff();
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_15_names_of_new_files_survive_a_power_cut_of_all(int seed)
+    [Fact]
+    public void Lesson_15_names_of_new_files_survive_a_power_cut_of_all() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 4; round++)
@@ -53,11 +48,10 @@ public sealed class DurabilityLessonTests
                 seat.PowerOff();
             scenario.EndsWell();
         }
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_27_after_a_failed_flush_the_broker_ends_and_nothing_is_lost(int seed)
+    [Fact]
+    public void Lesson_27_after_a_failed_flush_the_broker_ends_and_nothing_is_lost() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -67,83 +61,82 @@ public sealed class DurabilityLessonTests
         scenario.Until(() => !leader.IsUp);
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_27_what_a_failed_flush_left_in_the_page_cache_survives_or_is_not_believed(int seed)
-    {
-        using var scenario = new Scenario(seed);
-        for (int round = 0; round < 3; round++)
+    [Fact]
+    public void Lesson_27_what_a_failed_flush_left_in_the_page_cache_survives_or_is_not_believed() =>
+        Searches.Run(3, seed =>
         {
-            scenario.Until(() => scenario.Leader is not null);
-            ReplicaSeat victim = round % 2 == 0 ? scenario.Leader! : scenario.Followers.First();
-            scenario.Store(5);
-            victim.Disk.FailingFlushes = 1;
-            scenario.Propose(5);
-            scenario.Until(() => !victim.IsUp);
-            victim.Start();
-            scenario.Until(() => scenario.Leader is not null && scenario.Seats.All(seat => seat.IsComplete));
-            scenario.Store(5);
-            foreach (ReplicaSeat seat in scenario.Seats)
-                seat.PowerOff();
+            using var scenario = new Scenario(seed);
+            for (int round = 0; round < 3; round++)
+            {
+                scenario.Until(() => scenario.Leader is not null);
+                ReplicaSeat victim = round % 2 == 0 ? scenario.Leader! : scenario.Followers.First();
+                scenario.Store(5);
+                victim.Disk.FailingFlushes = 1;
+                scenario.Propose(5);
+                scenario.Until(() => !victim.IsUp);
+                victim.Start();
+                scenario.Until(() => scenario.Leader is not null && scenario.Seats.All(seat => seat.IsComplete));
+                scenario.Store(5);
+                foreach (ReplicaSeat seat in scenario.Seats)
+                    seat.PowerOff();
+                scenario.EndsWell();
+            }
+        });
+
+    [Fact]
+    public void Lesson_11_a_leader_that_meets_damage_in_a_read_steps_down_at_once_and_is_filled_again() =>
+        Searches.Run(3, seed =>
+        {
+            using var scenario = new Scenario(seed, groups: 2);
+            scenario.FillSegments();
+            ReplicaSeat victim = scenario.Leader!;
+            GroupRecord neighbour = scenario.World.Groups[1];
+            Term neighbours = scenario.Seats.Max(seat => seat.RecordOf(neighbour)!.Term);
+            victim.CorruptOldEntry(scenario.Group);
+
+            Assert.False(scenario.Read(victim));
+
+            scenario.Until(() => !victim.RecordOf(scenario.Group)!.IsLeader, TimeSpan.FromMilliseconds(20));
+            scenario.Until(() => scenario.Leader is { } now && now != victim);
+            scenario.Store(10);
+            scenario.Until(() => victim.Find(scenario.Group) is { Status: { Abstains: false } });
             scenario.EndsWell();
-        }
-    }
+            Assert.True(scenario.Read(victim));
+            Assert.Equal(neighbours, scenario.Seats.Max(seat => seat.RecordOf(neighbour)!.Term));
+        });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_11_a_leader_that_meets_damage_in_a_read_steps_down_at_once_and_is_filled_again(int seed)
-    {
-        using var scenario = new Scenario(seed, groups: 2);
-        scenario.FillSegments();
-        ReplicaSeat victim = scenario.Leader!;
-        GroupRecord neighbour = scenario.World.Groups[1];
-        Term neighbours = scenario.Seats.Max(seat => seat.RecordOf(neighbour)!.Term);
-        victim.CorruptOldEntry(scenario.Group);
+    [Fact]
+    public void Lesson_11_a_follower_that_meets_damage_in_a_read_does_not_count_before_it_is_filled_again() =>
+        Searches.Run(3, seed =>
+        {
+            using var scenario = new Scenario(seed);
+            scenario.FillSegments();
+            ReplicaSeat victim = scenario.Followers.First();
+            victim.CorruptOldEntry(scenario.Group);
 
-        Assert.False(scenario.Read(victim));
+            Assert.False(scenario.Read(victim));
 
-        scenario.Until(() => !victim.RecordOf(scenario.Group)!.IsLeader, TimeSpan.FromMilliseconds(20));
-        scenario.Until(() => scenario.Leader is { } now && now != victim);
-        scenario.Store(10);
-        scenario.Until(() => victim.Find(scenario.Group) is { Status: { Abstains: false } });
-        scenario.EndsWell();
-        Assert.True(scenario.Read(victim));
-        Assert.Equal(neighbours, scenario.Seats.Max(seat => seat.RecordOf(neighbour)!.Term));
-    }
+            // Whoever could fill it is away: it must not be the second of two that store or elect.
+            scenario.Isolate(victim);
+            scenario.Until(() => victim.Find(scenario.Group) is { Status: { Abstains: true } });
+            ReplicaSeat leader = scenario.Leader!;
+            scenario.Followers.First(seat => seat != victim).PowerOff();
+            leader.Kill();
+            scenario.World.Network.MendAll();
+            leader.Start();
+            int before = scenario.World.Clients.Acknowledged;
+            scenario.For(5000);
+            Assert.Null(scenario.Leader);
+            Assert.Equal(before, scenario.World.Clients.Acknowledged);
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_11_a_follower_that_meets_damage_in_a_read_does_not_count_before_it_is_filled_again(int seed)
-    {
-        using var scenario = new Scenario(seed);
-        scenario.FillSegments();
-        ReplicaSeat victim = scenario.Followers.First();
-        victim.CorruptOldEntry(scenario.Group);
+            scenario.EndsWell();
+            Assert.True(scenario.Read(victim));
+        });
 
-        Assert.False(scenario.Read(victim));
-
-        // Whoever could fill it is away: it must not be the second of two that store or elect.
-        scenario.Isolate(victim);
-        scenario.Until(() => victim.Find(scenario.Group) is { Status: { Abstains: true } });
-        ReplicaSeat leader = scenario.Leader!;
-        scenario.Followers.First(seat => seat != victim).PowerOff();
-        leader.Kill();
-        scenario.World.Network.MendAll();
-        leader.Start();
-        int before = scenario.World.Clients.Acknowledged;
-        scenario.For(5000);
-        Assert.Null(scenario.Leader);
-        Assert.Equal(before, scenario.World.Clients.Acknowledged);
-
-        scenario.EndsWell();
-        Assert.True(scenario.Read(victim));
-    }
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_a_bit_that_decays_is_found_and_filled_from_the_others(int seed)
+    [Fact]
+    public void Lesson_28_a_bit_that_decays_is_found_and_filled_from_the_others() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(30);
@@ -154,11 +147,10 @@ public sealed class DurabilityLessonTests
         victim.Start();
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_a_disk_that_is_full_in_the_middle_of_a_roll_recovers(int seed)
+    [Fact]
+    public void Lesson_28_a_disk_that_is_full_in_the_middle_of_a_roll_recovers() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -168,11 +160,10 @@ public sealed class DurabilityLessonTests
         leader.Disk.Capacity = long.MaxValue;
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_where_all_disks_are_full_somebody_leads_for_the_readers_sake(int seed)
+    [Fact]
+    public void Lesson_28_where_all_disks_are_full_somebody_leads_for_the_readers_sake() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(20);
@@ -196,29 +187,28 @@ public sealed class DurabilityLessonTests
         scenario.Until(() => scenario.Leader?.Find(scenario.Group) is { HasFullMember: false });
         scenario.Store(5);
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_what_was_under_way_when_all_disks_filled_up_is_stored_when_there_is_room(int seed)
-    {
-        using var scenario = new Scenario(seed);
-        scenario.Store(20);
-        List<TestProposal> offered = scenario.Propose(60);
-        foreach (ReplicaSeat seat in scenario.Seats)
-            seat.Disk.Capacity = seat.Disk.UsedBytes + 200;
-        scenario.For(5000);
-        Assert.True(scenario.LeaderStatus is { IsStorageFull: true });
+    [Fact]
+    public void Lesson_28_what_was_under_way_when_all_disks_filled_up_is_stored_when_there_is_room() =>
+        Searches.Run(3, seed =>
+        {
+            using var scenario = new Scenario(seed);
+            scenario.Store(20);
+            List<TestProposal> offered = scenario.Propose(60);
+            foreach (ReplicaSeat seat in scenario.Seats)
+                seat.Disk.Capacity = seat.Disk.UsedBytes + 200;
+            scenario.For(5000);
+            Assert.True(scenario.LeaderStatus is { IsStorageFull: true });
 
-        foreach (ReplicaSeat seat in scenario.Seats)
-            seat.Disk.Capacity = long.MaxValue;
-        scenario.UntilAnswered(offered);
-        scenario.EndsWell();
-    }
+            foreach (ReplicaSeat seat in scenario.Seats)
+                seat.Disk.Capacity = long.MaxValue;
+            scenario.UntilAnswered(offered);
+            scenario.EndsWell();
+        });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_28_leadership_goes_where_there_is_room(int seed)
+    [Fact]
+    public void Lesson_28_leadership_goes_where_there_is_room() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(5);
@@ -228,11 +218,10 @@ public sealed class DurabilityLessonTests
         scenario.Store(50);
         full.Disk.Capacity = long.MaxValue;
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_18_a_wiped_broker_neither_votes_nor_leads_before_it_is_filled(int seed)
+    [Fact]
+    public void Lesson_18_a_wiped_broker_neither_votes_nor_leads_before_it_is_filled() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -249,11 +238,10 @@ public sealed class DurabilityLessonTests
         Assert.Null(scenario.Leader);
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_24_what_was_taken_on_is_answered_and_what_was_not_is_not(int seed)
+    [Fact]
+    public void Lesson_24_what_was_taken_on_is_answered_and_what_was_not_is_not() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -266,5 +254,5 @@ public sealed class DurabilityLessonTests
         Assert.All(offered, value => Assert.True(
             value.Failure is not (ProposalFailure.NotEnoughReplicas or ProposalFailure.StorageFull)));
         Assert.All(offered, value => Assert.True(value.Failure is not null || value.Index > LogIndex.Zero));
-    }
+    });
 }

@@ -12,25 +12,22 @@ public sealed class LaggingFollowerTests
 {
     private const int BytesPerSecond = 8 << 10;
 
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
+    [Fact]
+    public void A_throttled_follower_catches_up_at_the_full_rate_and_then_completes_a_majority() =>
+        Searches.Run(3, seed =>
+        {
+            using Scenario scenario = Start(seed, isHardLimit: true);
+            ReplicaSeat lagging = RestartAfter(scenario, entries: 400);
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void A_throttled_follower_catches_up_at_the_full_rate_and_then_completes_a_majority(int seed)
-    {
-        using Scenario scenario = Start(seed, isHardLimit: true);
-        ReplicaSeat lagging = RestartAfter(scenario, entries: 400);
+            scenario.Until(() => LagOf(scenario, lagging) == 0, TimeToCopy(scenario));
 
-        scenario.Until(() => LagOf(scenario, lagging) == 0, TimeToCopy(scenario));
+            scenario.Followers.Single(seat => seat != lagging).Kill();
+            scenario.Store(5);
+            scenario.EndsWell();
+        });
 
-        scenario.Followers.Single(seat => seat != lagging).Kill();
-        scenario.Store(5);
-        scenario.EndsWell();
-    }
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Appends_that_are_lost_with_their_connection_are_sent_again(int seed)
+    [Fact]
+    public void Appends_that_are_lost_with_their_connection_are_sent_again() => Searches.Run(3, seed =>
     {
         using Scenario scenario = Start(seed, isHardLimit: true);
         ReplicaSeat lagging = RestartAfter(scenario, entries: 200);
@@ -43,11 +40,10 @@ public sealed class LaggingFollowerTests
         scenario.World.Network.MendAll();
 
         scenario.Until(() => LagOf(scenario, lagging) == 0, TimeToCopy(scenario));
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void A_follower_gains_on_writes_of_several_times_the_rate(int seed)
+    [Fact]
+    public void A_follower_gains_on_writes_of_several_times_the_rate() => Searches.Run(3, seed =>
     {
         using Scenario scenario = Start(seed, isHardLimit: false, tailCacheBytes: (seed % 3) << 15);
         ReplicaSeat lagging = RestartAfter(scenario, entries: 200);
@@ -57,7 +53,7 @@ public sealed class LaggingFollowerTests
         Assert.InRange(LagOf(scenario, lagging), 0, 2);
         Assert.Equal(TimeSpan.Zero, scenario.Leader!.Host!.CatchUpLimitedFor);
         scenario.EndsWell();
-    }
+    });
 
     [Fact]
     public void A_hard_limit_holds_and_is_reported_until_it_is_raised()

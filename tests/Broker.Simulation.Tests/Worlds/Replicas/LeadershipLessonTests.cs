@@ -7,11 +7,8 @@ namespace Broker.Simulation.Tests.Worlds.Replicas;
 /// <summary>Lessons of others (design: lessons) about who leads, and what a new leader may say.</summary>
 public sealed class LeadershipLessonTests
 {
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_1_a_new_leader_reads_only_behind_an_entry_of_its_own_term(int seed)
+    [Fact]
+    public void Lesson_1_a_new_leader_reads_only_behind_an_entry_of_its_own_term() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(20);
@@ -29,11 +26,10 @@ public sealed class LeadershipLessonTests
         }
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_4_and_22_a_lost_leaders_tail_is_replaced_offset_by_offset(int seed)
+    [Fact]
+    public void Lesson_4_and_22_a_lost_leaders_tail_is_replaced_offset_by_offset() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(10);
@@ -47,11 +43,10 @@ public sealed class LeadershipLessonTests
         Assert.True(tail > scenario.Group.LastCommitted, "the old leader's log is longer");
         scenario.EndsWell();
         Assert.True(old.RecordOf(scenario.Group)!.Last < tail);
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_19_a_link_that_is_cut_one_way_does_not_end_leadership_for_ever(int seed)
+    [Fact]
+    public void Lesson_19_a_link_that_is_cut_one_way_does_not_end_leadership_for_ever() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat leader = scenario.Leader!;
@@ -72,18 +67,17 @@ public sealed class LeadershipLessonTests
         Assert.True(scenario.World.Clients.Acknowledged >= 10, "values are taken all the while");
         Assert.True(scenario.Term.Value <= settled.Value + 1, $"terms ran from {settled} to {scenario.Term}");
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_20_answers_across_a_failover_name_the_offset_where_the_value_stands(int seed)
+    [Fact]
+    public void Lesson_20_answers_across_a_failover_name_the_offset_where_the_value_stands() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 3; round++)
         {
             scenario.Until(() => scenario.Leader is not null);
             scenario.Propose(30);
-            scenario.World.RunFor(TimeSpan.FromMilliseconds(3 + seed));
+            scenario.World.RunFor(TimeSpan.FromMilliseconds(3 + (seed % 11)));
             scenario.Leader?.Kill();
             scenario.Until(() => scenario.Leader is not null);
             scenario.Propose(10);
@@ -91,11 +85,10 @@ public sealed class LeadershipLessonTests
         }
 
         Assert.True(scenario.World.Clients.Acknowledged > 0);
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_21_a_rolling_restart_leaves_a_leader(int seed)
+    [Fact]
+    public void Lesson_21_a_rolling_restart_leaves_a_leader() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(50);
@@ -111,11 +104,10 @@ public sealed class LeadershipLessonTests
         scenario.Until(() => scenario.Leader is not null, TimeSpan.FromSeconds(3));
         scenario.Store(10);
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_26_a_broker_that_was_cut_off_comes_back_and_disturbs_nobody(int seed)
+    [Fact]
+    public void Lesson_26_a_broker_that_was_cut_off_comes_back_and_disturbs_nobody() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         scenario.Store(5);
@@ -129,5 +121,5 @@ public sealed class LeadershipLessonTests
 
         Assert.Equal(before, scenario.Term);
         scenario.EndsWell();
-    }
+    });
 }

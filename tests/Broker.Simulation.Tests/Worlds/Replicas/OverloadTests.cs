@@ -9,11 +9,8 @@ public sealed class OverloadTests
 {
     private static readonly TimeSpan OrdinaryFailover = TimeSpan.FromMilliseconds(2000);
 
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Brokers_that_stall_repeatedly_keep_their_leader(int seed)
+    [Fact]
+    public void Brokers_that_stall_repeatedly_keep_their_leader() => Searches.Run(3, seed =>
     {
         using Scenario scenario = Overloaded(seed);
         Term term = scenario.Term;
@@ -28,11 +25,10 @@ public sealed class OverloadTests
         }
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void The_backoff_does_not_delay_failover_after_kills(int seed)
+    [Fact]
+    public void The_backoff_does_not_delay_failover_after_kills() => Searches.Run(3, seed =>
     {
         using Scenario scenario = Overloaded(seed);
         for (int round = 0; round < 4; round++)
@@ -43,11 +39,10 @@ public sealed class OverloadTests
             old.Start();
             scenario.For(2000);
         }
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void The_backoff_decays_and_partitions_do_not_raise_it(int seed)
+    [Fact]
+    public void The_backoff_decays_and_partitions_do_not_raise_it() => Searches.Run(3, seed =>
     {
         using Scenario scenario = Overloaded(seed);
         scenario.For(60_000);
@@ -59,7 +54,7 @@ public sealed class OverloadTests
             scenario.World.Network.MendAll();
             scenario.For(3000);
         }
-    }
+    });
 
     private static Scenario Overloaded(int seed)
     {

@@ -9,12 +9,8 @@ namespace Broker.Simulation.Tests.Worlds.Replicas;
 /// </summary>
 public sealed class RebuildTests
 {
-    // In worlds of an even seed retention waits for nobody who is away.
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds.Select(seed => 2 * seed)];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Whoever_comes_back_behind_the_log_start_begins_anew_and_counts(int seed)
+    [Fact]
+    public void Whoever_comes_back_behind_the_log_start_begins_anew_and_counts() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat away = scenario.Followers.First();
@@ -28,11 +24,10 @@ public sealed class RebuildTests
         scenario.Followers.First(seat => seat != away).Kill();
         scenario.Store(20);
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Power_cuts_at_every_step_of_it_cost_nothing(int seed)
+    [Fact]
+    public void Power_cuts_at_every_step_of_it_cost_nothing() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 5; round++)
@@ -41,36 +36,34 @@ public sealed class RebuildTests
             away.Kill();
             Shorten(scenario);
             away.Start();
-            scenario.For((7 * round) + (3 * seed));
+            scenario.For((7 * round) + (3 * (seed % 22)));
             away.PowerOff();
             away.Start();
             UntilLevel(scenario, away);
         }
 
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void The_leader_may_die_before_it_has_given_all(int seed)
+    [Fact]
+    public void The_leader_may_die_before_it_has_given_all() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat away = scenario.Followers.First();
         away.Kill();
         Shorten(scenario);
         away.Start();
-        scenario.For(2 + (5 * seed));
+        scenario.For(2 + (5 * (seed % 22)));
         ReplicaSeat leader = scenario.Leader!;
         leader.PowerOff();
         scenario.For(1500);
         leader.Start();
         scenario.EndsWell();
         Assert.All(scenario.Seats, seat => Assert.Null(seat.Find(scenario.Group)!.Log.Damage));
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void It_goes_on_taking_votes_and_entries_while_others_come_and_go(int seed)
+    [Fact]
+    public void It_goes_on_taking_votes_and_entries_while_others_come_and_go() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 4; round++)
@@ -85,12 +78,11 @@ public sealed class RebuildTests
             scenario.For(2000);
             scenario.EndsWell();
         }
-    }
+    });
 
     // It is heard of, but can't be brought up: waiting for it would fill the disks of the others as well.
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Retention_does_not_wait_for_whoever_has_no_room_to_begin_anew(int seed)
+    [Fact]
+    public void Retention_does_not_wait_for_whoever_has_no_room_to_begin_anew() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat away = scenario.Followers.First();
@@ -105,11 +97,10 @@ public sealed class RebuildTests
         away.Disk.Capacity = long.MaxValue;
         UntilLevel(scenario, away);
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Retention_does_not_wait_for_whoever_lives_and_has_no_room_for_more(int seed)
+    [Fact]
+    public void Retention_does_not_wait_for_whoever_lives_and_has_no_room_for_more() => OnEvenSeeds(seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat full = scenario.Followers.First();
@@ -121,7 +112,10 @@ public sealed class RebuildTests
         full.Disk.Capacity = long.MaxValue;
         UntilLevel(scenario, full);
         scenario.EndsWell();
-    }
+    });
+
+    // With an even seed, retention does not wait for an offline replica.
+    private static void OnEvenSeeds(Action<int> test) => Searches.Run(3, seed => test(2 * (seed % 1_000_000_000)));
 
     private static void Shorten(Scenario scenario)
     {

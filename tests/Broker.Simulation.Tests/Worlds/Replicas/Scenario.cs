@@ -42,8 +42,6 @@ internal sealed class Scenario : IDisposable
 
     public IEnumerable<ReplicaSeat> Followers => Seats.Where(seat => seat != Leader);
 
-    public static IEnumerable<int> SomeSeeds => Enumerable.Range(1, Tier.IsFull ? 10 : 3);
-
     public void Until(Func<bool> holds, TimeSpan? limit = null)
     {
         bool held = World.RunUntil(limit ?? Patience, holds);

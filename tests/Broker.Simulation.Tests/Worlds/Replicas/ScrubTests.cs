@@ -11,30 +11,27 @@ public sealed class ScrubTests
 {
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(200);
 
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
-
     /// <summary>Worlds in which groups do fall asleep.</summary>
     public static TheoryData<int> SleepySeeds => [.. Enumerable.Range(1, 10).Where(SleepsIn)];
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_11_damage_in_a_follower_that_nobody_reads_is_met_and_filled_from_the_others(int seed)
-    {
-        using var scenario = new Scenario(seed, scrub: Often);
-        scenario.FillSegments();
-        ReplicaSeat victim = scenario.Followers.First();
-        Replica before = victim.Find(scenario.Group)!;
-        Assert.True(victim.Decay(scenario.Group, butNewest: 2));
+    [Fact]
+    public void Lesson_11_damage_in_a_follower_that_nobody_reads_is_met_and_filled_from_the_others() =>
+        Searches.Run(3, seed =>
+        {
+            using var scenario = new Scenario(seed, scrub: Often);
+            scenario.FillSegments();
+            ReplicaSeat victim = scenario.Followers.First();
+            Replica before = victim.Find(scenario.Group)!;
+            Assert.True(victim.Decay(scenario.Group, butNewest: 2));
 
-        scenario.Until(() => victim.Find(scenario.Group) is { Status.Abstains: false } now && now != before);
+            scenario.Until(() => victim.Find(scenario.Group) is { Status.Abstains: false } now && now != before);
 
-        scenario.EndsWell();
-        Assert.True(scenario.Read(victim));
-    }
+            scenario.EndsWell();
+            Assert.True(scenario.Read(victim));
+        });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_11_a_leader_whose_scrub_meets_damage_hands_over_at_once(int seed)
+    [Fact]
+    public void Lesson_11_a_leader_whose_scrub_meets_damage_hands_over_at_once() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed, scrub: Often);
         scenario.FillSegments();
@@ -48,12 +45,11 @@ public sealed class ScrubTests
         scenario.Until(() => victim.Find(scenario.Group) is { Status.Abstains: false });
         scenario.EndsWell();
         Assert.True(scenario.Read(victim));
-    }
+    });
 
     // A replica without its checkpoint asks others for theirs when it starts; if all have decayed, nobody has one.
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Checkpoints_that_decay_are_written_anew_while_the_state_is_known(int seed)
+    [Fact]
+    public void Checkpoints_that_decay_are_written_anew_while_the_state_is_known() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed, scrub: Often);
         scenario.FillSegments();
@@ -66,7 +62,7 @@ public sealed class ScrubTests
             seat => seat.Find(scenario.Group) is { } replica && replica.Log.IsCheckpointWhole()));
 
         scenario.EndsWell();
-    }
+    });
 
     [Theory]
     [MemberData(nameof(SleepySeeds))]

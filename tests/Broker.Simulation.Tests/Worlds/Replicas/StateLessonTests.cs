@@ -6,22 +6,19 @@ namespace Broker.Simulation.Tests.Worlds.Replicas;
 /// <summary>Lessons of others (design: lessons) about state beside the log, short logs and late followers.</summary>
 public sealed class StateLessonTests
 {
-    public static TheoryData<int> Seeds => [.. Scenario.SomeSeeds];
-
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_13_a_checkpoint_stands_for_exactly_the_entries_whose_state_it_holds(int seed)
+    [Fact]
+    public void Lesson_13_a_checkpoint_stands_for_exactly_the_entries_whose_state_it_holds() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 6; round++)
         {
             scenario.Until(() => scenario.Leader is not null);
             scenario.Propose(20);
-            scenario.For(5 + (seed * round));
+            scenario.For(5 + (seed % 11 * round));
             foreach (ReplicaSeat seat in scenario.Seats)
                 seat.Find(scenario.Group)?.RequestCheckpoint();
             scenario.Propose(20);
-            scenario.For(seed);
+            scenario.For(seed % 11);
             ReplicaSeat victim = scenario.Seats[round % 3];
             if (round % 2 == 0)
                 victim.Kill();
@@ -29,11 +26,10 @@ public sealed class StateLessonTests
                 victim.PowerOff();
             scenario.EndsWell();
         }
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_16_a_crash_while_the_front_of_the_log_is_deleted_moves_nothing_back(int seed)
+    [Fact]
+    public void Lesson_16_a_crash_while_the_front_of_the_log_is_deleted_moves_nothing_back() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         for (int round = 0; round < 6; round++)
@@ -41,7 +37,7 @@ public sealed class StateLessonTests
             scenario.Until(() => scenario.Leader is not null);
             scenario.FillSegments();
             scenario.Leader!.Find(scenario.Group)!.ApplyRetention(-1, 4 << 10);
-            scenario.For(1 + (2 * round) + seed);
+            scenario.For(1 + (2 * round) + (seed % 11));
             ReplicaSeat victim = scenario.Seats[round % 3];
             victim.PowerOff();
             scenario.EndsWell();
@@ -49,11 +45,10 @@ public sealed class StateLessonTests
         }
 
         Assert.All(scenario.Seats, seat => Assert.True(seat.Find(scenario.Group)!.Log.FirstIndex.Value > 1));
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_23_one_paused_follower_holds_nobody_up(int seed)
+    [Fact]
+    public void Lesson_23_one_paused_follower_holds_nobody_up() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat paused = scenario.Followers.First();
@@ -68,11 +63,10 @@ public sealed class StateLessonTests
         scenario.Until(() => read() is not null, TimeSpan.FromSeconds(1));
         Assert.True(read());
         scenario.EndsWell();
-    }
+    });
 
-    [Theory]
-    [MemberData(nameof(Seeds))]
-    public void Lesson_25_a_follower_that_was_away_is_back_in_step_within_a_second(int seed)
+    [Fact]
+    public void Lesson_25_a_follower_that_was_away_is_back_in_step_within_a_second() => Searches.Run(3, seed =>
     {
         using var scenario = new Scenario(seed);
         ReplicaSeat away = scenario.Followers.First();
@@ -85,5 +79,5 @@ public sealed class StateLessonTests
         scenario.Until(
             () => away.RecordOf(scenario.Group)!.Commit == scenario.Group.LastCommitted, TimeSpan.FromSeconds(1));
         scenario.EndsWell();
-    }
+    });
 }

@@ -55,14 +55,14 @@ internal static class SeatOptions
                 MinSessionTimeout = TimeSpan.FromMilliseconds(100),
                 Streams = loaded.Groups.Streams with
                 {
-                    SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31 % 1500)),
+                    SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31L % 1500)),
                     HeartbeatInterval = TimeSpan.FromMilliseconds(100),
                     InitialRebalanceDelay = TimeSpan.FromMilliseconds(world.Seed % 300),
                     StandbyReplicas = 1,
                 },
                 Consumers = loaded.Groups.Consumers with
                 {
-                    SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31 % 1500)),
+                    SessionTimeout = TimeSpan.FromMilliseconds(400 + (world.Seed * 31L % 1500)),
                     HeartbeatInterval = TimeSpan.FromMilliseconds(100),
                     Assignors = world.Seed % 3 == 0 ? ["range"] : ["uniform"],
                 },
@@ -95,8 +95,8 @@ internal static class SeatOptions
     public static LeadershipOptions LeadershipOf(int seed) => new()
     {
         IsRebalanced = seed % 4 == 0,
-        RebalanceDelay = TimeSpan.FromMilliseconds(seed * 97 % 4000),
-        RebalanceRate = 1 + (seed * 7 % 100),
+        RebalanceDelay = TimeSpan.FromMilliseconds(seed * 97L % 4000),
+        RebalanceRate = 1 + (seed % 100 * 7 % 100),
     };
 
     // A cluster in which replicas move may be younger than its brokers, and grows up while it is tormented.
@@ -114,14 +114,14 @@ internal static class SeatOptions
     private static RebuildOptions RebuildsOf(ClusterWorld world) => new()
     {
         IsOn = true,
-        Delay = TimeSpan.FromMilliseconds(IsImpatient(world) ? 300 + (world.Seed * 131 % 1500) : 600_000),
+        Delay = TimeSpan.FromMilliseconds(IsImpatient(world) ? 300 + (world.Seed * 131L % 1500) : 600_000),
         ConcurrentPartitions = 1 + (world.Seed % 8),
     };
 
     // Every third has so little memory that most passes are partial ones.
     private static CompactionOptions CompactionOf(ClusterWorld world) => new()
     {
-        Interval = TimeSpan.FromMilliseconds(world.Options.HasCompaction ? 20 + (world.Seed * 37 % 300) : 0),
+        Interval = TimeSpan.FromMilliseconds(world.Options.HasCompaction ? 20 + (world.Seed * 37L % 300) : 0),
         BytesPerSecond = 64 << 10 << (world.Seed % 6),
         TableBytes = world.Seed % 3 == 0 ? 400 : 1 << 16,
     };

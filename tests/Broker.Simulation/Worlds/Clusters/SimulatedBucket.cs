@@ -80,7 +80,7 @@ internal sealed class SimulatedBucket
         RemoteLog = options.RemoteLog with
         {
             ObjectBytes = 2048 << (_world.Seed % 4),
-            UploadInterval = TimeSpan.FromMilliseconds(50 + (_world.Seed * 53 % 300)),
+            UploadInterval = TimeSpan.FromMilliseconds(50 + (_world.Seed * 53L % 300)),
             DeleteDelay = DeleteDelay ?? TimeSpan.FromMilliseconds(_world.Seed % 3 * 400),
             TaskInterval = TimeSpan.FromMilliseconds(500),
         },

@@ -364,9 +364,9 @@ internal sealed class Workload
     private ConsumerClient NewConsumer(KafkaClient client) =>
         new(client, _world.Invariants, Choose, () => _isOver, _world.CanElect)
         {
-            UsesSessions = (_world.Seed + _clients.Count) % 2 == 0,
+            UsesSessions = ((long)_world.Seed + _clients.Count) % 2 == 0,
             ServesWithoutLeader = (broker, partition) => _world.Seat(broker).ServesWithoutLeader(partition),
-            IsOld = (_world.Seed + _clients.Count) % 3 == 0,
+            IsOld = ((long)_world.Seed + _clients.Count) % 3 == 0,
             Rack = _world.HasRacks ? SeatOptions.RackOf(new BrokerId(1 + (_clients.Count % 3))) : "",
         };
 
