@@ -396,7 +396,11 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new LockedRandom(_environment.Random.Next()),
             _options.SpareLinger,
             _environment.Time);
-        return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
+        return new OwnerLoop(name, _environment.Scheduler, parts, Fail)
+        {
+            IsStarting = _options.HasStartupPhase,
+            ManyAwake = _options.EarlyHibernationThreshold,
+        };
     }
 
     private LeadershipDrain Drain() => new(

@@ -33,6 +33,9 @@ public sealed record ReplicaHostOptions
     /// <summary>The number of owner loops; 0 means one per processor.</summary>
     public int OwnerLoops { get; init; }
 
+    /// <summary>With more groups awake on a loop than this, new leaders without writes hibernate early.</summary>
+    internal int EarlyHibernationThreshold { get; init; } = 256;
+
     /// <summary>Loops that write and flush, with threads for small appends, bulk writes and the journal.</summary>
     public int DiskLoops { get; init; } = 2;
 

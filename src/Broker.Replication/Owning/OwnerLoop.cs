@@ -18,9 +18,6 @@ internal sealed class OwnerLoop : IDisposable
     /// <summary>A replica is held for at most this many election timeouts, however long other logs take.</summary>
     private const int MaxHeldTimeouts = 16;
 
-    /// <summary>With more groups awake than this, new leaders without writes hibernate early.</summary>
-    private const int ManyAwake = 256;
-
     private const int MinMailboxCapacity = 8;
     private const int MailboxTrimTicks = 100;
 
@@ -61,6 +58,9 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER. While set, new replicas are held: see <see cref="GroupOwner.IsHeld"/>.</summary>
     public bool IsStarting { get; set; }
+
+    /// <inheritdoc cref="ReplicaHostOptions.EarlyHibernationThreshold"/>
+    public int ManyAwake { get; init; } = ReplicaHostOptions.Default.EarlyHibernationThreshold;
 
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }

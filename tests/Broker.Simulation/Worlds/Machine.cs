@@ -142,14 +142,14 @@ public abstract class Machine
     {
     }
 
-    /// <summary>The process can't go on, and ends. Only a failed flush is a reason for that.</summary>
+    /// <summary>The process can't go on, and ends. Only an injected disk fault is a reason for that.</summary>
     protected void Failed(Life life, Exception failure)
     {
         if (!life.IsAlive)
             return;
 
         Queue.Trace.Note(Queue.Now, Name, $"must end: {failure.Message}");
-        if (failure is not FlushFailedException)
+        if (failure is not (FlushFailedException or InjectedBugException { MayEndBroker: true }))
             _findings.Add($"{Name} must end: {Short(failure)}");
         Queue.After(1, Queue.World, "dies", () =>
         {

@@ -4,9 +4,11 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Simulation.Worlds;
 
 /// <summary>What brokers log, as lines of the trace.</summary>
-internal sealed class TraceLoggers(EventQueue queue, string who) : ILoggerFactory
+/// <param name="failed">Called for each warning or error that has an exception, also without a trace.</param>
+internal sealed class TraceLoggers(EventQueue queue, string who, Action<EventId, Exception>? failed = null)
+    : ILoggerFactory
 {
-    public ILogger CreateLogger(string categoryName) => new TraceLogger(queue, who);
+    public ILogger CreateLogger(string categoryName) => new TraceLogger(queue, who, failed);
 
     public void AddProvider(ILoggerProvider provider)
     {
@@ -16,19 +18,22 @@ internal sealed class TraceLoggers(EventQueue queue, string who) : ILoggerFactor
     {
     }
 
-    private sealed class TraceLogger(EventQueue queue, string who) : ILogger
+    private sealed class TraceLogger(EventQueue queue, string who, Action<EventId, Exception>? failed) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) => queue.Trace.IsOn && logLevel >= LogLevel.Debug;
+        public bool IsEnabled(LogLevel logLevel) =>
+            queue.Trace.IsOn ? logLevel >= LogLevel.Debug : failed is not null && logLevel >= LogLevel.Warning;
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
-            if (IsEnabled(logLevel))
+            if (queue.Trace.IsOn && IsEnabled(logLevel))
                 queue.Trace.Note(queue.Now, who, $"{logLevel}: {formatter(state, exception)} {exception?.Message}");
+            if (exception is not null && logLevel >= LogLevel.Warning)
+                failed?.Invoke(eventId, exception);
         }
     }
 }

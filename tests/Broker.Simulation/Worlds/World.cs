@@ -67,6 +67,9 @@ public abstract class World
         return held && Findings.First is null;
     }
 
+    /// <summary>Set by a test that counts them.</summary>
+    internal EarlyHibernations? EarlyHibernations { get; set; }
+
     /// <summary>Small, so that the journal rotates and overflows often.</summary>
     internal long JournalBytes => Options.JournalBytes ?? (Seed % 7 * (64L << 10));
 
@@ -80,8 +83,11 @@ public abstract class World
     protected ReplicaHostOptions DrawHostOptions() => ReplicaHostOptions.Default with
     {
         OwnerLoops = (Options.HasLargeHosts ? 3 : 1) + Queue.Random.Next(2),
+        EarlyHibernationThreshold = Options.HibernatesEarly ?? (Options.HasNemesis && Seed % 13 is >= 3 and <= 7)
+            ? Seed % 2
+            : ReplicaHostOptions.Default.EarlyHibernationThreshold,
         DiskLoops = 1 + Queue.Random.Next(2),
-        BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37 % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
+        BulkWriteBytes = Seed % 3 == 0 ? 200 + (Seed * 37L % 4000) : ReplicaHostOptions.Default.BulkWriteBytes,
         SpareLinger = Seed % 4 == 1 ? TimeSpan.FromMilliseconds(100) : ReplicaHostOptions.Default.SpareLinger,
         Raft = RaftOptions.Default with
         {
@@ -98,7 +104,7 @@ public abstract class World
         RebuildDelay = TimeSpan.FromMilliseconds(Seed % 2 == 0 ? 300 : 600_000),
 
         // Short enough in every other world that clients hear of it before their own patience ends.
-        UncertainLimit = TimeSpan.FromMilliseconds(Seed % 2 == 0 ? 100 + (Seed * 37 % 500) : 5000),
+        UncertainLimit = TimeSpan.FromMilliseconds(Seed % 2 == 0 ? 100 + (Seed * 37L % 500) : 5000),
 
         RelaxedFlushInterval = TimeSpan.FromMilliseconds(500),
         RelaxedFlushBytes = 64 << 10,

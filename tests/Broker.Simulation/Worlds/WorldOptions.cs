@@ -128,6 +128,17 @@ public sealed record WorldOptions
     /// </summary>
     public bool? HasLosses { get; init; }
 
+    /// <summary>
+    /// Whole brokers quarantine a replica that throws, and the faults include such exceptions; null: in three of eleven
+    /// seeds that have faults.
+    /// </summary>
+    public bool? HasQuarantine { get; init; }
+
+    /// <summary>
+    /// One or two awake groups on a loop suffice for early hibernation; null: in five of 13 seeds that have faults.
+    /// </summary>
+    public bool? HibernatesEarly { get; init; }
+
     public bool LosesABroker { get; init; }
 
     /// <summary>Disks hang, and every topic has three replicas.</summary>

@@ -48,6 +48,8 @@ internal sealed class BrokerSeat : Machine
     /// <summary>Not one that was told to stop and has not heard it yet, because it pauses.</summary>
     public bool IsReady => IsUp && !_isToStop && _node is { IsReady: true };
 
+    public bool HasQuarantinedReplicas => IsUp && _node?.Replicas?.Reconciler.Quarantine.Current() is [_, ..];
+
     /// <summary>It runs, and what is sent to it is heard.</summary>
     public bool IsThere => IsUp && Life.PausedUntil <= Queue.Now;
 
@@ -125,7 +127,9 @@ internal sealed class BrokerSeat : Machine
     {
         var files = new LifeFileSystem(Disk, life);
         var time = new SimulatedTime(Queue, life);
-        ILoggerFactory loggers = Queue.Trace.IsOn ? new TraceLoggers(Queue, Name) : NullLoggerFactory.Instance;
+        ILoggerFactory loggers = _world.ReplicaFailures is { } failures
+            ? new TraceLoggers(Queue, Name, (id, failure) => failures.Logged(life, id, failure))
+            : Queue.Trace.IsOn ? new TraceLoggers(Queue, Name) : NullLoggerFactory.Instance;
         _stop = new CancellationTokenSource();
         var environment = new BrokerEnvironment
         {
@@ -140,6 +144,7 @@ internal sealed class BrokerSeat : Machine
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
+            QuarantinesFailedReplicas = _world.ReplicaFailures is not null,
             Mesh = _world.MeshOptionsOf(Id.Value),
         };
         var node = new BrokerNode(

@@ -27,6 +27,7 @@ internal sealed class ClusterNemesis(ClusterWorld world)
             LoseNext();
         if (world.HasFullDisks)
             new FullDisks(world, _faults).Begin();
+        world.ReplicaFailures?.Begin(_faults);
         if (world.Options.LosesABroker)
             _queue.After(world.Options.Torment.Ticks / _queue.Draw(2, 6), _queue.World, "gone", Lose);
     }

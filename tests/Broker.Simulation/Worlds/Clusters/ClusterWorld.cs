@@ -65,6 +65,8 @@ public sealed class ClusterWorld : World
             seat.Disk.Torn = path => Tears?.Torn(seat.Id, path);
         Losses = new DiskLosses(this);
         Faults = new ClusterNemesis(this);
+        if (options.HasQuarantine ?? (options.HasNemesis && seed % 11 is 2 or 5 or 8))
+            ReplicaFailures = new ReplicaFailures(this);
         _groups = new GroupWatch(this);
         Network.FrameSent = _groups.Sent;
         Invariants = new ClientInvariantSet(Findings, Queue, FlushedCopies);
@@ -129,6 +131,9 @@ public sealed class ClusterWorld : World
     internal TornTails? Tears { get; }
 
     internal DiskLosses Losses { get; }
+
+    /// <summary>Null if an exception in a replica ends its broker.</summary>
+    internal ReplicaFailures? ReplicaFailures { get; }
 
     /// <summary>Null without tiering.</summary>
     internal SimulatedBucket? Bucket { get; }
@@ -303,7 +308,8 @@ public sealed class ClusterWorld : World
         int down = 0;
         foreach (BrokerSeat seat in _seats)
         {
-            if (!seat.IsThere || seat.Pace.IsHung)
+            // A quarantined replica does not vote either.
+            if (!seat.IsThere || seat.Pace.IsHung || (ReplicaFailures?.Quarantined > 0 && seat.HasQuarantinedReplicas))
                 _downAt[++down] = Queue.Now;
         }
     }
@@ -350,7 +356,7 @@ public sealed class ClusterWorld : World
     {
         foreach (BrokerSeat seat in _seats)
             seat.Start();
-        return AllReady();
+        return AllReady() && (ReplicaFailures is null || !_seats.Exists(seat => seat.HasQuarantinedReplicas));
     }
 
     private bool Reaches(BrokerId from, BrokerId to) =>
@@ -369,7 +375,8 @@ public sealed class ClusterWorld : World
     ];
 
     private string Describe() => string.Join(", ", _seats.Select(
-        seat => $"{seat.Name} is {(seat.IsReady ? "ready" : seat.IsUp ? "up" : "down")}"))
+        seat => $"{seat.Name} is {(seat.IsReady ? "ready" : seat.IsUp ? "up" : "down")}"
+            + (seat.HasQuarantinedReplicas ? " with quarantined replicas" : "")))
         + $", metadata is led by {Metadata.Leadership.Leader}, {Workload.Describe()}"
         + string.Concat(Moving().Select(move => $", {move}"));
 }

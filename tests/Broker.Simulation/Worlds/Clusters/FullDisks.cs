@@ -20,7 +20,7 @@ internal sealed class FullDisks(ClusterWorld world, MachineFaults faults)
     public void Begin()
     {
         foreach (BrokerSeat seat in world.Seats)
-            seat.Pace.Changes = path => Changes(seat, path);
+            seat.Pace.Changes += path => Changes(seat, path);
         Next();
     }
 
