@@ -10,6 +10,7 @@ using Xunit;
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
 /// <summary>The store loses and corrupts objects, in simulated time.</summary>
+[Trait("Tier", "Full")]
 public sealed class BackupScrubTests
 {
     private static readonly BackupOptions Backup = new()

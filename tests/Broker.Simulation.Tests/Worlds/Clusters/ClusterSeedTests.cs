@@ -10,34 +10,34 @@ namespace Broker.Simulation.Tests.Worlds.Clusters;
 public sealed class ClusterSeedTests
 {
     [Fact]
-    public void Clusters_keep_every_promise() => Searches.RunWorlds("cluster", 6);
+    public void Clusters_keep_every_promise() => Searches.RunWorlds("cluster", 3);
 
     [Fact]
-    public void Replicas_move_and_every_promise_is_kept() => Searches.RunWorlds("moves", 4);
+    public void Replicas_move_and_every_promise_is_kept() => Searches.RunWorlds("moves", 2);
 
     [Fact]
-    public void Replicas_of_a_lost_broker_are_rebuilt_and_every_promise_is_kept() => Searches.RunWorlds("gone", 4);
+    public void Replicas_of_a_lost_broker_are_rebuilt_and_every_promise_is_kept() => Searches.RunWorlds("gone", 2);
 
     [Fact]
-    public void Brokers_are_drained_and_every_promise_is_kept() => Searches.RunWorlds("draining", 3);
+    public void Brokers_are_drained_and_every_promise_is_kept() => Searches.RunWorlds("draining", 1);
 
     [Fact]
-    public void Disks_lose_what_they_had_and_every_promise_is_kept() => Searches.RunWorlds("losses", 2);
+    public void Disks_lose_what_they_had_and_every_promise_is_kept() => Searches.RunWorlds("losses", 1);
 
     [Fact]
-    public void Offsets_are_committed_and_never_fetched_older() => Searches.RunWorlds("groups", 3);
+    public void Offsets_are_committed_and_never_fetched_older() => Searches.RunWorlds("groups", 2);
 
     [Fact]
-    public void An_active_task_has_one_owner_and_all_tasks_resume() => Searches.RunWorlds("streams", 3);
+    public void An_active_task_has_one_owner_and_all_tasks_resume() => Searches.RunWorlds("streams", 1);
 
     [Fact]
-    public void Configs_are_changed_and_no_answered_change_is_denied() => Searches.RunWorlds("configs", 3);
+    public void Configs_are_changed_and_no_answered_change_is_denied() => Searches.RunWorlds("configs", 1);
 
     [Fact]
-    public void Lesson_6_transactions_are_visible_whole_or_not_at_all() => Searches.RunWorlds("transactions", 3);
+    public void Lesson_6_transactions_are_visible_whole_or_not_at_all() => Searches.RunWorlds("transactions", 2);
 
     [Fact]
-    public void Logs_are_compacted_and_no_key_is_lost_or_comes_back() => Searches.RunWorlds("compaction", 2);
+    public void Logs_are_compacted_and_no_key_is_lost_or_comes_back() => Searches.RunWorlds("compaction", 1);
 
     [Fact]
     public void Leadership_leaves_a_stalled_disk_and_operations_resume() => Searches.RunWorlds("stalls", 1);

@@ -15,6 +15,7 @@ public sealed class LargeHostTests
     public void Groups_replicate_hibernate_and_fail_over() => Searches.RunWorlds("replica-large-hosts", 2, first: 2);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_majority_stays_available_under_permanent_faults() =>
         Assert.Null(new ClusterWorld(4, WorldOptions.Liveness with { HasLargeHosts = true }).Run());
 

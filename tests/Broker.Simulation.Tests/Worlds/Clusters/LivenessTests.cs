@@ -24,6 +24,7 @@ public sealed class LivenessTests
         new([(other, leader, Rejected), (leader, other, Rejected), (other, third, Cut), (third, other, Cut)]));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Clients_leave_a_minority_of_five_that_had_the_metadata_leader()
     {
         TrySeeds(Calm with { Brokers = 5, PermanentFaults = Split });
@@ -40,10 +41,12 @@ public sealed class LivenessTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_metadata_leader_that_cannot_be_dialled_steps_aside() =>
         Check((leader, other, third) => new([(other, leader, Filtered), (third, leader, Filtered)]));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_hung_leader_that_hears_only_one_follower_is_replaced() =>
         Check((_, other, third) => new([(third, other, Filtered)], other, BrokerFault.HungDisk));
 

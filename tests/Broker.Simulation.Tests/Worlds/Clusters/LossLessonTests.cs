@@ -41,6 +41,7 @@ public sealed class LossLessonTests
         Tell(world => Both(world, world.Losses.LoseVotes));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Lesson_29_one_bit_of_one_broker_in_five_costs_nothing() => Tell(
         world =>
         {

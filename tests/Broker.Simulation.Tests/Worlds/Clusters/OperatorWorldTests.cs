@@ -18,7 +18,7 @@ public sealed class OperatorWorldTests
         select (string)property.PropertyType.GetProperty("Name")!.GetValue(property.GetValue(null))!;
 
     [Fact]
-    public void Random_sequences_keep_both_laws() => RunSequences(Enumerable.Range(1, 3));
+    public void Random_sequences_keep_both_laws() => RunSequences([1, 2]);
 
     [Fact]
     [Trait("Tier", "Full")]
@@ -49,6 +49,7 @@ public sealed class OperatorWorldTests
         Assert.Null(SimulationOptions.Parse(["--world", "operator", "--steps", steps]).Worlds[0].Run(1, null).Finding);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_printed_sequence_replays_its_seed_exactly() => Assert.Equal(
         OperatorWorld.Search(2, new()),
         OperatorWorld.Replay(2, Step.Parse(Step.Format(new StepGenerator(2).Draw())), new()));

@@ -36,6 +36,7 @@ public sealed class PreferredLeaderTests
     });
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(4)]
     [InlineData(5)]
     public void A_preferred_broker_that_keeps_dying_moves_leaders_no_more_often_than_it_dies(int seed) =>
@@ -58,6 +59,7 @@ public sealed class PreferredLeaderTests
         });
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(6)]
     [InlineData(7)]
     public void What_a_broker_with_a_broken_link_could_not_keep_is_not_forced_on_it(int seed) => Live(seed, world =>

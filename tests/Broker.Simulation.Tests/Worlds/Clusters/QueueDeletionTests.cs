@@ -23,6 +23,7 @@ public sealed class QueueDeletionTests
 
     // No worker runs, so a queue that has acknowledged any job must survive, with that job.
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(Victim.None)]
     [InlineData(Victim.PartitionLeader)]
     [InlineData(Victim.MetadataLeader)]

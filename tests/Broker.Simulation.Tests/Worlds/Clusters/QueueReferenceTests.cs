@@ -11,7 +11,7 @@ using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;
 namespace Broker.Simulation.Tests.Worlds.Clusters;
 
 /// <summary>Deleting the queue "jobs" must not cost another group its dead letters.</summary>
-[Trait("Tier", "Default")]
+[Trait("Tier", "Full")]
 public sealed class QueueReferenceTests : IDisposable
 {
     private const string Letters = "jobs.dlq";

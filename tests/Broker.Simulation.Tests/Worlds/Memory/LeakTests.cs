@@ -51,6 +51,7 @@ public sealed class LeakTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Polls_that_time_out_leave_nothing_behind()
     {
         Destination queue = _world.Create("jobs", partitions: 3);
@@ -77,6 +78,7 @@ public sealed class LeakTests : IDisposable
     }
 
     [Theory]
+    [Trait("Tier", "Full")]
     [InlineData(true)]
     [InlineData(false)]
     public void Closed_channels_and_their_reply_queues_leave_nothing_behind(bool isDurable)
@@ -107,6 +109,7 @@ public sealed class LeakTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Deleted_queues_leave_only_their_names_and_ids_behind()
     {
         (BrokerId broker, int created) = (new BrokerId(1), 0);
