@@ -86,6 +86,16 @@ public sealed class DueJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_search_that_failed_late_is_repeated_from_just_before_that_seed()
+    {
+        _clone.SetTests(
+            "A", "report Fail; sed -i 's|<reason>|<failure/><output>new seeds: 100 to 900</output>&|' $file");
+
+        Assert.Contains("with 801 new seeds", await _clone.RunAsync("--job A"));
+        Assert.Equal(898, _clone.PlanOf("--job A").Jobs.Single().FirstNewSeed(_clone.Commit()));
+    }
+
+    [Fact]
     public async Task Failed_jobs_come_first_then_new_ones_then_the_oldest_and_last_those_that_skip()
     {
         _clone.MoreJobs = [Command("old", "true"), Command("recent", "true"), Command("new", "true")];

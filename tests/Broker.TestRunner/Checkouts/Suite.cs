@@ -47,6 +47,9 @@ internal sealed record Suite(string Project)
     /// <summary>Whether <c>--quick</c> runs it.</summary>
     public bool HasUnitTests => Kind != SuiteKind.Processes && Name is not ("Simulation" or Mutants);
 
+    /// <summary>Whether it runs enough of the broker's code to gain from ReadyToRun assemblies.</summary>
+    public bool IsPrecompiled => Kind != SuiteKind.Deterministic || Name == "Simulation";
+
     /// <summary>Whether it starts the executable in <c>BROKER_EXECUTABLE</c>, and not always the JIT build.</summary>
     public bool CanRunNative => Name is Interop or "Chaos" or "Browser";
 

@@ -97,12 +97,19 @@ internal static class JobCatalog
         ["Browser"] = [Default("default", "") with { GateOn = "src/Broker.HttpApi/" }, new("") { Parts = 2 }],
         ["Aspire"] = [Default("default", "") with { GateOn = "src/Broker.Aspire.Hosting/ src/Broker.Client.Aspire/" }],
         [Suite.Mutants] = [Default("default", "") with { GateOn = "tests/Broker.Mutants/" }, new("") { Parts = 8 }],
-        ["Simulation"] = [new("") { Parts = 6, SearchSeconds = 20 }],
+        ["Simulation"] =
+        [
+            new("clusters", "Worlds.Clusters.ClusterSeedTests.") { SearchSeconds = 15 },
+            new("liveness", "Worlds.Clusters.LivenessTests.") { SearchSeconds = 10 },
+            new("operator", "Worlds.Clusters.OperatorWorldTests.") { SearchSeconds = 90 },
+            new("replicas", "Worlds.Replicas.") { SearchSeconds = 3 },
+            new("") { Parts = 3, SearchSeconds = 5 },
+        ],
         ["Server"] = [new("threads", "Threads."), new("") { Parts = 3 }],
         // An interleaving test takes two minutes without progress for a hang, so it must not be starved.
         ["Storage"] = [new("threads", "Threads.") { Lane = Lane.Foreground }, new("") { Parts = 2 }],
         ["MetadataQuorum"] = [new("search", "QuorumSearchTests.") { SearchSeconds = 240 }],
-        ["Raft"] = [new("") { SearchSeconds = 20 }],
+        ["Raft"] = [new("") { SearchSeconds = 10 }],
     };
 
     private static readonly Job[] Commands =

@@ -12,7 +12,7 @@ internal enum Outcome
 }
 
 /// <summary>The last run of a job: one line of the table.</summary>
-/// <param name="Seed">The first new seed of its searches.</param>
+/// <param name="Seed">The first new seed of its searches or, after a failure, the seed to repeat them from.</param>
 /// <param name="Inputs">See <see cref="Job.InputsIn"/>.</param>
 /// <param name="Covered">See <see cref="Job.CoveredIn"/>.</param>
 internal sealed record JobResult(

@@ -192,7 +192,7 @@ internal sealed class Plan
             Record = Override is not null ? null : result => _table.Write(job, new JobResult(
                 result.Failed > 0 ? Outcome.Failed : result.Skipped > 0 ? Outcome.Skipped : Outcome.Passed,
                 _checkout.Commit, DateTime.UtcNow, (int)result.Time.TotalSeconds, (int)result.CpuTime.TotalSeconds,
-                seed, status.Inputs, status.Covered)),
+                result.FailedSeed ?? seed, status.Inputs, status.Covered)),
         };
     }
 

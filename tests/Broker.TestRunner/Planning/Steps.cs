@@ -51,7 +51,7 @@ internal sealed class Steps(Checkout checkout, Options options, string compiler)
         if (options.Filter is null && suites.Any(suite => suite.Name is Suite.Interop or "Cli"))
         {
             yield return Script(Precompile, """precompile "$@" """, [
-                .. suites.Where(suite => suite.Kind != SuiteKind.Deterministic).Select(suite => suite.OutputFolder)]);
+                .. suites.Where(suite => suite.IsPrecompiled).Select(suite => suite.OutputFolder)]);
         }
 
         if (options is { Installs: true, Selection: not (Selection.Smoke or Selection.Quick) })

@@ -59,7 +59,7 @@ internal sealed class TestItems(Checkout checkout, Options options, Func<string,
             needs.Remove(Steps.Packages);
         else if (needs.Contains(Steps.Packages))
             environment[Distribution] = checkout.PathOf(".build/packages");
-        if (tests.Suite.Kind != SuiteKind.Deterministic)
+        if (tests.Suite.IsPrecompiled)
             needs.Add(Steps.Precompile);
         if (tests.Suite.Name is Suite.Interop or "Chaos" or "Tiering")
             needs.Add(Steps.Downloads);

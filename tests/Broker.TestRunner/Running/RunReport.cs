@@ -37,12 +37,13 @@ internal sealed partial class RunReport(TextWriter output, string logs)
 
     public WorkResult Add(WorkItem item, ProcessEnd end)
     {
-        (int passed, int failed, int skipped) = _totals;
+        (_, int failed, int skipped) = _totals;
+        TestReport? tests = item.Tests is null ? null : TestReport.Read(ResultFileOf(item.Name));
         string times = $"{end.Time.TotalSeconds:0} s ({end.CpuTime.TotalSeconds:0} s of CPU)";
         _cpuTime += end.CpuTime;
         if (item.Tests is not null && end.Leftovers.Count > 0)
             Fail(item.Name, $"left processes behind\n{string.Join('\n', end.Leftovers.Select(Shorten))}");
-        if (item.Tests is not null && end.ExitCode is { } code && TestReport.Read(ResultFileOf(item.Name)) is { } tests)
+        if (tests is not null && end.ExitCode is { } code)
         {
             AddTests(item, tests, code, times);
         }
@@ -60,7 +61,7 @@ internal sealed partial class RunReport(TextWriter output, string logs)
         }
 
         KeepLog(item, hasFailed: _totals.Failed > failed);
-        return new(_totals.Passed - passed, _totals.Failed - failed, _totals.Skipped - skipped, end.Time, end.CpuTime);
+        return new(_totals.Failed - failed, _totals.Skipped - skipped, end.Time, end.CpuTime, tests?.FailedSeed);
     }
 
     /// <summary>Repeats the failures and the reasons for skipped tests, and ends with the totals.</summary>

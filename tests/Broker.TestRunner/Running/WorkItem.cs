@@ -45,4 +45,5 @@ internal sealed record WorkItem(string Name, string[] Command)
 }
 
 /// <param name="Failed">Failed tests, plus one for each problem that no test reported.</param>
-internal sealed record WorkResult(int Passed, int Failed, int Skipped, TimeSpan Time, TimeSpan CpuTime);
+/// <param name="FailedSeed">The new seed from which a rerun reaches the failure of a search at once.</param>
+internal sealed record WorkResult(int Failed, int Skipped, TimeSpan Time, TimeSpan CpuTime, int? FailedSeed);
