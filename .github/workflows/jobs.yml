@@ -35,7 +35,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Without a budget, this succeeds only if every job of the shard has passed on this commit's files.
+      # Without a budget, this runs every job of the shard that has not passed on this commit's files.
       - run: scripts/test --due --shard "$SHARD"
         env:
           SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}

@@ -95,6 +95,13 @@ build_chaos() {
     build_once chaos jepsen-style-tests/Broker.Chaos.Harness src jepsen-style-tests/Broker.Chaos.Harness
 }
 
+# build_with_tests NAME TARGET: some suites embed pages of the manual.
+build_with_tests() {
+    local folders=(src tests jepsen-style-tests scripts/lib/{docs,package})
+    [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples docs/develop)
+    build_once "$1" "$2" "${folders[@]}"
+}
+
 build_all() {
     build_solution all Broker.sln
     inherit_stamps most all
@@ -102,9 +109,7 @@ build_all() {
 
 # build_solution NAME TARGET: TARGET must have every project that a script builds on its own.
 build_solution() {
-    local folders=(src tests jepsen-style-tests scripts/lib/{docs,package})
-    [ ! -d "$ROOT/docs/samples" ] || folders+=(docs/samples)
-    build_once "$1" "$2" "${folders[@]}"
+    build_with_tests "$1" "$2"
     touch -r "$STATE/$1.built" "$STATE"/{broker,chaos,docs,invoicing,orders,simulation}.built
 }
 
@@ -125,5 +130,5 @@ build_projects() {
     inherit_stamps "$name" all
     [[ $* == *Broker.Mutants* ]] || inherit_stamps "$name" most
     echo "{\"solution\": {\"path\": \"../Broker.sln\", \"projects\": [${list%,}]}}" >"$STATE/$name.slnf"
-    build_once "$name" "$STATE/$name.slnf" src tests jepsen-style-tests scripts/lib/{docs,package}
+    build_with_tests "$name" "$STATE/$name.slnf"
 }

@@ -23,30 +23,54 @@ build_most() {
     build_solution most "$STATE/most.slnf"
 }
 
-# prepare NAME KEY COMMAND...: unless .build/NAME was made with this key, restores it from the cache or runs COMMAND.
+# key_of native|packages: a hash of everything that the step's output depends on. Without git, it is always new.
+key_of() {
+    local inputs=(src Directory.*.props Directory.Build.targets global.json LICENSE scripts/package scripts/lib/package
+        scripts/lib/{build,platforms,test-steps}.sh)
+    [ "$1" = native ] || inputs+=(cluster-configs)
+    {
+        dotnet --version
+        uname -sm
+        [ -e .git ] || date +%s%N
+        # A deleted file is still listed until its deletion is staged.
+        git -c safe.directory='*' ls-files -z --cached --others --exclude-standard -- "${inputs[@]}" \
+            | LC_ALL=C sort -zu | xargs -0r sha256sum || true
+    } 2>/dev/null | checksum
+}
+
+# is_prepared NAME: whether the step will be quick.
+is_prepared() {
+    local key
+    key=$(key_of "$1")
+    grep -qsFx "$key" "$STATE/$1.key" || compgen -G "${BROKER_RELEASE_CACHE:-/dev/null}/$1.$key.*.tar" >/dev/null
+}
+
+# prepare NAME COMMAND...: unless .build/NAME is current, restores it from the cache or runs COMMAND --output FOLDER.
 prepare() {
     local name=$1 key folder=$STATE/$1
-    key=$2-$({ dotnet --version; uname -sm; } | checksum)
-    shift 2
+    key=$(key_of "$name")
+    shift
     [[ ! -d $folder || $(cat "$folder.key" 2>/dev/null) != "$key" ]] || return 0
     rm -rf "$folder" "$folder.key"
     mkdir -p "$folder"
     if ! restore_release "$name" "$key" "$folder"; then
         # The native compiler has many threads. Unless the kernel shares CPU time by session, they would starve tests.
-        nice -n 19 "$@" --output "$folder"
+        # The two steps share a work folder.
+        flock --close "$STATE/package.lock" nice -n 19 "$@" --output "$folder"
+        # The output of sources that changed meanwhile belongs to no key.
+        [ "$(key_of "$name")" = "$key" ] || return 0
         store_release "$name" "$key" "$folder"
     fi
     echo "$key" >"$folder.key"
 }
 
-# prepare_native KEY
 prepare_native() {
-    prepare native "$1" scripts/package --only native --no-symbols
+    prepare native scripts/package --only native --no-symbols
 }
 
-# prepare_packages KEY
+# Exactly what a release builds, with an executable of its own.
 prepare_packages() {
-    prepare packages "$1" scripts/package --executable "$STATE/native/broker"
+    prepare packages scripts/package
 }
 
 # Covers the scripts that scripts/lint exempts.

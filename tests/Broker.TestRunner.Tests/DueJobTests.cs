@@ -40,6 +40,31 @@ public sealed class DueJobTests : IDisposable
     }
 
     [Fact]
+    public async Task A_job_whose_files_change_while_it_runs_is_not_recorded()
+    {
+        _clone.SetTests("B", "report Pass; echo changed >src/Broker.B/New.cs; ln -s absent src/Broker.B/lock");
+
+        Assert.Contains("B: not recorded, because its files changed", await _clone.RunAsync("--due"));
+        Assert.Equal("A Passed, B NeverRun", _clone.States());
+    }
+
+    [Fact]
+    public async Task Skipping_neither_passes_a_job_nor_clears_its_failure()
+    {
+        _clone.MoreJobs = [Command("own", "echo 'Some.Test [SKIP]'")];
+        _clone.SetTests("A", "report Fail");
+        await _clone.RunAsync("--job A");
+        _clone.SetTests("A", "report Pass Skip");
+        _clone.SetTests("B", "report Pass Skip");
+
+        await _clone.RunAsync("--due");
+
+        Assert.Equal("A Failed, B Skipped, own Skipped", _clone.States());
+        _clone.Write("src/Broker.B/New.cs", "changed");
+        Assert.Equal("A Failed, B Stale, own Stale", _clone.States());
+    }
+
+    [Fact]
     public async Task Without_git_no_job_counts_as_passed()
     {
         Directory.Delete($"{_clone.Root}/.git", recursive: true);

@@ -21,7 +21,7 @@ public sealed class JobCatalogTests
     [Fact]
     public void Every_test_belongs_to_one_job_of_each_tier_and_so_does_a_new_one() => Assert.All(Suites, suite =>
     {
-        Job[] jobs = [.. Jobs.Where(job => job.Tests?.Suite == suite && !job.UsesJit).DistinctBy(job => job.Family)];
+        Job[] jobs = [.. Jobs.Where(job => job.Tests?.Suite == suite && !job.IsRepeat).DistinctBy(job => job.Family)];
         Assert.Contains(jobs, job => job.Tests!.Tier == Tier.Full);
         Assert.True(suite.Kind != SuiteKind.Processes || jobs.Any(job => job.Tests!.Tier == Tier.Default));
         foreach (string test in TestsOf(suite).Append($"{suite.FullName}.New.Test"))
@@ -40,9 +40,9 @@ public sealed class JobCatalogTests
         select $"{job.Name}: {prefix}");
 
     [Fact]
-    public void Every_path_that_adds_a_job_to_the_gate_exists() => Assert.Empty(
-        from job in Jobs.Where(each => each.Gate == GateRule.IfChanged)
-        from path in job.Covers
+    public void Every_path_that_a_job_covers_or_reads_exists() => Assert.Empty(
+        from job in Jobs
+        from path in job.Covers.Concat(job.Reads)
         where Checkout.Fingerprint([path]) is { } files && files == Checkout.Fingerprint([])
         select $"{job.Name}: {path}");
 

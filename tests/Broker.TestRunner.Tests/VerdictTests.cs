@@ -40,6 +40,14 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Fact]
+    public async Task A_filter_that_matches_nothing_fails_although_a_check_passes()
+    {
+        _clone.SetTests("A", "true");
+
+        Assert.EndsWith("1 failed, 0 skipped\nfailed", await _clone.RunAsync("--suite A --filter x --check a=true"));
+    }
+
+    [Fact]
     public async Task The_result_file_of_an_earlier_run_does_not_count()
     {
         await _clone.RunAsync("--standard");
@@ -68,6 +76,9 @@ public sealed class VerdictTests : IDisposable
 
     [Theory]
     [InlineData("--check a=true --check a=false", "two jobs are named a")]
+    [InlineData("--check native=false", "two jobs are named native")]
+    [InlineData("--job A --suite B", "--job names no job of that suite")]
+    [InlineData("--gate --suite A", "--suite does not apply to --gate")]
     [InlineData("--suite C", "no such suite: C")]
     [InlineData("--job C", "no such job: C")]
     [InlineData("--due --since nothing", "--since needs a commit")]

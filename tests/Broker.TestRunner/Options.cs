@@ -31,7 +31,7 @@ internal sealed partial record Options
 
           --suite NAME    only this suite: Raft, Storage.Tests, Broker.Interop.Tests, ... (may be repeated)
           --filter TEXT   only tests of the tier whose full name contains TEXT
-          --job NAME      only this job, or all of its parts; implies --full unless --due is given (may be repeated)
+          --job NAME      only this job, its parts or its suite; implies --full unless --due is given (may be repeated)
           --list          print the suites and exit; with --gate, --due or --job, print the jobs and their state
 
           --budget TIME   with --due: start only jobs that should end within this time, such as 40m or 2h
@@ -148,6 +148,7 @@ internal sealed partial record Options
             Selection is not (Selection.Smoke or Selection.Gate or Selection.Due)
             || (Filter is null && Scenarios.Count == 0),
             $"--filter and --scenario do not apply to {name}; omit it");
+        Require(Selection != Selection.Gate || Suites.Count == 0, "--suite does not apply to --gate; use --standard");
         Require(Selection == Selection.Due || Budget is null, "--budget needs --due");
         Require(Selection == Selection.Due || Since is null, "--since needs --due");
         Require(isDueOrFull || Jobs.Count == 0, $"--job does not apply to {name}; omit it");

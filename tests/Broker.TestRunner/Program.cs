@@ -63,7 +63,7 @@ static void ExportVariables(Options options)
     if (!options.Installs)
         Environment.SetEnvironmentVariable("BROKER_NO_INSTALL", "1");
     // Jobs continue in other clones, which should not build the same releases and executable again.
-    if (options.Selection is Selection.Gate or Selection.Due
+    if ((options.Selection is Selection.Gate or Selection.Due || options.Jobs.Count > 0)
         && Environment.GetEnvironmentVariable("BROKER_RELEASE_CACHE") is null)
     {
         string cache = Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } given

@@ -23,17 +23,21 @@ public sealed class BuildCacheTests : IDisposable
             """));
 
     [Theory]
-    [InlineData("true", "a", "first")]
-    [InlineData("rm -r native native.key", "a", "first")]
-    [InlineData("rm -r native cache", "a", "second")]
-    [InlineData("true", "b", "second")]
-    [InlineData("! bash -ec '. \"$0\"; prepare native b false' ./library", "b", "second")]
-    public async Task A_step_runs_again_unless_it_has_succeeded_with_the_key(string change, string key, string kept) =>
+    [InlineData("true", "first")]
+    [InlineData("echo changed >README.md", "first")]
+    [InlineData("rm -r native native.key", "first")]
+    [InlineData("rm -r native cache", "second")]
+    [InlineData("echo changed >src/a", "second")]
+    [InlineData("touch src/b", "second")]
+    [InlineData("rm -rf .git", "second")]
+    [InlineData("touch src/b; prepare native sh -c 'touch src/c' sh; rm src/c", "second")]
+    [InlineData("touch src/b; ! bash -ec '. ./library; prepare native false'", "second")]
+    public async Task A_step_runs_again_unless_it_has_succeeded_on_the_same_sources(string change, string kept) =>
         Assert.Equal($"{kept}\nexit 0", await RunAsync($$"""
-            { declare -p STATE BROKER_RELEASE_CACHE; declare -f; } >library
+            git init -q; mkdir src; touch src/a; { declare -p STATE BROKER_RELEASE_CACHE; declare -f; } >library
             build=(sh -c 'echo $0 >$2/file')
-            prepare native a "${build[@]}" first; {{change}}
-            prepare native {{key}} "${build[@]}" second; cat native/file
+            prepare native "${build[@]}" first; is_prepared native; {{change}}
+            prepare native "${build[@]}" second; cat native/file
             """));
 
     private async Task<string> RunAsync(string script) => (await ChildProcess.RunAsync("bash", [

@@ -14,13 +14,14 @@ internal sealed class Checkout
     public static readonly string[] BuildFiles =
         ["Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "global.json"];
 
-    private readonly Lazy<(string Path, string Hash)[]?> _files;
+    private readonly Lazy<string[]?> _files;
+    private readonly Dictionary<string, string> _hashes = [];
 
     public Checkout(string root)
     {
         Root = root;
         Commit = Git("rev-parse", "--verify", "--quiet", "HEAD")?.Trim()[..8];
-        _files = new(HashFiles);
+        _files = new(ListFiles);
     }
 
     public string Root { get; }
@@ -38,9 +39,11 @@ internal sealed class Checkout
     {
         string[] wanted = [.. prefixes];
         IEnumerable<string>? lines = _files.Value
-            ?.Where(file => wanted.Any(prefix => file.Path.StartsWith(prefix, StringComparison.Ordinal)))
-            .Select(file => $"{file.Path} {file.Hash}");
-        return lines is null ? null : Hash(Encoding.UTF8.GetBytes(string.Join('\n', lines.Prepend(salt))))[..12];
+            ?.Where(file => wanted.Any(prefix => file.StartsWith(prefix, StringComparison.Ordinal)))
+            .Select(file => $"{file} {HashOf(file)}");
+        return lines is null
+            ? null
+            : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(salt + string.Concat(lines))))[..12];
     }
 
     public bool HasCommit(string name) =>
@@ -50,14 +53,26 @@ internal sealed class Checkout
     public bool IsAncestor(string ancestor, string commit) =>
         Git("merge-base", "--is-ancestor", "--end-of-options", ancestor, commit) is not null;
 
-    private static string Hash(byte[] bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+    private string HashOf(string path)
+    {
+        if (_hashes.TryGetValue(path, out string? known))
+            return known;
+        try
+        {
+            using FileStream file = File.OpenRead(PathOf(path));
+            return _hashes[path] = Convert.ToHexStringLower(SHA256.HashData(file));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return _hashes[path] = "unreadable"; // Such as the dangling link with which an editor locks a file.
+        }
+    }
 
-    private (string, string)[]? HashFiles() =>
+    private string[]? ListFiles() =>
         Git("ls-files", "-z", "--cached", "--others", "--exclude-standard")
             ?.Split('\0', StringSplitOptions.RemoveEmptyEntries)
             .Where(path => path != JobTable && File.Exists(PathOf(path)))
-            .Distinct().Order(StringComparer.Ordinal)
-            .Select(path => (path, Hash(File.ReadAllBytes(PathOf(path))))).ToArray();
+            .Distinct().Order(StringComparer.Ordinal).ToArray();
 
     /// <summary>Null if git fails, or if the root is not that of a clone.</summary>
     private string? Git(params string[] arguments)

@@ -20,6 +20,10 @@ internal sealed record Job(string Name)
 {
     public static readonly TimeSpan MaxLength = TimeSpan.FromMinutes(10);
 
+    /// <summary>What the executable, the packages and the scripts that start them are made of.</summary>
+    private static readonly string[] ProcessInputs =
+        ["src/", "scripts/", "cluster-configs/", "docs/samples/", "jepsen-style-tests/Broker.Chaos.Harness/"];
+
     /// <summary>Null for a command.</summary>
     public TestSelection? Tests { get; init; }
 
@@ -33,6 +37,12 @@ internal sealed record Job(string Name)
 
     /// <summary>Prefixes of the paths that it is mainly a check of.</summary>
     public string[] Covers { get; init; } = [];
+
+    /// <summary>Prefixes of the other paths that it reads, besides those that it is built from.</summary>
+    public string[] Reads { get; init; } = [];
+
+    /// <summary>Whether it runs tests of another job again, on another executable.</summary>
+    public bool IsRepeat { get; init; }
 
     public GateRule Gate { get; init; }
 
@@ -52,10 +62,10 @@ internal sealed record Job(string Name)
         {
             null => ["src/", "scripts/"],
             { Kind: SuiteKind.Processes } suite =>
-                [.. ProjectInputs.Of(checkout, suite.Project), "src/", "scripts/", "cluster-configs/", "docs/samples/"],
+                [.. ProjectInputs.Of(checkout, suite.Project), .. ProcessInputs],
             var suite => [.. ProjectInputs.Of(checkout, suite.Project)],
         };
-        return Fingerprint(checkout, [.. prefixes, "tests/Tiers/"]);
+        return Fingerprint(checkout, [.. prefixes, .. Reads, "tests/Tiers/"]);
     }
 
     /// <summary>A hash of what it covers.</summary>

@@ -13,30 +13,50 @@ internal static class JobCatalog
     public const string FileName = "tests/Broker.TestRunner/Jobs/JobCatalog.cs";
 
     private const string Consensus = "src/Broker.Raft/ src/Broker.Replication/ src/Broker.Metadata src/Broker.Storage/";
-    private const string Server = $"src/Broker.Server/ src/Broker.Protocol/ src/Broker.Model/ {Consensus}";
+    private const string Protocol = "src/Broker.Protocol/ src/Broker.Generators/";
+    private const string Server = $"src/Broker.Server/ src/Broker.Model/ {Protocol} {Consensus}";
+    private const string Aspire = "src/Broker.Aspire.Hosting/ src/Broker.Client.Aspire/";
+
+    /// <summary>What the suites test that are not named after a project.</summary>
+    private static readonly Dictionary<string, string> Subjects = new()
+    {
+        [Suite.Interop] = $"{Server} src/Broker.Cli/ src/Broker.Tiering/ src/Broker.Templates/ scripts/package",
+        ["Chaos"] = $"src/Broker.Chaos/ jepsen-style-tests/ {Consensus}",
+        ["Browser"] = "src/Broker.HttpApi/",
+        ["Aspire"] = Aspire,
+        ["Simulation"] = $"{Server} src/Broker.Tiering/ tests/Broker.Simulation/",
+        [Suite.Mutants] = $"{Server} src/Broker.Tiering/",
+        ["Samples"] = "docs/samples/",
+        ["TestRunner"] = "tests/Broker.TestRunner/",
+        ["Tidy"] = "",
+    };
 
     private static readonly Entry[] Interop =
     [
         Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.2.0")] },
         // The .NET tool is the JIT build, so one cluster runs on that.
-        Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, UsesJit = true },
+        Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, IsRepeat = true, UsesJit = true },
         // The matrix and the silent host test run all stock clients at once.
         Default("matrix", "Compatibility.CompatibilityTests.") with
         {
             Lane = Lane.Alone,
-            GateOn = "src/Broker.Protocol/ src/Broker.Server/Handlers/ docs/reference/compatibility.md",
+            GateOn = $"{Protocol} src/Broker.Server/Handlers/ docs/reference/compatibility.md",
         },
         Default("links", "Links. MinorityTests.") with { GateOn = Consensus },
         Default("default", "") with
         {
             Parts = 2,
-            GateOn = $"{Server} src/Broker.Amqp/ src/Broker.Cli/ src/Broker.Tiering/ scripts/ cluster-configs/",
+            GateOn = "src/ scripts/ cluster-configs/ docs/reference/metrics.md",
         },
         new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
         new("upgrade-1.0", "UpgradeTests.Release_1_0") { Needs = [Steps.Release("1.0.0")] },
         new("upgrade-0.1", "UpgradeTests.") { Needs = [Steps.Release("0.1.0-level8"), Steps.Release("0.1.0-level6")] },
-        new("matrix-kills", "Compatibility.") { Lane = Lane.Alone },
-        new("silent-host", "Links.SilentHostTests.") { Lane = Lane.Alone },
+        new("matrix-kills", "Compatibility.") { Lane = Lane.Alone, Reads = ["docs/reference/compatibility.md"] },
+        new("silent-host", "Links.SilentHostTests.")
+        {
+            Lane = Lane.Alone,
+            Reads = ["docs/develop/client-timeouts.md"],
+        },
         new("dropped-packets", "Links.DroppedPacketTests.") { Parts = 4 },
         new("blocked-dials", "Links.BlockedDialTests.") { Parts = 4 },
         new("random-links", "Links.RandomLinkTests.") { SearchSeconds = 240 },
@@ -56,6 +76,7 @@ internal static class JobCatalog
         new("hosts", "Hosts."),
         new("helm", "Hosts.HelmChartTests.") { Parts = 2, Lane = Lane.Alone },
         new("image", "Installation.ImageTests.") { GateOn = "scripts/lib/package/ cluster-configs/docker/" },
+        new("packages-image", "Installation.ImageTests.") { IsRepeat = true, Needs = [Steps.Packages] },
         new("packages", "Installation.PackageTests.") { Needs = [Steps.Packages] },
         new("packages-aspire", "Installation.PackageTests.An_aspire") { Needs = [Steps.Packages] },
         new("packages-clone", "Installation.PackageTests.A_clone"),
@@ -67,13 +88,14 @@ internal static class JobCatalog
     [
         Default("default", "") with
         {
-            GateOn = "src/Broker.Chaos/ jepsen-style-tests/ scripts/chaos docs/samples/Invoicing/",
+            GateOn = "src/Broker.Chaos/ jepsen-style-tests/ scripts/chaos docs/samples/Invoicing/ "
+                + "docs/reference/settings.md",
         },
         Default("production", "Production. Soak.") with
         {
             GateOn = $"{Server} src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Amqp/ jepsen-style-tests/",
         },
-        new("stress", "Production.Stress.") { RepeatsDefaultTier = true },
+        new("stress", "Production.Stress.") { RepeatsDefaultTier = true, Lane = Lane.Alone },
         new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")] },
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
@@ -86,16 +108,11 @@ internal static class JobCatalog
     {
         [Suite.Interop] = Interop,
         ["Chaos"] = Chaos,
-        ["Cli"] =
-        [
-            Default("default", "") with
-            {
-                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Server/ docs/reference/ "
-                    + "docs/operate/ cluster-configs/ CHANGELOG.md",
-            },
-        ],
-        ["Browser"] = [Default("default", "") with { GateOn = "src/Broker.HttpApi/" }, new("") { Parts = 2 }],
-        ["Aspire"] = [Default("default", "") with { GateOn = "src/Broker.Aspire.Hosting/ src/Broker.Client.Aspire/" }],
+        // Its contract tests read all of the product, and others check the manual.
+        ["Cli"] = [Default("default", "") with { GateOn = "src/ docs/ cluster-configs/ README.md CHANGELOG.md" }],
+        ["Browser"] =
+            [Default("default", "") with { GateOn = "src/Broker.HttpApi/ src/Broker.Server/" }, new("") { Parts = 2 }],
+        ["Aspire"] = [Default("default", "") with { GateOn = Aspire }],
         [Suite.Mutants] = [Default("default", "") with { GateOn = "tests/Broker.Mutants/" }, new("") { Parts = 8 }],
         ["Simulation"] =
         [
@@ -105,7 +122,8 @@ internal static class JobCatalog
             new("replicas", "Worlds.Replicas.") { SearchSeconds = 3 },
             new("") { Parts = 3, SearchSeconds = 5 },
         ],
-        ["Server"] = [new("threads", "Threads."), new("") { Parts = 3 }],
+        ["Server"] =
+            [new("threads", "Threads."), new("") { Parts = 3, Reads = ["cluster-configs/", "docs/reference/"] }],
         // An interleaving test takes two minutes without progress for a hang, so it must not be starved.
         ["Storage"] = [new("threads", "Threads.") { Lane = Lane.Foreground }, new("") { Parts = 2 }],
         ["MetadataQuorum"] = [new("search", "QuorumSearchTests.") { SearchSeconds = 240 }],
@@ -119,7 +137,12 @@ internal static class JobCatalog
             Command = "scripts/docs",
             Lane = Lane.Background,
             Gate = GateRule.IfChanged,
-            Covers = ["docs/", "scripts/docs", "scripts/lib/docs/", "src/Broker.Client", "src/Broker.Testing/"],
+            Covers =
+            [
+                "docs/", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "scripts/docs",
+                "scripts/lib/docs/", "src/Broker.Client", "src/Broker.Testing/", "src/Broker.Model/",
+                "src/Broker.Protocol/", "src/Broker.Aspire.Hosting/",
+            ],
         },
         Released("client", "Client Testing"),
         Released("hosting", "Client.Hosting Client.SchemaRegistry Client.EntityFrameworkCore"),
@@ -128,7 +151,11 @@ internal static class JobCatalog
     ];
 
     public static List<Job> Create(IReadOnlyList<Suite> suites) =>
-        [.. suites.SelectMany(suite => SuiteJobs.Of(suite, BySuite.GetValueOrDefault(suite.Name, []))), .. Commands];
+    [
+        .. suites.SelectMany(suite =>
+            SuiteJobs.Of(suite, BySuite.GetValueOrDefault(suite.Name, []), Subjects.GetValueOrDefault(suite.Name))),
+        .. Commands,
+    ];
 
     private static Entry Default(string name, string prefixes) => new(name, prefixes) { Tier = Tier.Default };
 
@@ -137,6 +164,7 @@ internal static class JobCatalog
     {
         Command = $"scripts/released-tests --no-build {suites}",
         Needs = [Steps.Precompile],
+        Reads = ["docs/develop/", "docs/operate/setup-files.md", "tests/Broker.Cli.Tests/"],
         Covers = ["tests/released/", .. suites.Split(' ').Select(each => $"src/Broker.{each}")],
     };
 }

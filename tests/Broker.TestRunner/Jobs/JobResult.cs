@@ -23,15 +23,16 @@ internal sealed record JobResult(
 
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
     private const string Absent = "-";
+    private const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
 
     /// <summary>Null unless the fields, which follow the job's name, are valid.</summary>
     public static JobResult? Parse(string[] fields) =>
         fields is [var result, var commit, var ended, var seconds, var cpu, var seed, var inputs, var covered]
         && result is "passed" or "failed" or "skipped"
-        && DateTime.TryParseExact(ended, TimeFormat, CultureInfo.InvariantCulture, default, out DateTime time)
+        && DateTime.TryParseExact(ended, TimeFormat, CultureInfo.InvariantCulture, Utc, out DateTime time)
         && Number(seconds) is { } wallTime && Number(cpu) is { } cpuTime && (seed == Absent || Number(seed) >= 0)
             ? new(
-                Enum.Parse<Outcome>(result, ignoreCase: true), Text(commit), time.ToUniversalTime(), wallTime, cpuTime,
+                Enum.Parse<Outcome>(result, ignoreCase: true), Text(commit), time, wallTime, cpuTime,
                 Number(seed), Text(inputs), Text(covered))
             : null;
 

@@ -27,9 +27,10 @@ internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, strin
         _ => Job.Gate == GateRule.Always,
     };
 
-    /// <summary>A failed job may have ended early.</summary>
-    public TimeSpan ExpectedTime => TimeSpan.FromSeconds(Math.Max(
-        Last?.Seconds ?? 0, Last?.Outcome == Outcome.Passed ? 0 : Job.MaxLength.TotalSeconds / 2));
+    /// <summary>A failed job may have ended early or hung. One slow run must not keep a job out of budgets.</summary>
+    public TimeSpan ExpectedTime => Last?.Outcome == Outcome.Passed
+        ? TimeSpan.FromSeconds(Math.Min(Last.Seconds, Job.MaxLength.TotalSeconds))
+        : Job.MaxLength / 2;
 
     /// <summary>The time of a job at the lowest priority depends on the others, so its CPU time counts.</summary>
     public bool IsTooLong => Last is not null && Job.MaxLength.TotalSeconds
@@ -43,13 +44,14 @@ internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, strin
         {
             null => JobState.NeverRun,
             { Outcome: Outcome.Failed } => JobState.Failed,
+            _ when !IsCurrent(last) => JobState.Stale,
             { Outcome: Outcome.Skipped } => JobState.Skipped,
-            _ when inputs is not null && inputs == last.Inputs => JobState.Passed,
-            { Commit: { } commit } when since is not null && covered is not null && covered == last.Covered
-                && checkout.IsAncestor(since, commit) => JobState.Passed,
-            _ => JobState.Stale,
+            _ => JobState.Passed,
         };
         return new(job, last, state, inputs, covered);
+
+        bool IsCurrent(JobResult result) => inputs is not null && (inputs == result.Inputs
+            || (since is not null && covered == result.Covered && checkout.IsAncestor(since, $"{result.Commit}")));
     }
 
     /// <summary>The most urgent first. Among equals, the oldest result comes first.</summary>

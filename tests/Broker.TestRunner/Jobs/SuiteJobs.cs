@@ -21,6 +21,9 @@ internal sealed record Entry(string Name, string Prefixes = "")
     /// <summary>Prefixes of paths, separated by spaces. The gate runs the job when they have changed.</summary>
     public string? GateOn { get; init; }
 
+    /// <summary>Prefixes of other paths that its tests read, such as pages of the manual.</summary>
+    public string[] Reads { get; init; } = [];
+
     public bool IsAlwaysInGate { get; init; }
 
     public int SearchSeconds { get; init; } = 2;
@@ -28,7 +31,9 @@ internal sealed record Entry(string Name, string Prefixes = "")
     /// <summary>For a suite that starts processes: repeats default-tier tests at their full size.</summary>
     public bool RepeatsDefaultTier { get; init; }
 
-    /// <summary>Repeats tests of another job on the JIT build.</summary>
+    /// <summary>Runs tests of another job again, on another executable.</summary>
+    public bool IsRepeat { get; init; }
+
     public bool UsesJit { get; init; }
 
     public string[] PrefixList => Prefixes.Split(' ');
@@ -37,7 +42,8 @@ internal sealed record Entry(string Name, string Prefixes = "")
 /// <summary>Divides a suite among jobs, so that each test belongs to one of them, whatever tests are added.</summary>
 internal static class SuiteJobs
 {
-    public static IEnumerable<Job> Of(Suite suite, IReadOnlyList<Entry> entries)
+    /// <param name="subject">Prefixes of the paths that the suite tests. Default: the project of its name.</param>
+    public static IEnumerable<Job> Of(Suite suite, IReadOnlyList<Entry> entries, string? subject = null)
     {
         // Only the suites that start processes divide their tiers. The others run every test in the full tier.
         Tier[] tiers = suite.Kind == SuiteKind.Processes ? [Tier.Default, Tier.Full] : [Tier.Full];
@@ -48,12 +54,19 @@ internal static class SuiteJobs
                where !entries.Any(entry => entry.Tier == tier && entry.Prefixes == "")
                select tier == Tier.Full ? new Entry("") : new Entry("default") { Tier = tier, GateOn = "src/" },
         ];
-        return all.SelectMany(entry => Enumerable.Range(1, entry.Parts).Select(part => JobOf(suite, entry, part, all)));
+        return
+            from entry in all
+            from part in Enumerable.Range(1, entry.Parts)
+            select JobOf(suite, entry, part, all) with
+            {
+                Covers = CoversOf(suite, entry, subject ?? $"src/Broker.{suite.Name}/"),
+            };
     }
 
     private static Job JobOf(Suite suite, Entry entry, int part, List<Entry> all)
     {
-        string[] words = [suite.Name, entry.Name, entry.Parts > 1 ? $"{part}" : ""];
+        string name = entry.Name == "" && all.Count > 1 ? "rest" : entry.Name;
+        string[] words = [suite.Name, name, entry.Parts > 1 ? $"{part}" : ""];
         return new Job(string.Join('-', words.Where(word => word != "")))
         {
             Tests = new(suite, entry.Tier)
@@ -63,7 +76,7 @@ internal static class SuiteJobs
                 Except =
                 [
                     .. from other in all
-                       where other != entry && other.Tier == entry.Tier && !other.UsesJit
+                       where other != entry && other.Tier == entry.Tier && !other.IsRepeat
                        from prefix in other.PrefixList
                        where entry.PrefixList.Except([prefix])
                            .Any(own => prefix.StartsWith(own, StringComparison.Ordinal))
@@ -74,18 +87,20 @@ internal static class SuiteJobs
             },
             Lane = entry.Lane ?? (suite.Kind == SuiteKind.Deterministic ? Lane.Background : Lane.Foreground),
             Needs = entry.Needs,
-            Covers = CoversOf(suite, entry),
             Gate = entry.IsAlwaysInGate ? GateRule.Always : entry.GateOn is null ? GateRule.Never : GateRule.IfChanged,
             SearchSeconds = entry.Tier == Tier.Full ? entry.SearchSeconds : null,
+            Reads = entry.Reads,
+            IsRepeat = entry.IsRepeat,
             UsesJit = entry.UsesJit,
         };
     }
 
-    /// <summary>The gate runs the default tier of a suite whose tests have changed, but not its longer jobs.</summary>
-    private static string[] CoversOf(Suite suite, Entry entry) => (entry.GateOn?.Split(' '), entry.Tier) switch
-    {
-        (null, _) => [suite.Folder, $"src/Broker.{suite.Name}/"],
-        (var paths, Tier.Default) => [suite.Folder, .. paths],
-        (var paths, _) => paths,
-    };
+    /// <summary>A changed test adds its suite's default tier to the gate, and its own longer job.</summary>
+    private static string[] CoversOf(Suite suite, Entry entry, string subject) =>
+    [
+        .. (entry.GateOn ?? subject).Split(' '),
+        .. entry is { GateOn: not null, Tier: Tier.Full }
+            ? entry.PrefixList.Select(prefix => suite.Folder + prefix.TrimEnd('.').Replace('.', '/'))
+            : [suite.Folder],
+    ];
 }

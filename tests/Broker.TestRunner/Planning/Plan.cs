@@ -44,6 +44,8 @@ internal sealed class Plan
             Selection.Full => Statuses(),
             _ => [],
         };
+        if (options.Jobs.Count > 0 && Statuses().Count == 0)
+            throw new UsageException("--job names no job of that suite or shard; omit --suite or --shard");
     }
 
     public List<Suite> Suites { get; }
@@ -80,7 +82,7 @@ internal sealed class Plan
         return steps.Build(isSolution ? null : suites, suites.Any(suite => suite.Name == Suite.Mutants));
     }
 
-    /// <summary>Call it after the build: with a filter, it asks the suites which tests they have.</summary>
+    /// <summary>Call it after the build: it asks the suites which tests a filter matches. Empty if none.</summary>
     public List<WorkItem> Items(Steps steps)
     {
         IEnumerable<WorkItem> tests = _options.Selection switch
@@ -94,7 +96,10 @@ internal sealed class Plan
         };
         List<WorkItem> items =
             [.. tests, .. _options.Scenarios.SelectMany(Scenario), .. Checks(steps, _options.Checks)];
-        return items.CountBy(item => item.Name).FirstOrDefault(each => each.Value > 1).Key is { } twice
+        if (_options.Filter is { } text && !items.Any(item => item.Tests?.Filter == text))
+            return [];
+        return items.Select(item => item.Name).Concat(Steps.Names).CountBy(name => name)
+            .FirstOrDefault(each => each.Value > 1).Key is { } twice
             ? throw new UsageException($"two jobs are named {twice}; give each check and scenario a name of its own")
             : items;
     }
@@ -110,7 +115,7 @@ internal sealed class Plan
     }
 
     private static bool IsNamed(Job job, string name) =>
-        new[] { job.Name, job.Family }.Contains(name, StringComparer.OrdinalIgnoreCase);
+        new[] { job.Name, job.Family, job.Tests?.Suite.Name }.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The slices come first, because they start the longest step: compiling the native executable.</summary>
     private IEnumerable<WorkItem> Gate(Steps steps) =>
@@ -120,7 +125,7 @@ internal sealed class Plan
         .. Suites.Where(suite => suite.Kind != SuiteKind.Processes && suite.Name != Suite.Mutants)
             .SelectMany(suite => Whole(suite, Tier.Default)),
         .. Jobs.Select(job => Recorded(job, steps)),
-        .. _options.Suites.Count == 0 ? Checks(steps, GateChecks) : [],
+        .. Checks(steps, GateChecks),
     ];
 
     private WorkItem Slice(Suite suite, string name)
@@ -156,7 +161,7 @@ internal sealed class Plan
             return Whole(suite, Tier.Default);
         IEnumerable<Job> jobs = _catalog.Where(job =>
             job.Tests?.Suite == suite && job.Tests.Tier == Tier.Default
-            && (!job.UsesJit || _options is { Native: true, Filter: null }));
+            && (!job.IsRepeat || _options is { Native: true, Filter: null }));
         return _options.Filter is { } filter
             ? Filtered(jobs.Select(job => JobStatus.Of(job, null, _checkout, null)), filter)
             : jobs.Select(job => _tests.Create(job));
@@ -172,7 +177,7 @@ internal sealed class Plan
 
     /// <summary>The matching tests of each job, with the job's steps and seeds. Its parts become one process.</summary>
     private IEnumerable<WorkItem> Filtered(IEnumerable<JobStatus> jobs, string filter) =>
-        from status in jobs.Where(each => each.Job is { Tests: not null, UsesJit: false })
+        from status in jobs.Where(each => each.Job is { Tests: not null, IsRepeat: false })
             .DistinctBy(each => each.Job.Family)
         let tests = status.Job.Tests! with { Filter = filter, Part = null }
         where _tests.HasAny(tests)
@@ -189,11 +194,28 @@ internal sealed class Plan
         {
             MustMatch = job.Tests is { Part: null } tests ? (JobCatalog.FileName, tests.Prefixes) : null,
             ExpectedTime = status.ExpectedTime,
-            Record = Override is not null ? null : result => _table.Write(job, new JobResult(
-                result.Failed > 0 ? Outcome.Failed : result.Skipped > 0 ? Outcome.Skipped : Outcome.Passed,
-                _checkout.Commit, DateTime.UtcNow, (int)result.Time.TotalSeconds, (int)result.CpuTime.TotalSeconds,
-                result.FailedSeed ?? seed, status.Inputs, status.Covered)),
+            Record = Override is null ? result => Record(status, result, seed) : null,
         };
+    }
+
+    /// <summary>Returns why the result is not recorded, if the user should know.</summary>
+    private string? Record(JobStatus status, WorkResult result, int? seed)
+    {
+        Outcome outcome = result.Failed > 0 ? Outcome.Failed : result.Skipped > 0 ? Outcome.Skipped : Outcome.Passed;
+        if (outcome == Outcome.Skipped && status.State == JobState.Failed)
+            return "it failed before, and skipped tests this time";
+        // Steps and scripts build from the working tree, so the job may have run any mixture of the two states.
+        if (outcome != Outcome.Failed && status.Job.InputsIn(new Checkout(_checkout.Root)) != status.Inputs)
+            return "its files changed during the run";
+        // Repeating the gate does not change the working tree.
+        if (_options.Selection != Selection.Gate || outcome != Outcome.Passed || status.IsDue)
+        {
+            _table.Write(status.Job, new JobResult(
+                outcome, _checkout.Commit, DateTime.UtcNow, (int)result.Time.TotalSeconds,
+                (int)result.CpuTime.TotalSeconds, result.FailedSeed ?? seed, status.Inputs, status.Covered));
+        }
+
+        return null;
     }
 
     private static IEnumerable<WorkItem> Checks(Steps steps, IEnumerable<(string Name, string Command)> checks) =>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Broker.TestRunner.Checkouts;
 using Broker.TestRunner.Running;
 
@@ -15,10 +16,9 @@ internal sealed class Steps(Checkout checkout, Options options, string compiler)
     public const string Native = "native";
     public const string Packages = "packages";
 
-    private const string ReleasePrefix = "release-";
+    public static readonly string[] Names = ["build", "compiler", Precompile, Downloads, Native, Packages];
 
-    private static readonly string[] NativeInputs =
-        ["src/", "scripts/package", "scripts/lib/package/", "scripts/lib/platforms.sh", .. Checkout.BuildFiles];
+    private const string ReleasePrefix = "release-";
 
     /// <summary>The step that builds an earlier release.</summary>
     public static string Release(string name) => ReleasePrefix + name;
@@ -56,11 +56,8 @@ internal sealed class Steps(Checkout checkout, Options options, string compiler)
 
         if (options is { Installs: true, Selection: not (Selection.Smoke or Selection.Quick) })
             yield return Script(Downloads, "download_test_tools");
-        yield return Cached(Native, "prepare_native", NativeInputs, minutes: 10);
-        yield return Cached(Packages, "prepare_packages", [.. NativeInputs, "cluster-configs/"], minutes: 15) with
-        {
-            Needs = [Native],
-        };
+        yield return Cached(Native, minutes: 10);
+        yield return Cached(Packages, minutes: 25);
         foreach (string name in items.SelectMany(item => item.Needs).Distinct())
         {
             if (name.StartsWith(ReleasePrefix, StringComparison.Ordinal))
@@ -68,11 +65,17 @@ internal sealed class Steps(Checkout checkout, Options options, string compiler)
         }
     }
 
-    private WorkItem Cached(string name, string function, string[] inputs, int minutes)
+    private WorkItem Cached(string name, int minutes) => Script(name, $"prepare_{name}") with
     {
-        string key = checkout.Fingerprint(inputs) ?? $"{Guid.NewGuid():N}";
-        string stamp = checkout.PathOf($".build/{name}.key");
-        bool isCurrent = File.Exists(stamp) && File.ReadAllText(stamp).StartsWith(key, StringComparison.Ordinal);
-        return Script(name, $"{function} {key}") with { ExpectedTime = TimeSpan.FromMinutes(isCurrent ? 0 : minutes) };
+        ExpectedTime = TimeSpan.FromMinutes(options.Budget is null || IsPrepared(name) ? 0 : minutes),
+    };
+
+    private bool IsPrepared(string name)
+    {
+        string[] command = Shell($"is_prepared {name}");
+        using Process process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = checkout.Root })!;
+        process.WaitForExit();
+        return process.ExitCode == 0;
     }
 }

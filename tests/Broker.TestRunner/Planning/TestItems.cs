@@ -20,6 +20,7 @@ internal sealed class TestItems(Checkout checkout, Options options, Func<string,
     [
         Executable, Distribution, SearchSeconds, "BROKER_LINK_PATTERNS", "BROKER_INTERLEAVING_SEED",
         "BROKER_LARGE_HISTORY", "BROKER_FUZZ_COUNT", "BROKER_FUZZ_SEED", "BROKER_RECORD_CONTRACTS", SearchSeed,
+        "BROKER_SCREENSHOTS",
     ];
 
     private readonly Dictionary<string, string[]> _listings = [];
@@ -45,20 +46,21 @@ internal sealed class TestItems(Checkout checkout, Options options, Func<string,
         environment[SearchSeconds] = Given(SearchSeconds) ?? job.SearchSeconds?.ToString(CultureInfo.InvariantCulture);
 
         List<string> needs = [.. job.Needs];
-        if (job.UsesJit)
-        {
-            environment[Executable] = null;
-        }
-        else if (tests.Suite.CanRunNative && WantsNative() && Given(Executable) is null)
-        {
-            environment[Executable] = checkout.PathOf(".build/native/broker");
-            needs.Insert(0, Steps.Native);
-        }
-
         if (Given(Distribution) is not null)
             needs.Remove(Steps.Packages);
         else if (needs.Contains(Steps.Packages))
             environment[Distribution] = checkout.PathOf(".build/packages");
+        if (job.UsesJit)
+        {
+            environment[Executable] = null;
+        }
+        else if (tests.Suite.CanRunNative && WantsNative(tests.Suite) && Given(Executable) is null)
+        {
+            string step = needs.Contains(Steps.Packages) ? Steps.Packages : Steps.Native;
+            environment[Executable] = checkout.PathOf($".build/{step}/broker");
+            needs.Insert(0, step);
+        }
+
         if (tests.Suite.IsPrecompiled)
             needs.Add(Steps.Precompile);
         if (tests.Suite.Name is Suite.Interop or "Chaos" or "Tiering")
@@ -93,7 +95,9 @@ internal sealed class TestItems(Checkout checkout, Options options, Func<string,
         return methods.Any(tests.Selects);
     }
 
-    private bool WantsNative() => options.Native || options.Selection >= Selection.Gate;
+    /// <summary>The console's tests are not worth a native build if their results are not recorded.</summary>
+    private bool WantsNative(Suite suite) => options.Native
+        || (options.Selection >= Selection.Gate && (suite.Name != "Browser" || (options.RunsJobs && Override is null)));
 
     private string[] CommandOf(TestSelection tests) =>
     [

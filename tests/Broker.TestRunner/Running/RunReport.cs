@@ -49,7 +49,10 @@ internal sealed partial class RunReport(TextWriter output, string logs)
         }
         else if (item.Tests is null && end.ExitCode == 0)
         {
-            output.WriteLine($"== {item.Name}: done in {times}");
+            // A command may run tests of its own.
+            string[] skips = [.. ReadLog(item).Where(line => line.EndsWith(" [SKIP]", StringComparison.Ordinal))];
+            _totals.Skipped += skips.Length;
+            Print([.. skips, $"== {item.Name}: done in {times}"]);
         }
         else
         {

@@ -40,8 +40,8 @@ internal sealed record WorkItem(string Name, string[] Command)
     /// <summary>Whether the run ends if it fails.</summary>
     public bool IsFatal { get; init; }
 
-    /// <summary>Called with its result, unless the run is stopped first.</summary>
-    public Action<WorkResult>? Record { get; init; }
+    /// <summary>Called with its result, unless the run is stopped first. Returns why it was not recorded.</summary>
+    public Func<WorkResult, string?>? Record { get; init; }
 }
 
 /// <param name="Failed">Failed tests, plus one for each problem that no test reported.</param>
