@@ -5,8 +5,7 @@ public static class TopicNames
 {
     public const int MaxLength = 249;
 
-    internal static readonly IEqualityComparer<string> AsMetrics = EqualityComparer<string>.Create(
-        (left, right) => Fold(left!) == Fold(right!), name => Fold(name).GetHashCode(StringComparison.Ordinal));
+    internal static readonly IEqualityComparer<string> AsMetrics = new MetricNameComparer();
 
     /// <summary>Null if the name is allowed, else why not.</summary>
     public static Refusal? Check(string name) => name switch
@@ -42,4 +41,12 @@ public static class TopicNames
         string.Concat(name.Select(c => char.IsControl(c) || char.IsSurrogate(c) ? '?' : c));
 
     private static Refusal Refuse(string message) => new(RefusalReason.InvalidTopicName, message);
+
+    // One call of EqualityComparer.Create would add two types per reference type to the native executable.
+    private sealed class MetricNameComparer : IEqualityComparer<string>
+    {
+        public bool Equals(string? left, string? right) => Fold(left!) == Fold(right!);
+
+        public int GetHashCode(string name) => Fold(name).GetHashCode(StringComparison.Ordinal);
+    }
 }

@@ -24,10 +24,7 @@ internal sealed class JsonValueSet
 
     public bool HasCases => Open.Count > 0;
 
-    public static IEqualityComparer<JsonValueSet> ByContent { get; } = EqualityComparer<JsonValueSet>.Create(
-        (a, b) => a!.Types == b!.Types && a.Schemas.SetEquals(b.Schemas) && a.Excluded.SetEquals(b.Excluded) &&
-            a.Open.SequenceEqual(b.Open),
-        set => set.Schemas.Concat(set.Excluded).Aggregate((int)set.Types, (hash, each) => hash + each.GetHashCode()));
+    public static IEqualityComparer<JsonValueSet> ByContent { get; } = new ContentComparer();
 
     public static JsonValueSet Of(
         Findings findings, IEnumerable<Subschema?> schemas, JsonTypes types = JsonTypes.All) =>
@@ -189,4 +186,15 @@ internal sealed class JsonValueSet
     }
 
     private readonly record struct Choice(Subschema Schema, Keyword Keyword);
+
+    // One call of EqualityComparer.Create would add two types per reference type to the native executable.
+    private sealed class ContentComparer : IEqualityComparer<JsonValueSet>
+    {
+        public bool Equals(JsonValueSet? a, JsonValueSet? b) =>
+            a!.Types == b!.Types && a.Schemas.SetEquals(b.Schemas) && a.Excluded.SetEquals(b.Excluded) &&
+            a.Open.SequenceEqual(b.Open);
+
+        public int GetHashCode(JsonValueSet set) =>
+            set.Schemas.Concat(set.Excluded).Aggregate((int)set.Types, (hash, each) => hash + each.GetHashCode());
+    }
 }
