@@ -65,7 +65,7 @@ prepare() {
 }
 
 prepare_native() {
-    prepare native scripts/package --only native --no-symbols
+    prepare native scripts/package --only native --no-symbols --reuse-build
 }
 
 # Exactly what a release builds, with an executable of its own.
