@@ -4,8 +4,8 @@ using ThreadState = System.Diagnostics.ThreadState;
 namespace Broker.Mutants;
 
 /// <summary>
-/// Decides whether a scenario hangs, however busy the machine is. This suite runs at the lowest priority, where a
-/// timeout would fail a correct scenario, or count a surviving mutant as caught.
+/// Decides whether a test hangs, however busy the machine is. This suite runs at the lowest priority, where a
+/// timeout would fail a correct test, or count a surviving mutant as caught.
 /// </summary>
 internal static class HangDetector
 {

@@ -1,37 +1,23 @@
-using System.Reflection;
-using Xunit;
-
 namespace Broker.Mutants;
 
-/// <summary>Which deliberate bug is on: for the whole process, so one at a time.</summary>
+/// <summary>The switch that the mutated sources read. It applies to the whole process.</summary>
 public static class Mutant
 {
-    public static string? Active { get; set; }
+    private static string? _active;
 
-    /// <summary>Every mutation that is compiled in, as folder/name.</summary>
-    public static IEnumerable<string> All =>
-        from attribute in Assembly.GetExecutingAssembly().GetCustomAttributes<AssemblyMetadataAttribute>()
-        where attribute.Key == "Mutation"
-        select attribute.Value;
+    public static bool Is(string mutation) => _active == mutation;
 
-    public static bool Is(string mutation) => Active == mutation;
-
-    /// <summary>Turns one on, and whoever looks for what it breaks has to find it.</summary>
-    /// <param name="mutation">As folder/name.</param>
-    /// <param name="catches">What it broke; null: nothing.</param>
-    /// <param name="tried">What was looked at, for who reads that it survives.</param>
-    public static void AssertCaught(string mutation, Func<string?> catches, string tried)
+    /// <summary>Runs code with one mutation enabled.</summary>
+    public static T With<T>(string mutation, Func<T> code)
     {
-        Active = mutation[(mutation.IndexOf('/', StringComparison.Ordinal) + 1)..];
+        _active = mutation;
         try
         {
-            string? caught = catches();
-            Assert.True(caught is not null, $"{mutation} survives {tried}");
-            TestContext.Current.SendDiagnosticMessage($"{mutation}: {caught}");
+            return code();
         }
         finally
         {
-            Active = null;
+            _active = null;
         }
     }
 }
