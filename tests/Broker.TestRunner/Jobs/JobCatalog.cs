@@ -113,7 +113,12 @@ internal static class JobCatalog
         ["Browser"] =
             [Default("default", "") with { GateOn = "src/Broker.HttpApi/ src/Broker.Server/" }, new("") { Parts = 2 }],
         ["Aspire"] = [Default("default", "") with { GateOn = Aspire }],
-        [Suite.Mutants] = [Default("default", "") with { GateOn = "tests/Broker.Mutants/" }, new("") { Parts = 8 }],
+        // A mutant's test must do the same again without the mutation, so it runs no new seeds.
+        [Suite.Mutants] =
+        [
+            Default("default", "") with { GateOn = "tests/Broker.Mutants/" },
+            new("all") { Parts = 6, SearchSeconds = null },
+        ],
         ["Simulation"] =
         [
             new("clusters", "Worlds.Clusters.ClusterSeedTests.") { SearchSeconds = 15 },

@@ -26,7 +26,8 @@ internal sealed record Entry(string Name, string Prefixes = "")
 
     public bool IsAlwaysInGate { get; init; }
 
-    public int SearchSeconds { get; init; } = 2;
+    /// <summary>How long each of its searches runs new seeds. Null runs only the fixed ones.</summary>
+    public int? SearchSeconds { get; init; } = 2;
 
     /// <summary>For a suite that starts processes: repeats default-tier tests at their full size.</summary>
     public bool RepeatsDefaultTier { get; init; }
