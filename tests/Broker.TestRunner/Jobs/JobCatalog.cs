@@ -95,6 +95,10 @@ internal static class JobCatalog
         {
             GateOn = $"{Server} src/Broker.Client/ src/Broker.HttpApi/ src/Broker.Amqp/ jepsen-style-tests/",
         },
+        Default("short-stress", "Production.Stress.") with
+        {
+            GateOn = "src/Broker.Client/ src/Broker.Cli/Broker.Cli.csproj scripts/lib/package/Compactor/",
+        },
         new("stress", "Production.Stress.") { RepeatsDefaultTier = true, Lane = Lane.Alone },
         new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")] },
         new("runs", "Runs.") { Parts = 2 },
@@ -108,8 +112,19 @@ internal static class JobCatalog
     {
         [Suite.Interop] = Interop,
         ["Chaos"] = Chaos,
-        // Its contract tests read all of the product, and others check the manual.
-        ["Cli"] = [Default("default", "") with { GateOn = "src/ docs/ cluster-configs/ README.md CHANGELOG.md" }],
+        ["Cli"] =
+        [
+            // These compare all of the product with its contracts and with the manual.
+            Default("contracts", "Contracts. Reference. VersionTests. Setup.Files. Commands.Serving.RunbookTests.") with
+            {
+                GateOn = "src/ docs/ cluster-configs/ README.md CHANGELOG.md",
+            },
+            Default("default", "") with
+            {
+                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.Server/Services/Admin/ cluster-configs/setup/ "
+                    + "docs/operate/setup-files.md docs/migrate/",
+            },
+        ],
         ["Browser"] =
             [Default("default", "") with { GateOn = "src/Broker.HttpApi/ src/Broker.Server/" }, new("") { Parts = 2 }],
         ["Aspire"] = [Default("default", "") with { GateOn = Aspire }],
