@@ -122,15 +122,20 @@ internal sealed class TransactionHandlerBench : IDisposable
         },
         version);
 
-    /// <summary>Every partition has its marker.</summary>
+    /// <summary>
+    /// Every partition has its marker. Also waits for the record of the completion, which a timer writes later, so that
+    /// it cannot appear during a request that must write nothing.
+    /// </summary>
     public async Task CompleteAsync()
     {
         await Eventually.HoldsAsync(() => Markers.Waiting == 1);
+        Offset before = Transactions.NextOffset;
         Markers.Answer([.. Enumerable.Repeat(EndOutcome.Ended, Markers.Wishes.Count)]);
         await Eventually.HoldsAsync(() =>
         {
             Commit();
-            return Status is TransactionStatus.CompleteCommit or TransactionStatus.CompleteAbort;
+            return Status is TransactionStatus.CompleteCommit or TransactionStatus.CompleteAbort
+                && Transactions.NextOffset > before;
         });
     }
 
