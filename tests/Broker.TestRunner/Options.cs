@@ -38,8 +38,8 @@ internal sealed partial record Options
           --since COMMIT  with --due: a job that passed at COMMIT or later is stale only if what it covers has changed
           --shard K/N     with --due or --full: only the K-th of N disjoint sets of jobs, for one of N machines
 
-          --jobs N        processes at a time, and as many again at the lowest priority for tests that use no timers
-                          (default: one per core, at most 4)
+          --jobs N        processes at a time (default: one per core, at most 4); except with --due and --full, as many
+                          again at the lowest priority for the simulation, mutants and checks
           --native        compile the native executable, and run stock clients, chaos and the console on it
           --analyzers     build with the analyzers
           --fail-fast     stop as soon as a unit test has failed

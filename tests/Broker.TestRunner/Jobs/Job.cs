@@ -30,6 +30,7 @@ internal sealed record Job(string Name)
     /// <summary>A shell command, which runs in the root.</summary>
     public string? Command { get; init; }
 
+    /// <summary>Only the gate and runs with a filter use the background.</summary>
     public Lane Lane { get; init; }
 
     /// <summary>The <see cref="Steps"/> that it needs besides those of its suite.</summary>

@@ -32,7 +32,7 @@ internal sealed record JobStatus(Job Job, JobResult? Last, JobState State, strin
         ? TimeSpan.FromSeconds(Math.Min(Last.Seconds, Job.MaxLength.TotalSeconds))
         : Job.MaxLength / 2;
 
-    /// <summary>The time of a job at the lowest priority depends on the others, so its CPU time counts.</summary>
+    /// <summary>The gate may have run it at the lowest priority, so then its CPU time counts.</summary>
     public bool IsTooLong => Last is not null && Job.MaxLength.TotalSeconds
         < (Job.Lane == Lane.Background ? Math.Min(Last.Seconds, Last.CpuSeconds) : Last.Seconds);
 

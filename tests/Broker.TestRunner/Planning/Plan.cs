@@ -187,6 +187,9 @@ internal sealed class Plan
     private WorkItem Recorded(JobStatus status, Steps steps)
     {
         (Job job, int? seed) = (status.Job, status.FirstNewSeed(_checkout.Commit));
+        // At the lowest priority, a job would take many times as long, and its searches would run few seeds.
+        if (job.Lane == Lane.Background && _options.Selection != Selection.Gate)
+            job = job with { Lane = Lane.Foreground };
         WorkItem item = job.Tests is null
             ? steps.Script(job.Name, job.Command!) with { Lane = job.Lane, Needs = job.Needs }
             : _tests.Create(job, seed);
