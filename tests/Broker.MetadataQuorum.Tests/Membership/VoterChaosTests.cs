@@ -53,7 +53,14 @@ public sealed class VoterChaosTests
         Assert.True(writer.Committed > 0);
         await quorum.UntilAllAsync(image => Records.Number(image) == 1);
         await quorum.UntilAllAreEqualAsync();
-        VoterOutcome last = await leader.Quorum.RemoveAsync(new BrokerId(9), TestQuorum.Patience, quorum.Token);
+        // A change whose caller gave up may still run on the leader, which refuses others meanwhile. It must end.
+        VoterOutcome last;
+        while ((last = await leader.Quorum.RemoveAsync(new BrokerId(9), TestQuorum.Patience, quorum.Token))
+            .Message.Contains("change is in progress", StringComparison.Ordinal))
+        {
+            await Task.Delay(50, quorum.Token);
+        }
+
         Assert.Equal(VoterStatus.NoVoter, last.Status);
     }
 
