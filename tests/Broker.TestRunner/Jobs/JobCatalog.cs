@@ -143,7 +143,11 @@ internal static class JobCatalog
             new("") { Parts = 3, SearchSeconds = 5 },
         ],
         ["Server"] =
-            [new("threads", "Threads."), new("") { Parts = 3, Reads = ["cluster-configs/", "docs/reference/"] }],
+        [
+            new("threads", "Threads."),
+            new("stuck-groups", "Queues.State.StuckGroupTests.") { Parts = 2, Lane = Lane.Background },
+            new("") { Parts = 2, Reads = ["cluster-configs/", "docs/reference/"] },
+        ],
         // An interleaving test takes two minutes without progress for a hang, so it must not be starved.
         ["Storage"] = [new("threads", "Threads.") { Lane = Lane.Foreground }, new("") { Parts = 2 }],
         ["MetadataQuorum"] = [new("search", "QuorumSearchTests.") { SearchSeconds = 240 }],
