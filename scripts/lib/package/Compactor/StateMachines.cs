@@ -51,14 +51,14 @@ internal static class StateMachines
         if (method.Body.Instructions.ToArray() is not
             [
                 ..,
-                { OpCode.Code: Code.Ldloca_S } startOwner,
-                { OpCode.Code: Code.Ldflda },
-                { OpCode.Code: Code.Ldloca_S, Operand: VariableDefinition local } argument,
-                { Operand: GenericInstanceMethod { Name: "Start" } } start,
-                { OpCode.Code: Code.Ldloca_S } taskOwner,
-                { OpCode.Code: Code.Ldflda },
-                { Operand: MethodReference { Name: "get_Task" } },
-                { OpCode.Code: Code.Ret },
+            { OpCode.Code: Code.Ldloca_S } startOwner,
+            { OpCode.Code: Code.Ldflda },
+            { OpCode.Code: Code.Ldloca_S, Operand: VariableDefinition local } argument,
+            { Operand: GenericInstanceMethod { Name: "Start" } } start,
+            { OpCode.Code: Code.Ldloca_S } taskOwner,
+            { OpCode.Code: Code.Ldflda },
+            { Operand: MethodReference { Name: "get_Task" } },
+            { OpCode.Code: Code.Ret },
             ]
             || local.VariableType.GetElementType() is not TypeDefinition { IsValueType: true } machine)
             return false;
