@@ -23,7 +23,7 @@ build_most() {
     build_solution most "$STATE/most.slnf"
 }
 
-# key_of native|packages: a hash of everything that the step's output depends on. Without git, it is always new.
+# key_of native|packages: a hash of everything that the step's output depends on. It is always new if that is unknown.
 key_of() {
     local inputs=(src Directory.*.props Directory.Build.targets global.json LICENSE scripts/package scripts/lib/package
         scripts/lib/{build,platforms,test-steps}.sh)
@@ -32,9 +32,9 @@ key_of() {
         dotnet --version
         uname -sm
         [ -e .git ] || date +%s%N
-        # A deleted file is still listed until its deletion is staged.
+        # This also fails for a deleted file, which git lists until the deletion is staged.
         git -c safe.directory='*' ls-files -z --cached --others --exclude-standard -- "${inputs[@]}" \
-            | LC_ALL=C sort -zu | xargs -0r sha256sum || true
+            | LC_ALL=C sort -zu | xargs -0r sha256sum || date +%s%N
     } 2>/dev/null | checksum
 }
 
