@@ -27,14 +27,34 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     /// <summary>It ignores leaders of older epochs (KIP-320), and follows the hints of Produce (KIP-951).</summary>
     public bool KnowsEpochs { get; init; }
 
-    /// <summary>Retries until a batch is acknowledged, and returns its offset.</summary>
-    public async Task<long> WriteAsync(PartitionLedger partition)
+    /// <summary>Retries until a broker has issued a producer id.</summary>
+    public async Task<ProducerId> InitProducerAsync()
     {
         while (true)
         {
+            if (await SendAsync(AnyBroker(), new InitProducerIdRequest(), 4) is { ErrorCode: ErrorCode.None } response)
+            {
+                invariants.ProducerGiven(response.ProducerId);
+                return response.ProducerId;
+            }
+
+            await client.PauseAsync(BackoffMs);
+        }
+    }
+
+    /// <summary>Retries until a batch is acknowledged, and returns its offset.</summary>
+    /// <param name="producer">An id that has not written to the partition, or null for no idempotence.</param>
+    public async Task<long> WriteAsync(PartitionLedger partition, ProducerId? producer = null)
+    {
+        for (ClientBatch? batch = null; ;)
+        {
             BrokerId leader = await FindLeaderAsync(partition);
-            var batch = new ClientBatch(partition.Id, null, -1, acks: -1, client.Random) { MayBeWritten = true };
-            invariants.Offered(batch);
+            if (batch is not { IsIdempotent: true })
+            {
+                batch = new ClientBatch(partition.Id, producer, 0, acks: -1, client.Random) { MayBeWritten = true };
+                invariants.Offered(batch);
+            }
+
             var request = new ProduceRequest { Acks = -1, TimeoutMs = 1500 };
             ProduceRequest.TopicProduceData topic = request.TopicData.Add();
             topic.Name = partition.Topic.Name;

@@ -186,6 +186,9 @@ public sealed record WorldOptions
     /// <summary>Brokers enforce ACLs, and allow everything that has none.</summary>
     public bool HasAcls { get; init; }
 
+    /// <summary>Further settings of whole brokers, each as <c>key=value</c>.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }
 }

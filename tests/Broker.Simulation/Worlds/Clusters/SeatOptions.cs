@@ -30,7 +30,8 @@ internal static class SeatOptions
               "peer.bind": "{{SimulatedNetwork.AddressOf(id)}}", "metadata.voters": "{{voters}}"
             }
             """);
-        BrokerOptions loaded = BrokerOptionsLoader.Load("simulated", json, [], []);
+        string[] arguments = [.. world.Options.Settings.Select(setting => $"--{setting}")];
+        BrokerOptions loaded = BrokerOptionsLoader.Load("simulated", json, [], arguments);
         loaded = world.Bucket?.Configure(loaded) ?? loaded;
         return loaded with
         {
