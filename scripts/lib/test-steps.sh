@@ -46,8 +46,12 @@ is_prepared() {
 }
 
 # prepare NAME COMMAND...: unless .build/NAME is current, restores it from the cache or runs COMMAND --output FOLDER.
-prepare() {
+prepare() (
     local name=$1 key folder=$STATE/$1
+    # Another run in this checkout may be filling the folder.
+    mkdir -p "$STATE"
+    exec 9>"$folder.lock"
+    flock 9
     key=$(key_of "$name")
     shift
     [[ ! -d $folder || $(cat "$folder.key" 2>/dev/null) != "$key" ]] || return 0
@@ -56,13 +60,13 @@ prepare() {
     if ! restore_release "$name" "$key" "$folder"; then
         # The native compiler has many threads. Unless the kernel shares CPU time by session, they would starve tests.
         # The two steps share a work folder.
-        flock --close "$STATE/package.lock" nice -n 19 "$@" --output "$folder"
+        flock --close "$STATE/package.lock" nice -n 19 "$@" --output "$folder" 9>&-
         # The output of sources that changed meanwhile belongs to no key.
         [ "$(key_of "$name")" = "$key" ] || return 0
         store_release "$name" "$key" "$folder"
     fi
     echo "$key" >"$folder.key"
-}
+)
 
 prepare_native() {
     prepare native scripts/package --only native --no-symbols --reuse-build
