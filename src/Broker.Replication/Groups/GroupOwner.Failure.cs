@@ -60,6 +60,8 @@ internal sealed partial class GroupOwner
         }
         catch (Exception failure) when (CanIsolate(failure))
         {
+            if (HasFailed)
+                _context.Log.CleanupFailed(Id, failure);
             Fail(failure);
             if (item.Item is GroupRequest)
                 Reject(item);
