@@ -24,7 +24,7 @@ public sealed class HelmChartTests
         Assert.Equal("hello\n", await release.Admin.RunAsync("broker-1.outside.test:9094", """
             "$1" topic create outside -b $2 --command-config "$3" >/dev/null
             echo hello | kcat -P -F "$3" -b $2 -t outside
-            kcat -CEq -c1 -F "$3" -b $2 -t outside
+            kcat -CEq -c1 -m30 -F "$3" -b $2 -t outside
             """));
         Assert.Contains("User:admin", await cluster.ShellAsync(
             """curl -fsS --noproxy '*' --cacert secrets/ca.crt -u "admin:$(cat secrets/admin.password)" $1""",
@@ -87,7 +87,7 @@ public sealed class HelmChartTests
         Assert.Contains("Waiting for the rolling update", finalized);
         Assert.Contains("is now at feature level", finalized);
         Assert.Equal("hello\n", await release.Admin.RunAsync(
-            "broker.outside.test:31090", """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
+            "broker.outside.test:31090", """kcat -CEq -c1 -m30 -F "$3" -b $2 -t kept"""));
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class HelmChartTests
             """);
         await release.WaitForServicesAsync();
         Assert.Equal("hello\n", await release.Admin.RunAsync(
-            HelmRelease.Bootstrap, """kcat -CEq -c1 -F "$3" -b $2 -t kept"""));
+            HelmRelease.Bootstrap, """kcat -CEq -c1 -m30 -F "$3" -b $2 -t kept"""));
 
         Assert.Contains("Nothing to restore", await cluster.ShellAsync("""
             kubectl delete pod broker-0
