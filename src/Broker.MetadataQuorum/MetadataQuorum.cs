@@ -122,6 +122,8 @@ public sealed class MetadataQuorum
 
     public void PeerGone(BrokerId broker) => _seat.EarlyElection.PeerGone(broker);
 
+    public void Adopt(ClusterImage image) => _feed.Load(image);
+
     public void Subscribe(IMetadataSubscriber subscriber) => _feed.Subscribe(subscriber);
 
     public async ValueTask<QuorumDescription> DescribeAsync(CancellationToken cancellation)

@@ -33,7 +33,7 @@ public sealed partial record BrokerEnvironment
             BootId = PosixFileSystem.ReadBootId(),
             MountOf = MountIdentity.Of,
             PeerNetwork = new TcpPeerNetwork(),
-            Listen = listener => SocketListener.Listen(listener.Name, listener.Bind),
+            Listen = listener => SocketListener.Bind(listener.Name, listener.Bind),
             OpenMetadataLog = QuorumOn(files, time, quorumRandom, loggers),
             MetadataStore = new MetadataStore(files, time),
             Random = random,

@@ -28,7 +28,10 @@ public sealed partial record BrokerEnvironment
 
     public required IPeerNetwork PeerNetwork { get; init; }
 
-    /// <summary>Binds a client listener. Throws <see cref="ListenerException"/> if that fails.</summary>
+    /// <summary>
+    /// Binds a client listener, which should refuse connections until its first accept. Throws
+    /// <see cref="ListenerException"/> if that fails.
+    /// </summary>
     public required Func<ListenerOptions, IClientListener> Listen { get; init; }
 
     /// <summary>Wraps the handlers of client requests, so that a test can delay or lose responses.</summary>

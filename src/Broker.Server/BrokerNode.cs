@@ -6,6 +6,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Copies;
 using Broker.Server.Extensions;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
@@ -15,6 +16,7 @@ using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
+using Broker.Server.Partitions.Reading;
 using Broker.Server.Recovery;
 using Broker.Server.Recovery.Rollbacks;
 using Broker.Server.Routing;
@@ -28,14 +30,16 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server;
 
 // The startup order. Each step depends on the previous ones:
-//   bind the addresses         so that a port conflict is reported before anything is written
+//   bind the addresses         so that a port conflict is reported before anything is written; clients are refused
 //   open the data directory    lock it, and check that it belongs to this broker
 //   start the peer mesh        other brokers can connect; no vote is granted yet
+//   meet the peers             they may have seen a later state of this data directory
 //   open the metadata log      bootstrap or join the quorum, and learn the cluster id
-//   register                   the cluster knows this process, and the local image has all earlier records
+//   register                   the cluster knows this process, and the local image has all earlier records;
+//                              without a metadata leader, use the newest image that this broker or a peer has
 //   record this run            so that peers can tell this data directory from an older copy
 //   agree on the cluster time  before anything is timestamped or expired
-//   start the replicas         not earlier: a stale image would make valid replicas look stray
+//   start the replicas         not earlier: an older image would make valid replicas look stray
 //   serve clients              ready once every partition that this broker leads can serve requests
 
 /// <summary>One broker: composes its components and runs them from startup to controlled shutdown.</summary>
@@ -56,6 +60,7 @@ public sealed class BrokerNode
     private volatile NodeReplicas? _replicas;
     private volatile RollbackGuard? _rollbacks;
     private volatile bool _isReady;
+    private volatile bool _hasBeenReady;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -136,7 +141,7 @@ public sealed class BrokerNode
 
     /// <summary>Why <see cref="IsCaughtUp"/> is false; otherwise null. Any thread.</summary>
     public string? NotReadyReason => _isReady ? Readiness!.Obstacle
-        : Ready.IsCompleted ? "shutting down"
+        : _hasBeenReady ? "shutting down"
         : MetadataLeader == BrokerId.None ? MetadataObstacle
         : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
 
@@ -183,9 +188,12 @@ public sealed class BrokerNode
                 () => OpenAndServeAsync(stop), () => stop.IsCancellationRequested || _fatal.Task.IsCompleted);
         }
         catch (RefusedByClusterException refused)
-            when (refused.InnerException is ClusterFence.RestartRequired or RollbackGuard.Detected)
+            when (refused.InnerException
+                is ClusterFence.RestartRequired or RollbackGuard.Detected or NodeAdmission.MetadataExpired)
         {
-            (_control, _replicas) = (null, null);
+            // HTTP requests that are still in flight use the cluster view of a run that has served.
+            (_control, _replicas, Readiness) = (Ready.IsCompleted ? _control : null, null, null);
+            _hasBeenReady = false;
             _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
             await RunAsync(stop);
         }
@@ -272,12 +280,19 @@ public sealed class BrokerNode
         metrics.ObservePeerPort(peers, health, _logger);
         peers.Mesh.ObserveClusters(fence.Observe);
         health.Add("duplicate_broker", Severity.Warning, () => peers.Mesh.Duplicates);
-        using RollbackGuard rollbacks = _rollbacks = new(directory.Root, peers.Mesh, health, _environment, Fail);
+        using var stateFiles = new DiskReads(_environment.Scheduler, 1, "history");
+        RollbackGuard rollbacks = _rollbacks = new(directory.Root, peers.Mesh, stateFiles, health, _environment, Fail)
+        {
+            ConnectTimeout = _options.PeerConnectTimeout,
+        };
         HostAndPort bound = peers.Start(_options.PeerBind);
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
         await recovery.RunAsync(peers, stop);
-        await rollbacks.MeetPeersAsync(stop);
+        var copy = new ImageCopy(_environment.Files, directory, stateFiles, _environment.Time, _logger, Fail);
+        if (copy.Stored is { } stored)
+            peers.Follow(stored);
+        await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
         IMetadataLog log = await _environment.OpenMetadataLog(
@@ -291,6 +306,7 @@ public sealed class BrokerNode
                     Extensions = extensions,
                     Failures = _failures,
                     Rollbacks = rollbacks,
+                    Copy = copy,
                 },
                 stop);
         }
@@ -305,8 +321,12 @@ public sealed class BrokerNode
     {
         NodeReplicas? replicas = null;
         var control = new NodeControl(parts, _options, _environment, () => replicas?.Partitions, Disk);
-        control.Watch.Changed += () => parts.Peers.Follow(control.Watch.Image);
+        var admission = new NodeAdmission(parts, control, _options, _environment.Time, _logger);
+        control.Watch.Changed += () => parts.Peers.Follow(parts.Copy.NewerOf(control.Watch.Image));
         control.Watch.Changed += () => parts.Rollbacks.ObserveLeader(parts.Log.Leadership.Leader);
+
+        // First, because the reconciler relies on the copy to have every image that the watch has.
+        parts.Log.Subscribe(parts.Copy);
         control.Watch.Begin();
         _control = control;
         control.Watch.TopicLeaving += _loggers.Names.Remember;
@@ -314,6 +334,8 @@ public sealed class BrokerNode
 
         using var work = new NodeWork();
         MonitorHeap(parts, control, work);
+        work.Add(control.Liveness.RunAsync);
+        work.Add(control.Images.RunAsync);
         await JoinClusterAsync(parts, control, stop);
         await using (replicas = new NodeReplicas(parts, control, _options, _environment, Fail))
         {
@@ -324,10 +346,9 @@ public sealed class BrokerNode
             work.Add(control.RebuildAsync);
             control.StartBalancer(work);
             work.Add(control.Lifecycle.RunAsync);
-            work.Add(control.Reach.RunAsync);
             work.Add(control.Links.RunAsync);
             using var starting = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            Task serving = UntilReadyAsync(parts, control, replicas, work, starting.Token);
+            Task serving = UntilReadyAsync(parts, control, admission, replicas, work, starting.Token);
             Exception? failure = await work.UntilAsync(serving, _fatal.Task, stop);
 
             // A cancelled startup may still be starting components on another thread, which the shutdown would miss.
@@ -377,16 +398,18 @@ public sealed class BrokerNode
     }
 
     private async Task UntilReadyAsync(
-        NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work, CancellationToken stop)
+        NodeParts parts, NodeControl control, NodeAdmission admission, NodeReplicas replicas, NodeWork work,
+        CancellationToken stop)
     {
-        await UntilRegisteredAsync(control, stop);
-        while (!await control.View.BarrierAsync(TimeSpan.FromSeconds(5), stop))
-            NodeLog.WaitsForMetadataLeader(_logger, parts.Log.Obstacle ?? "it does not respond");
-
-        await parts.Rollbacks.BeginAsync(() => control.Watch.Image, () => replicas.Host.WrittenBytes, stop);
+        bool isCurrent = await admission.WaitAsync(() => MetadataObstacle, stop);
+        await parts.Rollbacks.BeginAsync(
+            () => control.Watch.Image, () => replicas.Host.WrittenBytes + control.ReservedIds.TakenBlocks,
+            control.Lifecycle.Registered.IsCompleted, stop);
         work.Add(parts.Rollbacks.RunAsync);
-        await parts.Clock.StartAsync(parts.Log, work, stop);
-        Task rejoined = QuorumMembership.RestoreAsync(parts.Log, work, _environment.Time);
+        work.Add(parts.Copy.RunAsync);
+        work.Add(control.ReservedIds.RunAsync);
+        await parts.Clock.StartAsync(parts.Log, isCurrent ? null : parts.Copy.StoredAt, work, stop);
+        Task rejoined = QuorumMembership.RestoreAsync(parts.Log, control.Lifecycle.Registered, work, _environment.Time);
         parts.Extensions.Attach(new NodeHosts(parts, control, replicas, work).ForStorage());
         work.Add(control.Announcer.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
@@ -394,7 +417,6 @@ public sealed class BrokerNode
         work.Add(replicas.Queues.Cleaner.RunAsync);
         work.Add(replicas.Moves.RunAsync);
         work.Add(stopping => replicas.Leaders.RunAsync(() => Disk.Latency, stopping));
-        work.Add(replicas.ConnectedLeaders.RunAsync);
         var recoveryFiles = new RecoveryFiles(_environment.Files, parts.Directory.Root);
         work.Add(new VoterRestoration(recoveryFiles, parts.Log, _environment.Time).RunAsync);
         await replicas.Reconciler.Settled.OrCancelledAsync(stop);
@@ -402,20 +424,12 @@ public sealed class BrokerNode
             parts.Health, Disk, control, replicas.Host, replicas.Reconciler.Quarantine, rejoined, _environment.Time);
         work.Add(Readiness.RunAsync);
         ServeClients(parts, control, replicas, work);
+        control.Liveness.IsServing = true;
         await rejoined.WithinAsync(QuorumMembership.ServeTimeout, _environment.Time, stop);
         await replicas.UntilLedAreReadyAsync(stop);
-        _isReady = true;
+        (_isReady, _hasBeenReady) = (true, true);
         _ready.TrySetResult();
         NodeLog.Ready(_logger, _options.Id, replicas.Partitions.Ids().Count);
-    }
-
-    private async Task UntilRegisteredAsync(NodeControl control, CancellationToken stop)
-    {
-        while (!await control.Lifecycle.Registered.WithinAsync(TimeSpan.FromSeconds(10), _environment.Time, stop))
-        {
-            if (MetadataLeader == BrokerId.None)
-                NodeLog.WaitsForMetadataLeader(_logger, MetadataObstacle);
-        }
     }
 
     private void ServeClients(NodeParts parts, NodeControl control, NodeReplicas replicas, NodeWork work)
@@ -476,7 +490,7 @@ public sealed class BrokerNode
         _shutdown.CompleteTransfer();
         await _shutdown.UntilProducersLeftAsync();
         await replicas.DrainAsync(_shutdown.Options.DrainTimeout);
-        await Waiting.AllAsync([parts.Rollbacks.EndAsync(), LeaveClusterAsync(parts, control)]);
+        await Waiting.AllAsync([parts.Rollbacks.EndAsync(), parts.Copy.EndAsync(), LeaveClusterAsync(parts, control)]);
         await work.StopAsync();
         NodeLog.Stopped(_logger, _options.Id);
     }
@@ -511,11 +525,11 @@ public sealed class BrokerNode
                 alone.TrySetResult();
         }
 
-        parts.Peers.Gone.Lost += Look;
+        parts.Peers.Sessions.SessionEnded += Look;
         Look();
         Task leaving = SayGoodByeAsync(parts, control, others.Length > 0, limit.Token);
         bool isAlone = await Waiting.FirstAsync(leaving, alone.Task) == alone.Task;
-        parts.Peers.Gone.Lost -= Look;
+        parts.Peers.Sessions.SessionEnded -= Look;
         if (isAlone)
             limit.Cancel();
         try

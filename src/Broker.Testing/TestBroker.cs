@@ -121,7 +121,7 @@ public sealed class TestBroker
 
     /// <summary>
     /// Stops the broker if it is running, starts it, and waits until it serves clients. A broker that cannot reach a
-    /// majority becomes ready only when it can, so in that case this returns without waiting.
+    /// majority may become ready only when it can, so in that case this returns without waiting.
     /// </summary>
     /// <exception cref="TimeoutException">The broker did not become ready.</exception>
     public async Task RestartAsync(CancellationToken token = default)

@@ -57,6 +57,14 @@ public interface IMetadataLog
     }
 
     /// <summary>
+    /// Replaces <see cref="Image"/> with a committed image of this cluster that was obtained without a leader, if that
+    /// is newer. The log continues after it.
+    /// </summary>
+    void Adopt(ClusterImage image)
+    {
+    }
+
+    /// <summary>
     /// Starts to tell the subscriber: first the image as it is now and the leadership, then every change, in order.
     /// Subscribers live as long as the log.
     /// </summary>

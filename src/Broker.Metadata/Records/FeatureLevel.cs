@@ -12,7 +12,7 @@ public static class FeatureLevel
     public const int AccessControl = 7;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 11;
+    public const int Newest = 12;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
@@ -179,4 +179,7 @@ public static class FeatureLevel
 
     /// <summary>Virtual hosts, exchanges, declared queues and bindings, and with them AMQP 0-9-1.</summary>
     public const int Exchanges = 11;
+
+    /// <summary>Every broker stores the metadata image and some producer ids, to start without the quorum.</summary>
+    public const int ImageCopies = 12;
 }

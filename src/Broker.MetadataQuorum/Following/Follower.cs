@@ -7,7 +7,7 @@ namespace Broker.MetadataQuorum;
 
 /// <summary>
 /// Fetches the log while DotNext does not deliver it: on an observer, and on a voter that is suspended or cannot hear
-/// the leader. The source is any broker that knows the leader. Nothing is stored, so a start begins with an image.
+/// the leader. The source is any broker that knows the leader. A start begins with an image.
 /// </summary>
 internal sealed class Follower : IAsyncDisposable
 {

@@ -23,6 +23,8 @@ public static class PeerMethods
     public static readonly PeerMethod ForwardRequest = new(107);
     public static readonly PeerMethod AwaitMetadata = new(108);
     public static readonly PeerMethod Discovery = new(110);
+    public static readonly PeerMethod PeerStatus = new(111);
+    public static readonly PeerMethod MetadataImage = new(112);
     public static readonly PeerMethod GetInventory = new(120);
     public static readonly PeerMethod DirectoryHistories = new(121);
     public static readonly PeerMethod OffsetRanges = new(130);

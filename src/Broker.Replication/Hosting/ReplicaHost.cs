@@ -27,6 +27,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     private readonly MessageRouter _router;
     private readonly GroupContext _context;
     private readonly GroupOpening _opening;
+    private readonly LeadershipTransfers _transfers;
     private readonly StallMonitor _stalls;
     private readonly ITimer _ticker;
     private readonly Lock _gate = new();
@@ -49,6 +50,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         _environment = environment;
         _options = options;
         _log = environment.Loggers.CreateLogger<ReplicaHost>();
+        _transfers = new LeadershipTransfers(options.Tick, environment.Time, _log);
         PeerMesh mesh = environment.Mesh;
         BrokerId self = mesh.Self.Broker;
         var memory = new PeerMemory(options.PeerMemoryBytes);
@@ -320,6 +322,16 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     }
 
     /// <summary>
+    /// Transfers leaderships to the given brokers, and returns the transfers that succeeded. Each is enumerated just
+    /// before it begins.
+    /// </summary>
+    /// <param name="atOnce">How many run at a time. Each pauses its partition's writes.</param>
+    public Task<List<(Replica Replica, BrokerId To)>> TransferAsync(
+        IEnumerable<(Replica Replica, BrokerId To)> transfers, CancellationToken token,
+        int atOnce = LeadershipTransfers.AtOnce) =>
+        _transfers.RunAsync(transfers, each => each.Replica.TransferLeadershipAsync(each.To, token), atOnce, token);
+
+    /// <summary>
     /// Called at the start of a drain. The function that it returns picks each group's next leader from the in-sync
     /// replicas. Without a pick, or if that replica cannot lead at once, the one with the longest log does.
     /// </summary>
@@ -332,13 +344,13 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
     /// Like <see cref="DrainAsync"/>, but skips hibernating groups. No client waits for those, and their elections
     /// would take CPU and disk time from the active groups.
     /// </summary>
-    public Task DrainAwakeAsync(CancellationToken token) => Drain().RunAsync(replica => !replica.IsAsleep, token);
+    public Task DrainAwakeAsync(CancellationToken token) => DrainAsync(replica => !replica.IsAsleep, token);
 
     /// <summary>
     /// Transfers every leadership that another replica can take. Completes when none is left, or when the token is
     /// cancelled.
     /// </summary>
-    public Task DrainAsync(CancellationToken token) => Drain().RunAsync(_ => true, token);
+    public Task DrainAsync(CancellationToken token) => DrainAsync(_ => true, token);
 
     /// <summary>
     /// Stops cleanly: writes checkpoints, and flushes the logs and their marks. Does not transfer leaderships, see
@@ -403,12 +415,10 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         };
     }
 
-    private LeadershipDrain Drain() => new(
-        () => Replicas,
+    private Task DrainAsync(Func<Replica, bool> isSelected, CancellationToken token) => _transfers.DrainAsync(
+        () => Replicas.Where(isSelected),
         ChooseSuccessors?.Invoke() is { } choose ? (_, inSync) => choose(inSync) : ChoosePartitionSuccessors?.Invoke(),
-        _options.Tick,
-        _environment.Time,
-        _log);
+        token);
 
     private FlushPlanner NewPlanner() => new(_environment.Storage.FileSystem, _environment.DataRoot);
 

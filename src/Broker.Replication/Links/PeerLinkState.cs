@@ -30,6 +30,12 @@ public sealed record PeerLinkState(BrokerId Peer, HostAndPort Address, bool Outb
     /// </summary>
     public bool HasExited { get; init; }
 
+    /// <summary>Whether the peer responded to the last dial, and one side then rejected the other.</summary>
+    public bool IsRejected => Failure?.Error == PeerConnectionError.Protocol;
+
+    /// <summary>Whether the peer rejected the last dial because it is connected to a copy of this broker.</summary>
+    public bool HasTwin => IsRejected && Failure!.Message.Contains(Handshake.TwinReason, StringComparison.Ordinal);
+
     /// <summary>The broker through which requests reach the peer while the outbound connection is down.</summary>
     public BrokerId Relay { get; init; } = BrokerId.None;
 }

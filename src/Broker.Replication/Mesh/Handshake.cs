@@ -10,6 +10,9 @@ namespace Broker.Replication;
 /// </summary>
 internal static class Handshake
 {
+    /// <summary>Part of the protocol: a refusal is only text, and the refused broker looks for these words.</summary>
+    public const string TwinReason = "is connected with a copy of the same data directory";
+
     public const int OldestVersion = 1;
     public const int NewestVersion = 1;
 
@@ -118,8 +121,7 @@ internal static class Handshake
     /// </summary>
     public static string? Twin(PeerIdentity? connected, PeerIdentity other) =>
         connected is { } first && first.Incarnation == other.Incarnation && first.Process != other.Process
-            ? $"another process of broker {other.Broker} is connected with a copy of the same data directory "
-                + $"({first}); stop one of them"
+            ? $"another process of broker {other.Broker} {TwinReason} ({first}); stop one of them"
             : null;
 
     /// <summary>Returns null if the cluster ids match, or if either broker does not know its cluster yet.</summary>

@@ -61,6 +61,9 @@ public sealed record BrokerOptions
     /// <summary>The initial feature level, if this broker bootstraps the cluster.</summary>
     public required int FoundingLevel { get; init; }
 
+    /// <summary>Zero for the default, which depends on how the broker started.</summary>
+    internal TimeSpan MaxMetadataStaleness { get; init; }
+
     public required TopicOptions Topics { get; init; }
 
     internal RemoteLogOptions RemoteLog { get; init; } = new();

@@ -146,6 +146,7 @@ public static class BrokerOptionsLoader
             Rehearses = values.Get(Settings.Rehearsal),
             MetadataVoters = values.Get(Settings.Voters) ?? [],
             FoundingLevel = values.Get(Settings.FoundingLevel),
+            MaxMetadataStaleness = values.Get(Settings.MaxMetadataStaleness),
             Topics = TopicDefaultSetting.Bind(Topics(values), values.Given),
             RemoteLog = RemoteLogSettings.Read(values),
             Requests = Requests(values),

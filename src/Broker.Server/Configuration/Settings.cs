@@ -64,6 +64,11 @@ public static class Settings
         "The initial feature level of a new cluster. Lower it to admit older brokers; `broker cluster finalize` raises "
         + "it later.");
 
+    public static readonly Setting<TimeSpan> MaxMetadataStaleness = SettingKind.Milliseconds(
+        "metadata.max.staleness.ms", 0, 0, 365 * 86_400_000L,
+        "In a cluster with users or ACLs, how long a broker serves while a metadata quorum that it cannot reach may be "
+        + "revoking them; 0: a day if it started without the quorum, and otherwise unlimited.");
+
     public static readonly Setting<int> Partitions = SettingKind.Integer(
         "num.partitions", 1, 1, 100_000,
         "The default number of partitions of a new topic.");
@@ -388,7 +393,7 @@ public static class Settings
     [
         BrokerId, Rack, ReplicaSelector, DataDirectory, PeerBind, PeerAdvertised, PeerConnectTimeout,
         PeerAppendConnections, HttpBind, Rehearsal,
-        Voters, FoundingLevel,
+        Voters, FoundingLevel, MaxMetadataStaleness,
         Partitions, ReplicationFactor, AllowedUnreplicated, MinInSyncReplicas, AutoCreateTopics, TopicNameLength,
         RetentionTime, RetentionBytes, RetentionCheckInterval, ProducerIdExpiration, ClockStepDelay,
         SegmentBytes, SegmentTime, ScrubInterval, ScrubBytes,

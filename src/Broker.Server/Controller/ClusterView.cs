@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Partitions;
 
@@ -11,12 +12,10 @@ namespace Broker.Server.Controller;
 internal sealed class ClusterView(
     BrokerId self,
     MetadataWatch watch,
-    EndedProcesses gone,
-    SilentBrokers silent,
+    ILiveness liveness,
     LeaderSettling settling,
     Func<PartitionId, LeaderView?> ownReplica,
-    Predicate<BrokerId>? hasStalledDisk = null,
-    IReachability? reach = null) : IClusterView
+    Predicate<BrokerId>? hasStalledDisk = null) : IClusterView
 {
     private static readonly TimeSpan SplitBarrierTimeout = TimeSpan.FromSeconds(1);
 
@@ -28,11 +27,11 @@ internal sealed class ClusterView(
 
     public ClusterImage Image => watch.Image;
 
-    public bool MayMissChanges => reach is { MayMissChanges: true };
+    public bool MayMissChanges => liveness.Own.MayMissChanges;
 
-    public IReadOnlyList<BrokerId> BeyondSplit => reach?.BeyondSplit ?? [];
+    public IReadOnlyList<BrokerId> BeyondSplit => liveness.Own.BeyondSplit;
 
-    public bool IsInMinority => reach is { IsInMinority: true };
+    public bool IsInMinority => liveness.Own.IsInMinority;
 
     public BrokerId Controller
     {
@@ -62,8 +61,7 @@ internal sealed class ClusterView(
             known = own;
         }
 
-        bool isAlive = IsAlive(known.Leader) || (replica == known && IsConnected(known.Leader))
-            || (replica is null && MayHaveReturned(known.Leader));
+        bool isAlive = replica == known ? MayStillLead(known.Leader) : IsAlive(known.Leader);
         return isAlive && !FormerLeaders.Contains(known.Leader, id, known.Epoch)
             ? known
             : known with { Leader = BrokerId.None };
@@ -95,15 +93,16 @@ internal sealed class ClusterView(
     {
         PartitionImage image = topic.Partitions[partition];
         var id = new PartitionId(topic.Id, partition);
-        if (reach is null || (!reach.IsCutOff && MayElect(image)) || !IsOffline(topic, partition)
-            || (ownReplica(id) is { } own && (IsAlive(own.Leader) || IsConnected(own.Leader))))
+        bool isCutOff = liveness.Own.IsCutOff;
+        if ((!isCutOff && MayElect(image)) || !IsOffline(topic, partition)
+            || (ownReplica(id) is { } own && MayStillLead(own.Leader)))
         {
             return [];
         }
 
         // A firewall can refuse connections too, so a broker that is cut off does not take that for a crash.
-        BrokerId[] others =
-            [.. image.Replicas.Where(each => each != self && (reach.IsCutOff || !reach.HasStopped(each)))];
+        BrokerId[] others = [.. image.Replicas.Where(
+            each => each != self && (isCutOff || liveness.Of(each).Contact > PeerContact.Refused))];
         if (others.Length <= image.Replicas.Length / 2)
             return [];
 
@@ -115,17 +114,15 @@ internal sealed class ClusterView(
         return [.. others.OrderBy(each => each != image.Leader).Select(each => new LeaderView(each, epoch))];
     }
 
-    public bool IsAlive(BrokerId broker) =>
-        Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
-        && ((found.IsAlive && !IsGone(found)) || reach?.IsImpaired(broker, found.Process) == true);
+    public bool IsAlive(BrokerId broker) => liveness.Of(broker).IsAlive;
 
-    public bool IsUnreachable(BrokerId broker) => reach?.IsUnreachable(broker) == true;
+    public bool IsUnreachable(BrokerId broker) => liveness.Of(broker).IsUnreachable;
 
     public bool HasStalledDisk(BrokerId broker) => hasStalledDisk?.Invoke(broker) == true;
 
-    public bool WasAliveLately(BrokerId broker) => IsAlive(broker) || silent.FellSilentLately(broker);
+    public bool WasAliveLately(BrokerId broker) => liveness.Of(broker).IsListed;
 
-    public bool MayBeRunning(BrokerRegistration broker) => !IsGone(broker) && reach?.HasStopped(broker.Id) == false;
+    public bool MayBeRunning(BrokerRegistration broker) => liveness.Of(broker.Id).MayBeRunning;
 
     public ValueTask SettleAsync(IReadOnlyCollection<TopicImage> topics, CancellationToken cancellation) =>
         settling.SettleAsync(this, topics, cancellation);
@@ -142,16 +139,17 @@ internal sealed class ClusterView(
     /// Whether this broker's replica was in sync when so many others exited that the partition can take no records.
     /// </summary>
     internal bool IsLastSurvivor(PartitionId id) =>
-        reach is not null && Image.FindPartition(id) is { Reassignment: null } partition
-        && partition.InSync.Contains(self) && !partition.InSync.Any(reach.IsUnreachable)
-        && 2 * partition.Replicas.Count(reach.SawExit) >= partition.Replicas.Length;
+        Image.FindPartition(id) is { Reassignment: null } partition
+        && partition.InSync.Contains(self) && !partition.InSync.Any(IsUnreachable)
+        && 2 * partition.Replicas.Count(each => liveness.Of(each).Contact == PeerContact.SeenToExit)
+            >= partition.Replicas.Length;
 
     /// <summary>
     /// Whether this broker's replica, which follows that leader, may have stopped getting records. It learns little of
     /// its own lag: the leader reports the commit index only as far as the follower has acknowledged.
     /// </summary>
     internal bool MayLag(PartitionId id, LeaderView leader) => HasStalledDisk(self)
-        || (leader.Leader != BrokerId.None && reach?.CanDial(leader.Leader) == false)
+        || (leader.Leader != BrokerId.None && liveness.Of(leader.Leader).Contact < PeerContact.OneWay)
         || (Image.FindPartition(id) is { } partition && partition.Term == leader.Epoch
             && !partition.InSync.Contains(self));
 
@@ -160,22 +158,9 @@ internal sealed class ClusterView(
         partition.Reassignment is not null
         || partition.Replicas.Count(CanBeReached) > partition.Replicas.Length / 2;
 
-    private bool CanBeReached(BrokerId broker) =>
-        broker == self || (IsAlive(broker) && (!silent.Contains(broker) || IsRelayed(broker)));
+    private bool CanBeReached(BrokerId broker) => broker == self || liveness.Of(broker).State > PeerState.Silent;
 
-    // A broker that cannot call the controller is fenced, but its Raft groups may work.
-    private bool IsConnected(BrokerId broker) => reach is not null && (broker == self || reach.CanDial(broker));
-
-    // Without a metadata leader, a fenced broker stays fenced after its links have recovered.
-    private bool MayHaveReturned(BrokerId broker) =>
-        reach is { IsCutOff: true } && Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
-        && !IsGone(found) && (reach.CanDial(broker) || IsRelayed(broker));
-
-    // A firewall that rejects connections looks like the end of the process.
-    private bool IsGone(BrokerRegistration broker) =>
-        gone.Contains(broker.Id, broker.Process) && reach?.IsHeard(broker.Id, broker.Process) != true;
-
-    private bool IsRelayed(BrokerId broker) =>
-        Image.Brokers.TryGetValue(broker, out BrokerRegistration? found)
-        && reach?.IsRelayed(broker, found.Process) == true;
+    // For the leader of a local replica. A broker that cannot call the controller is fenced, but its groups may work.
+    private bool MayStillLead(BrokerId broker) =>
+        liveness.Of(broker) is { IsAlive: true } or { Contact: >= PeerContact.OneWay };
 }

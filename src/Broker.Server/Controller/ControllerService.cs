@@ -61,6 +61,10 @@ internal sealed class ControllerService
     /// <summary>Whether missing heartbeats are due to this broker's own links. It then fences no broker.</summary>
     public Func<bool> IsLeftOut { get; init; } = () => false;
 
+    /// <summary>Returns those of the brokers that are still connected, but have stopped responding.</summary>
+    public Func<IEnumerable<BrokerId>, Task<BrokerId[]>> FindFrozen { get; init; } =
+        _ => Task.FromResult<BrokerId[]>([]);
+
     private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
@@ -95,7 +99,7 @@ internal sealed class ControllerService
             {
                 Balancer = await Balancer.DescribeAsync(describe.IsPreview, cancellation),
             },
-            _ => await _decisions.DecideAsync(KindOf(request), image => Decide(image, request), cancellation),
+            _ => await DecideAsync(request, cancellation),
         };
     }
 
@@ -129,17 +133,28 @@ internal sealed class ControllerService
         _ => DecisionKind.Exclusive,
     };
 
-    private Decision Decide(ClusterImage image, ControllerRequest request) => request switch
+    private static bool PlacesReplicas(ControllerRequest request) =>
+        request is CreateTopics or CreatePartitions or BeginTopicRestore
+        || (request is AtomicChange change && change.Steps.Any(PlacesReplicas));
+
+    private async Task<ControllerReply> DecideAsync(ControllerRequest request, CancellationToken cancellation)
     {
-        CreateTopics create => TopicDecisions.Create(image, create, _defaults(image), Avoided(image), _budget),
+        ClusterImage known = _log.Image;
+        BrokerId[] frozen = PlacesReplicas(request) ? await FindFrozen(known.Brokers.Keys.Where(known.IsAlive)) : [];
+        return await _decisions.DecideAsync(KindOf(request), image => Decide(image, request, frozen), cancellation);
+    }
+
+    private Decision Decide(ClusterImage image, ControllerRequest request, BrokerId[] frozen) => request switch
+    {
+        CreateTopics create => TopicDecisions.Create(image, create, _defaults(image), Avoided(image, frozen), _budget),
         DeleteTopics delete => TopicDecisions.Delete(image, delete),
-        CreatePartitions grow => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image), _budget),
+        CreatePartitions grow => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image, frozen), _budget),
         AlterTopicConfigs alter => TopicDecisions.Alter(image, alter, _defaults(image), _budget),
         AlterGroupConfigs alter => Alter(image, alter),
-        BeginTopicRestore begin =>
-            TopicDecisions.BeginRestore(Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false)), begin),
+        BeginTopicRestore begin => TopicDecisions.BeginRestore(
+            Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
         EndTopicRestore end => TopicDecisions.EndRestore(image, end),
-        AtomicChange change => Decision.OfAll(image, change.Steps, Decide),
+        AtomicChange change => Decision.OfAll(image, change.Steps, (next, step) => Decide(next, step, frozen)),
         BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
         CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
         EndQueueDeletion end => QueueDecisions.End(image, end),
@@ -179,8 +194,9 @@ internal sealed class ControllerService
     }
 
     // A killed broker loses its connection at once, but is fenced only at a later tick.
-    private ImmutableSortedSet<BrokerId> Avoided(ClusterImage image) =>
+    private ImmutableSortedSet<BrokerId> Avoided(ClusterImage image, BrokerId[] frozen) =>
     [
+        .. frozen,
         .. image.Brokers.Keys.Where(broker => _sight.Seen(broker) is null || image.IsInMaintenance(broker)),
         .. Disks.Avoided(image),
     ];
@@ -290,14 +306,17 @@ internal sealed class ControllerService
         return request.ValidateOnly ? decision with { Records = [] } : decision;
     }
 
-    private async Task<ControllerReply> AllocateAsync(AllocateProducerIds request, CancellationToken cancellation) =>
-        await _decisions.DecideAsync(
+    private async Task<ControllerReply> AllocateAsync(AllocateProducerIds request, CancellationToken cancellation)
+    {
+        int count = Math.Max(request.Count, ProducerIdPlanner.BlockSize);
+        return await _decisions.DecideAsync(
             image => Decision.Of(
-                ProducerIdPlanner.NextBlock(image, request.Broker, request.Process),
+                ProducerIdPlanner.NextBlock(image, request.Broker, request.Process, count),
                 new ControllerReply(ControllerStatus.Done)
                 {
                     FirstProducerId = image.NextProducerId,
-                    ProducerIds = ProducerIdPlanner.BlockSize,
+                    ProducerIds = count,
                 }),
             cancellation);
+    }
 }

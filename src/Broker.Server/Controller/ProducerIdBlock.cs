@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Controller.Copies;
 using Broker.Server.Controller.Messages;
 
 namespace Broker.Server.Controller;
@@ -8,25 +9,31 @@ namespace Broker.Server.Controller;
 internal sealed class ProducerIdBlock(ControllerRoute route, Func<AllocateProducerIds> request, TimeSpan patience)
 {
     private readonly Turns _turn = new(1);
-    private long _next;
-    private long _end;
+    private ProducerIdRange _block;
 
-    /// <summary>Returns null if a new block is needed and no metadata leader provides one.</summary>
+    /// <summary>Provides the block if no metadata leader does.</summary>
+    public ProducerIdReserve? Reserve { get; init; }
+
+    /// <summary>Returns null if a new block is needed and none is available.</summary>
     public async ValueTask<ProducerId?> NextAsync(CancellationToken cancellation)
     {
         await _turn.EnterAsync(cancellation);
         try
         {
-            if (_next == _end)
+            if (_block.Count == 0
+                && await route.AskAsync(request(), patience, cancellation) is { Status: ControllerStatus.Done } reply)
             {
-                ControllerReply? reply = await route.AskAsync(request(), patience, cancellation);
-                if (reply is not { Status: ControllerStatus.Done, ProducerIds: > 0 })
-                    return null;
-                _next = reply.FirstProducerId;
-                _end = _next + reply.ProducerIds;
+                _block = new(reply.FirstProducerId, reply.ProducerIds);
             }
 
-            return new ProducerId(_next++);
+            if (_block.Count == 0 && Reserve is not null)
+                _block = await Reserve.TakeBlockAsync(cancellation);
+            if (_block.Count == 0)
+                return null;
+
+            var id = new ProducerId(_block.First);
+            _block = new(_block.First + 1, _block.Count - 1);
+            return id;
         }
         finally
         {

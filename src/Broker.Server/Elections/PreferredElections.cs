@@ -11,7 +11,7 @@ namespace Broker.Server.Elections;
 internal sealed class PreferredElections(
     IClusterView view,
     MetadataWatch watch,
-    LocalTransfers led,
+    LeadershipMover mover,
     IPeerSender peers,
     StateLossElections stateLoss,
     TimeProvider time) : IElections
@@ -87,7 +87,7 @@ internal sealed class PreferredElections(
     {
         ImmutableArray<Handover> asked = [.. wishes.Select(each => each.Wish)];
         PeerResult<ImmutableArray<ElectionOutcome>> result = leader == view.Self
-            ? new(PeerCallStatus.Ok, await led.GiveAsync(asked, cancellation))
+            ? new(PeerCallStatus.Ok, await mover.MoveAsync(asked, cancellation))
             : await peers.SendAsync(leader, Call, asked, timeout, cancellation);
         for (int i = 0; i < wishes.Count; i++)
             outcomes[wishes[i].At] = result.IsOk ? result.Value[i] : ElectionOutcome.TimedOut;

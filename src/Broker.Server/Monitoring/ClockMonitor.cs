@@ -56,8 +56,8 @@ internal sealed partial class ClockMonitor
         public string? Problem => this switch
         {
             { IsUncertain: true } =>
-                $"The time is uncertain by {Format(Uncertainty)}: a clock is wrong or has jumped, and no majority "
-                + "confirms either time. Expiry and queue delays use the earlier one. Check NTP on all brokers.",
+                $"The time is uncertain by {Format(Uncertainty)}: no majority of the brokers is running or agrees "
+                + "on it. Expiry and queue delays use the earliest time. Start the others, or check NTP on all.",
             { IsSkewed: true } =>
                 $"The system clock is {Format(Skew.Duration())} {(Skew > TimeSpan.Zero ? "ahead of" : "behind")} the "
                 + "cluster time, which the broker uses instead. Check NTP on its host.",

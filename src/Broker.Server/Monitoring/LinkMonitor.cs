@@ -5,7 +5,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
-using Broker.Server.Controller.Membership;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Health;
 using Microsoft.Extensions.Logging;
 
@@ -13,7 +13,7 @@ namespace Broker.Server.Monitoring;
 
 /// <summary>Shows this broker's links with the other registered brokers in health, metrics and the log.</summary>
 internal sealed partial class LinkMonitor(
-    PeerTopology topology, IClusterView cluster, Reachability reach, BrokerOptions options, TimeProvider time,
+    PeerTopology topology, IClusterView cluster, ILiveness liveness, BrokerOptions options, TimeProvider time,
     ILogger logger)
 {
     /// <summary>A broker that has just started or died is connected one way for a moment.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class LinkMonitor(
         && (link.Outbound || link.Inbound || link.Relay != BrokerId.None);
 
     private string? DescribeIsolation() =>
-        reach.Obstacle is { } obstacle ? $"The broker cannot serve clients: {obstacle}." : null;
+        liveness.Own.Obstacle is { } obstacle ? $"The broker cannot serve clients: {obstacle}." : null;
 
     private string? DescribeBroken()
     {

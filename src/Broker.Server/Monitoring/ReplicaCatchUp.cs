@@ -30,6 +30,9 @@ internal sealed class ReplicaCatchUp(
     private List<Tracked>? _tracked;
     private volatile HashSet<PartitionId> _pending = [];
 
+    /// <summary>Whether the broker serves without a metadata leader, so that the image's ISRs cannot change.</summary>
+    public Func<bool> IsWithoutQuorum { get; init; } = () => false;
+
     /// <summary>The replicas that held up readiness at the last check. Any thread.</summary>
     public int Pending => _pending.Count;
 
@@ -71,7 +74,7 @@ internal sealed class ReplicaCatchUp(
             remaining.Add(replica);
             if (!cluster.IsOffline(topic, replica.Id.Index))
                 (replica.OfflineSince, replica.IsExempt) = (null, false);
-            else if (hasMetadataLeader)
+            else if (hasMetadataLeader || IsWithoutQuorum())
                 replica.IsExempt |= HasWaitedForLeader(replica, partition);
         }
 
@@ -98,7 +101,7 @@ internal sealed class ReplicaCatchUp(
 
         if (replica.Target is not { } target || time.GetElapsedTime(target.SetAt) > MaxLag + Pause)
             replica.Target = target = (progress.LeaderCommit, time.GetTimestamp());
-        return progress.Persisted >= target.Index && partition.InSync.Contains(cluster.Self);
+        return progress.Persisted >= target.Index && (partition.InSync.Contains(cluster.Self) || IsWithoutQuorum());
     }
 
     // Waiting for ever would deadlock a cold start that starts the next broker only after this one is ready.

@@ -10,12 +10,18 @@ public sealed class SocketListener : IClientListener
 {
     private const int Backlog = 1024;
 
-    private readonly Socket _socket;
+    // Linux's SOL_SOCKET and SO_REUSEADDR. .NET's own option would also set SO_REUSEPORT.
+    private const int SocketLevel = 1;
+    private const int ReuseAddress = 2;
 
-    private SocketListener(Socket socket, HostAndPort bound)
+    private readonly Socket _socket;
+    private readonly string _name;
+    private bool _isListening;
+
+    private SocketListener(Socket socket, string name, HostAndPort bind)
     {
-        _socket = socket;
-        BoundAddress = bound;
+        (_socket, _name) = (socket, name);
+        BoundAddress = bind with { Port = ((IPEndPoint)socket.LocalEndPoint!).Port };
     }
 
     public HostAndPort BoundAddress { get; }
@@ -23,18 +29,27 @@ public sealed class SocketListener : IClientListener
     /// <exception cref="ListenerException">The address is in use or not local.</exception>
     public static SocketListener Listen(string name, HostAndPort bind)
     {
-        Socket? socket = null;
+        SocketListener listener = Bind(name, bind);
+        listener.BeginListening();
+        return listener;
+    }
+
+    /// <summary>
+    /// Holds the address, and refuses connections until the first <see cref="AcceptAsync"/>. The kernel would otherwise
+    /// accept the clients of a starting broker, which then wait instead of trying another one.
+    /// </summary>
+    /// <exception cref="ListenerException">The address is in use or not local.</exception>
+    internal static SocketListener Bind(string name, HostAndPort bind)
+    {
         try
         {
-            socket = ListenSockets.Bind(bind);
-            socket.Listen(Backlog);
-            return new SocketListener(socket, bind with { Port = ((IPEndPoint)socket.LocalEndPoint!).Port });
+            var listener = new SocketListener(ListenSockets.Bind(bind), name, bind);
+            listener.AllowReuse(false);
+            return listener;
         }
         catch (SocketException refused)
         {
-            socket?.Dispose();
-            throw new ListenerException(
-                $"Listener {name} cannot bind {bind}: {ListenSockets.Explain(refused)}.", refused);
+            throw Failure(name, bind, refused);
         }
     }
 
@@ -42,6 +57,8 @@ public sealed class SocketListener : IClientListener
     {
         try
         {
+            if (!_isListening)
+                BeginListening();
             Socket client = await _socket.AcceptAsync();
             client.NoDelay = true;
             return new SocketTransport(client);
@@ -61,4 +78,30 @@ public sealed class SocketListener : IClientListener
     }
 
     public void Dispose() => _socket.Dispose();
+
+    private static ListenerException Failure(string name, HostAndPort bind, SocketException cause) =>
+        new($"Listener {name} cannot bind {bind}: {ListenSockets.Explain(cause)}.", cause);
+
+    private void BeginListening()
+    {
+        try
+        {
+            AllowReuse(true);
+            _socket.Listen(Backlog);
+            _isListening = true;
+        }
+        catch (SocketException refused)
+        {
+            _socket.Dispose();
+            throw Failure(_name, BoundAddress, refused);
+        }
+    }
+
+    // On Linux, a second socket can bind the address until this one listens, unless this one forbids reuse. Listening
+    // needs reuse, because the previous process may have left connections in TIME_WAIT.
+    private void AllowReuse(bool isAllowed)
+    {
+        if (OperatingSystem.IsLinux())
+            _socket.SetRawSocketOption(SocketLevel, ReuseAddress, BitConverter.GetBytes(isAllowed ? 1 : 0));
+    }
 }

@@ -36,9 +36,12 @@ internal sealed class ClockSync : IPeerObserver
         mesh.Observe(this);
     }
 
-    /// <summary>Completes once the clock may be used for stored timestamps. The image must be current.</summary>
-    public async Task StartAsync(IMetadataLog log, NodeWork work, CancellationToken stop)
+    /// <summary>Completes once the clock may be used for stored timestamps.</summary>
+    /// <param name="passed">Without the metadata quorum, a time that has certainly passed. Otherwise null.</param>
+    public async Task StartAsync(IMetadataLog log, DateTimeOffset? passed, NodeWork work, CancellationToken stop)
     {
+        if (passed is { } time)
+            _agreement.StartWithoutMajority(_clock.OffsetOf(time, _clock.Uptime).Min);
         work.Add(cancellation => RunAsync(log, cancellation));
         while (!await _known.Task.WithinAsync(TimeSpan.FromSeconds(10), _clock, stop))
             _monitor.LogWaiting();

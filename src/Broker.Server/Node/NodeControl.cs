@@ -6,6 +6,8 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Balancing;
+using Broker.Server.Controller.Copies;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Health;
@@ -65,28 +67,34 @@ internal sealed class NodeControl
         {
             Disks = disks,
             Balancer = _balancer,
-            IsLeftOut = () => Reach!.SeemsLeftOut,
+            IsLeftOut = () => Liveness!.SeemsLeftOut,
+            FindFrozen = peers.FindFrozenAsync,
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
         Route = new ControllerRoute(identity.Broker, Watch, _service, peers.Mesh, timings, time, logger);
-        var producerIds = new ProducerIdBlock(
-            Route, () => new AllocateProducerIds(identity.Broker, identity.Process), timings.Failover);
+        var allocation = new AllocateProducerIds(identity.Broker, identity.Process);
+        ReservedIds = new ProducerIdReserve(parts.Copy, Route, Watch, allocation, time)
+        {
+            MayBeRolledBack = () => parts.Rollbacks.IsAlone,
+        };
+        var producerIds = new ProducerIdBlock(Route, () => allocation, timings.Failover) { Reserve = ReservedIds };
         var lease = new ImageLease(identity.Broker, Watch, peers.Mesh, time);
         Watch.Changed += lease.ObserveBrokers;
         peers.Mesh.Serve(ImageLease.Call, (_, index, token) => lease.RespondAsync(index, token));
         Client = new ControllerClient(Route, Watch, producerIds, timings, time) { Lease = lease };
         Settling = new LeaderSettling(identity.Broker, peers.HasSession, peers.SignOfLifeAsync, time);
         Watch.Changed += Settling.Changed;
-        peers.Gone.Lost += Settling.Lost;
-        Reach = new Reachability(
-            identity.Broker, peers.Mesh.Topology, Watch,
+        peers.Sessions.SessionEnded += Settling.Lost;
+        Liveness = new LivenessMonitor(
+            peers.Mesh, peers.Sessions, peers.Statuses, Watch,
             () => (log as IMetadataVoters)?.Voters ?? options.MetadataVoters.Select(voter => voter.Id),
             () => disk.State == DiskState.Hung, timings.Session, time);
+        Images = new ImageExchange(peers.Mesh, peers.Statuses, Liveness, log, Watch, parts.Copy, time);
+        peers.Mesh.Serve(ImageExchange.Call, (_, _, token) => Images.RespondAsync(token));
         View = new ClusterView(
-            identity.Broker, Watch, peers.Gone, peers.Silent, Settling, id => hosted()?.Find(id)?.Leader,
-            disk.IsAvoided, Reach);
-        Links = new LinkMonitor(peers.Mesh.Topology, View, Reach, options, time, logger);
+            identity.Broker, Watch, Liveness, Settling, id => hosted()?.Find(id)?.Leader, disk.IsAvoided);
+        Links = new LinkMonitor(peers.Mesh.Topology, View, Liveness, options, time, logger);
         Links.Register(parts.Health, parts.Metrics.Meter);
         Announcer = new LeadershipAnnouncer(
             peers.Mesh, Watch, View.FormerLeaders, View.UnreportedLeaders, id => hosted()?.Find(id)?.Leader, time);
@@ -98,8 +106,12 @@ internal sealed class NodeControl
         {
             DiskPercent = () =>
                 parts.Storage.Resources.Reserve.IsShort ? 100 : (int)(100 * parts.Storage.Usage.Fullest.Used),
-            IsImpaired = () => Reach.AsksForFence,
-            Acknowledged = Reach.MetadataLeaderResponded,
+            IsImpaired = () => Liveness.IsImpaired,
+            Acknowledged = () =>
+            {
+                Liveness.MetadataLeaderResponded();
+                parts.Copy.Confirm(time.GetUtcNow().ToUnixTimeMilliseconds());
+            },
             Lease = lease,
         };
         Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
@@ -108,8 +120,8 @@ internal sealed class NodeControl
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();
-        peers.Gone.Went += _service.PeerGone;
-        peers.Gone.Went += (broker, _) => parts.Log.PeerGone(broker);
+        peers.Sessions.ProcessEnded += _service.PeerGone;
+        peers.Sessions.ProcessEnded += (broker, _) => parts.Log.PeerGone(broker);
     }
 
     public LiveOptions LiveOptions { get; }
@@ -135,7 +147,11 @@ internal sealed class NodeControl
 
     public ClusterView View { get; }
 
-    public Reachability Reach { get; }
+    public LivenessMonitor Liveness { get; }
+
+    public ImageExchange Images { get; }
+
+    public ProducerIdReserve ReservedIds { get; }
 
     public LinkMonitor Links { get; }
 

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Server.Controller.Copies;
 using Broker.Server.Health;
 using Broker.Server.Recovery.Rollbacks;
 using Broker.Storage;
@@ -22,4 +23,6 @@ internal sealed record NodeParts(
     public required NodeFailures Failures { get; init; }
 
     public required RollbackGuard Rollbacks { get; init; }
+
+    public required ImageCopy Copy { get; init; }
 }

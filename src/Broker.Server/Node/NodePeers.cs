@@ -2,7 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Controller.Membership;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Network;
 using Broker.Server.Security.Peers;
 
@@ -15,6 +15,9 @@ internal sealed class NodePeers : IAsyncDisposable
         PeerMethods.Presence, PeerCodec.Empty, PeerCodec.Empty);
 
     private static readonly TimeSpan TeardownPoll = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>Longer than it takes the other brokers to replace a frozen leader.</summary>
+    private static readonly TimeSpan FrozenAfter = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _time;
     private readonly PeerRoutes _book;
@@ -35,10 +38,9 @@ internal sealed class NodePeers : IAsyncDisposable
                 Authenticator = Admission,
             });
         _time = environment.Time;
-        Gone = new EndedProcesses();
-        Silent = new SilentBrokers(environment.Time, options.Raft.BrokerSession);
-        Mesh.Observe(Gone);
-        Mesh.Observe(Silent);
+        Sessions = new PeerSessions(environment.Time, options.Raft.BrokerSession);
+        Statuses = new PeerStatuses(Mesh, environment.Time);
+        Mesh.Observe(Sessions);
         Mesh.Serve(PresenceCall, (_, _) => default);
         _book = new PeerRoutes(Mesh, options.MetadataVoters);
         _discovery = new PeerDiscovery(Mesh, _book, Admission, environment.Time);
@@ -51,9 +53,9 @@ internal sealed class NodePeers : IAsyncDisposable
     /// <summary>Null if peers are not challenged.</summary>
     public PeerAdmission? Admission { get; }
 
-    public EndedProcesses Gone { get; }
+    public PeerSessions Sessions { get; }
 
-    public SilentBrokers Silent { get; }
+    public PeerStatuses Statuses { get; }
 
     public MeshMetadataChannel Channel { get; }
 
@@ -92,12 +94,31 @@ internal sealed class NodePeers : IAsyncDisposable
             PeerResult<NoBody> reply = await Mesh.SendAsync(broker, PresenceCall, default, patience, cancellation);
 
             // A session refuses calls for a while before its end is reported, and the caller relies on that report.
-            bool isEnding = reply.Status == PeerCallStatus.Unavailable && Silent.IsConnected(broker);
+            bool isEnding = reply.Status == PeerCallStatus.Unavailable && Sessions.IsConnected(broker);
             if (!isEnding || _time.GetElapsedTime(start) >= patience)
                 return;
             await Task.Delay(TeardownPoll, _time, cancellation);
         }
     }
+
+    /// <summary>Pings the brokers that are silent for longer than usual, and returns those that stay so.</summary>
+    public async Task<BrokerId[]> FindFrozenAsync(IEnumerable<BrokerId> brokers)
+    {
+        var pings = brokers.Where(broker => HasSession(broker) && Mesh.IsOverdue(broker)).ToDictionary(
+            broker => broker,
+            async broker => await Mesh.SendAsync(broker, PresenceCall, default, FrozenAfter, CancellationToken.None));
+        List<BrokerId> frozen = [];
+        foreach ((BrokerId broker, Task<PeerResult<NoBody>> ping) in pings)
+        {
+            if ((await ping).Status == PeerCallStatus.TimedOut)
+                frozen.Add(broker);
+        }
+
+        return [.. frozen];
+    }
+
+    public async Task<bool> HasMetadataLeaderAsync(CancellationToken cancellation) =>
+        (await Statuses.ExchangeAsync(cancellation)).Exists(peer => peer.Status.HasLeader);
 
     public ValueTask DisposeAsync()
     {

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
 using Broker.Server.Reconciliation;
@@ -24,7 +25,10 @@ internal sealed class NodeReadiness
     {
         _failed = failed;
         (_disk, _control, _host, _rejoined, _time) = (disk, control, host, rejoined, time);
-        _catchUp = new ReplicaCatchUp(control.View, ReadAsync, time);
+        _catchUp = new ReplicaCatchUp(control.View, ReadAsync, time)
+        {
+            IsWithoutQuorum = () => control.Liveness.Own is { IsCutOff: true, Isolation: Isolation.None },
+        };
         health.Add("catching_up", Severity.Failure, DescribeCatchUp);
     }
 
@@ -33,7 +37,7 @@ internal sealed class NodeReadiness
 
     /// <summary>Null if the broker is ready. Names no topic, because probes are anonymous. Any thread.</summary>
     public string? Obstacle => _disk.State == DiskState.Hung ? "the disk is not responding"
-        : _control.Reach.Obstacle is { } unreachable ? unreachable
+        : _control.Liveness.Own.Obstacle is { } unreachable ? unreachable
         : !_rejoined.IsCompleted ? "rejoining the metadata quorum, which needs a majority of the other voters"
         : DescribeFailed() ?? DescribeCatchUp() ?? DescribeQuarantine();
 

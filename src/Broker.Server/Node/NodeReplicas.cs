@@ -5,6 +5,7 @@ using Broker.Replication;
 using Broker.Server.Compaction;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Monitoring;
@@ -72,7 +73,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Partitions,
             image => control.LiveOptions.At(image).Topics.Configs,
             environment.Time,
-            logger);
+            logger)
+        {
+            BeforeChanging = parts.Copy.RequireAsync,
+        };
         _host.StatusChanged += replica =>
         {
             if (replica.Status.MustReopen)
@@ -111,13 +115,10 @@ internal sealed class NodeReplicas : IAsyncDisposable
         PaceAs(control);
         CatchUpLimits.Register(parts.Health, _host);
         EnableFeaturesAtTheirLevels(control);
-        ConnectedLeaders = new ConnectedLeaderKeeper(
-            parts.Identity.Broker, _host, control.Watch, parts.Peers.Mesh.Topology, _time, logger)
-        {
-            IsSlow = control.View.HasStalledDisk,
-        };
-        Leaders = NewLeaders(control, logger);
-        _host.ChoosePartitionSuccessors = () => new LeaderSuccessors(control.Watch.Image, control.View.Self).Take;
+        Leaders = new LeadershipMover(
+            control.View.Self, _host, control.Watch, () => Rank(parts, control),
+            id => control.ReportOf(Partitions.Find(id)), control.LiveOptions, _time, logger);
+        _host.ChoosePartitionSuccessors = () => Rank(parts, control).TakeBest;
         Elections = NewElections(parts.Peers.Mesh, control);
         Health.StorageConditions.Register(parts.Health, _host, parts.Storage.Resources.Reserve);
         Health.RemoteStorageCondition.Register(parts.Health, options.RemoteStorage.IsEnabled, () => control.View.Image);
@@ -139,9 +140,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     public ReassignmentKeeper Moves { get; }
 
-    public PreferredLeaderKeeper Leaders { get; }
-
-    public ConnectedLeaderKeeper ConnectedLeaders { get; }
+    public LeadershipMover Leaders { get; }
 
     public PreferredElections Elections { get; }
 
@@ -325,23 +324,30 @@ internal sealed class NodeReplicas : IAsyncDisposable
         }
     }
 
-    private PreferredLeaderKeeper NewLeaders(NodeControl control, ILogger logger) => new(
-        control.View.Self,
-        _host,
-        control.Watch,
-        id => control.ReportOf(Partitions.Find(id)),
-        ConnectedLeaders.IsWorseConnected,
-        control.LiveOptions,
-        _time,
-        logger);
+    private static LeaderRanking Rank(NodeParts parts, NodeControl control)
+    {
+        (ClusterImage image, BrokerId self) = (control.Watch.Image, control.View.Self);
+        Dictionary<BrokerId, IReadOnlySet<BrokerId>> links = [];
+        foreach (BrokerId broker in image.Brokers.Keys.Append(self))
+        {
+            if (parts.Peers.Mesh.Topology.TwoWayPeersOf(broker) is { } peers)
+                links[broker] = peers;
+        }
+
+        return new LeaderRanking(
+            image,
+            self,
+            image.Brokers.Keys.Where(broker => control.Liveness.Of(broker).State == PeerState.Serving).ToHashSet(),
+            image.Brokers.Keys.Where(control.View.HasStalledDisk).ToHashSet(),
+            links);
+    }
 
     private PreferredElections NewElections(PeerMesh mesh, NodeControl control)
     {
-        var led = new LocalTransfers(_host.Find);
         var stateLoss = new StateLossElections(control.View, _host.Find, mesh, _time);
-        mesh.Serve(PreferredElections.Call, (_, requests, token) => new(led.GiveAsync(requests, token)));
+        mesh.Serve(PreferredElections.Call, (_, requests, token) => new(Leaders.MoveAsync(requests, token)));
         mesh.Serve(StateLossElections.Call, (_, requests, token) => new(stateLoss.AcceptAsync(requests, token)));
-        return new PreferredElections(control.View, control.Watch, led, mesh, stateLoss, _time);
+        return new PreferredElections(control.View, control.Watch, Leaders, mesh, stateLoss, _time);
     }
 
     internal static ReplicaHostOptions OptionsOf(ReplicaHostOptions unset, BrokerOptions options) => unset with

@@ -10,10 +10,10 @@ internal static class QuorumMembership
     public static readonly TimeSpan ServeTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Call after registration, which proves that no other process owns this broker id. Readiness waits for the result,
-    /// so that an operator does not stop the next voter too early.
+    /// Begins after registration, which proves that no other process owns this broker id. Readiness waits for the
+    /// result, so that an operator does not stop the next voter too early.
     /// </summary>
-    public static Task RestoreAsync(IMetadataLog log, NodeWork work, TimeProvider time)
+    public static Task RestoreAsync(IMetadataLog log, Task registered, NodeWork work, TimeProvider time)
     {
         if (log is not IRejoiningVoter quorum)
             return Task.CompletedTask;
@@ -21,10 +21,11 @@ internal static class QuorumMembership
         var restored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         work.Add(async cancellation =>
         {
+            await registered.OrCancelledAsync(cancellation);
             await quorum.RejoinAsync(cancellation);
             restored.SetResult();
             await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellation);
         });
-        return restored.Task;
+        return registered.IsCompleted ? restored.Task : Task.CompletedTask;
     }
 }

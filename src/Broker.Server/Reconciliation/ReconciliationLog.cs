@@ -29,13 +29,6 @@ internal static partial class ReconciliationLog
     [LoggerMessage(2207, LogLevel.Warning, "{Partition}: reopening the replica to re-replicate it from the leader.")]
     public static partial void Reopening(ILogger logger, PartitionId partition);
 
-    [LoggerMessage(2208, LogLevel.Information, "{Partition}: transferring leadership to preferred leader {Broker}.")]
-    public static partial void GivenBack(ILogger logger, PartitionId partition, BrokerId broker);
-
-    [LoggerMessage(2220, LogLevel.Information,
-        "{Partition}: transferred leadership to broker {Broker}, which reaches more replicas.")]
-    public static partial void BetterConnected(ILogger logger, PartitionId partition, BrokerId broker);
-
     [LoggerMessage(2206, LogLevel.Warning, "{Partition}: retention is waiting for lagging broker {Broker}.")]
     public static partial void RetentionHeld(ILogger logger, PartitionId partition, BrokerId broker);
 

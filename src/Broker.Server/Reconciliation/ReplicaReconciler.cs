@@ -52,6 +52,9 @@ internal sealed class ReplicaReconciler(
     /// <summary>Completes after the first pass in which all assigned replicas have started.</summary>
     public Task Settled => _settled.Task;
 
+    /// <summary>Gets an image's index before replicas are created or removed by it. False postpones that.</summary>
+    public Func<long, Task<bool>> BeforeChanging { get; init; } = _ => Task.FromResult(true);
+
     public ReplicaQuarantine Quarantine { get; } = new(time);
 
     private bool HasDamaged
@@ -106,6 +109,12 @@ internal sealed class ReplicaReconciler(
         ReplicaPlan plan = ReplicaPlan.Make(image, self, defaults(image), running, here, topics);
         foreach (ReplicaAssignment kept in plan.Keep)
             partitions.Update(kept.Id, kept.Settings);
+
+        if (plan is not { Start: [], Delete: [], Remove: [], SetAside: [] }
+            && !await BeforeChanging(image.Index).OrCancelledAsync(cancellation))
+        {
+            return false;
+        }
 
         bool done = await RemoveAsync(plan, running) && closed;
         if (done && !ReferenceEquals(image.DeletedTopics, _forgotten))

@@ -29,6 +29,12 @@ internal sealed class ClockAgreement(TimeSpan stepDelay)
 
     public bool IsAgreed => _hasMajority && Offset.Width == TimeSpan.Zero;
 
+    /// <summary>
+    /// For a broker that cannot wait for a majority. Until one decides, the time is a range that includes the offset of
+    /// a time that is known to have passed. Call it before the first round.
+    /// </summary>
+    public void StartWithoutMajority(TimeSpan passed) => (_accepted, IsKnown) = (passed, true);
+
     /// <param name="peers">The peers that responded in this round.</param>
     /// <param name="brokers">The number of brokers whose clocks count, including this one.</param>
     public void Update(TimeSpan uptime, ClockOffset own, IReadOnlyList<ClockReading> peers, int brokers)

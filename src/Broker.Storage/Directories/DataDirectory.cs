@@ -11,6 +11,7 @@ namespace Broker.Storage;
 // ROOT/votes/                        terms, votes and flush marks of all partition groups
 // ROOT/journal/                      recent small appends of all logs, until their segments are flushed
 // ROOT/metadata/                     the metadata log, on voters
+// ROOT/metadata.copy                 the metadata image, to start without the quorum (Broker.Server)
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
 // ROOT/crashes/                      the latest crash reports (Broker.Server)

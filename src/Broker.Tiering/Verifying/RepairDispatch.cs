@@ -54,10 +54,10 @@ internal sealed partial class RepairDispatch(StorageHost host, RepairRequests re
         {
             _transferredAt[transfer.Partition] = host.Time.GetTimestamp();
             LogTransfer(logger, transfer.Partition, transfer.To);
-            if (leader == self)
-                await new LocalTransfers(host.Replicas.Find).GiveAsync([transfer], cancellation);
-            else
+            if (leader != self)
                 await host.Mesh.SendAsync(leader, PreferredElections.Call, [transfer], CallTimeout, cancellation);
+            else if (host.Replicas.Find(transfer.Partition) is { Status.IsLeader: true } replica)
+                await host.Replicas.TransferAsync([(replica, transfer.To)], cancellation);
         }
     }
 

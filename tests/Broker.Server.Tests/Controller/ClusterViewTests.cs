@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Controller.Liveness;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Partitions;
 using Microsoft.Extensions.Time.Testing;
@@ -20,20 +21,20 @@ public sealed class ClusterViewTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly MetadataGroupFake _group = new();
-    private readonly EndedProcesses _gone = new();
-    private readonly Reach _reach = new();
-    private readonly SilentBrokers _silent;
+    private readonly PeerSessions _sessions;
+    private readonly Reach _reach;
     private readonly ClusterView _view;
     private LeaderView? _own = new(Leader, Epoch);
 
     public ClusterViewTests()
     {
-        _silent = new SilentBrokers(_time, TimeSpan.FromSeconds(6));
+        _sessions = new PeerSessions(_time, TimeSpan.FromSeconds(6));
         IMetadataLog log = _group.Join(Self);
         var watch = new MetadataWatch(log, _time);
         watch.Begin();
         var settling = new LeaderSettling(Self, _ => true, (_, _, _) => Task.CompletedTask, _time);
-        _view = new ClusterView(Self, watch, _gone, _silent, settling, _ => _own, reach: _reach);
+        _reach = new Reach(_sessions, watch);
+        _view = new ClusterView(Self, watch, _reach, settling, _ => _own);
         _group.Commit(new ClusterCreated(ClusterId.New(new Random(1)), FeatureLevel.Newest));
         foreach (BrokerId broker in (BrokerId[])[Self, Second, Leader, new BrokerId(4)])
         {
@@ -208,44 +209,29 @@ public sealed class ClusterViewTests
         _group.Commit(new LeadershipReported([new LeadershipReport(id, 0, Epoch, Leader, replicas)]));
     }
 
-    private void Connect(BrokerId broker)
-    {
-        ((IPeerObserver)_silent).SessionUp(PeerOf(broker));
-        ((IPeerObserver)_gone).SessionUp(PeerOf(broker));
-    }
+    private void Connect(BrokerId broker) => ((IPeerObserver)_sessions).SessionUp(PeerOf(broker));
 
-    private void Disconnect(BrokerId broker) => ((IPeerObserver)_silent).SessionDown(PeerOf(broker));
+    private void Disconnect(BrokerId broker) => ((IPeerObserver)_sessions).SessionDown(PeerOf(broker));
 
     private void Kill(BrokerId broker)
     {
         Disconnect(broker);
-        ((IPeerObserver)_gone).ProcessGone(broker, ProcessOf(broker));
+        ((IPeerObserver)_sessions).ProcessGone(broker, ProcessOf(broker));
     }
 
-    private sealed class Reach : IReachability
+    private sealed class Reach(PeerSessions sessions, MetadataWatch watch) : ILiveness
     {
-        public HashSet<BrokerId> Dialled { get; } = [];
+        public HashSet<BrokerId> Dialled { get; } = [Self];
 
         public bool IsCutOff { get; set; }
 
-        public bool MayMissChanges => IsCutOff;
+        public OwnVerdict Own => new(IsCutOff, Isolation.None);
 
-        public IReadOnlyList<BrokerId> BeyondSplit => [];
-
-        public bool IsInMinority => false;
-
-        public bool IsUnreachable(BrokerId peer) => false;
-
-        public bool SawExit(BrokerId peer) => false;
-
-        public bool CanDial(BrokerId peer) => Dialled.Contains(peer);
-
-        public bool HasStopped(BrokerId peer) => false;
-
-        public bool IsRelayed(BrokerId broker, ProcessIncarnation process) => false;
-
-        public bool IsHeard(BrokerId broker, ProcessIncarnation process) => false;
-
-        public bool IsImpaired(BrokerId broker, ProcessIncarnation process) => false;
+        public PeerVerdict Of(BrokerId broker) => FailureDetector.OfPeer(
+            watch.Image.Brokers.GetValueOrDefault(broker) is not { } known
+                ? PeerSigns.None
+                : PeerSigns.Registered | (broker == Self ? 0 : sessions.SignsOf(broker, known.Process))
+                    | (known.Fenced ? PeerSigns.Fenced : 0) | (IsCutOff ? PeerSigns.SelfIsCutOff : 0)
+                    | (Dialled.Contains(broker) ? PeerSigns.Outbound | PeerSigns.Inbound : 0));
     }
 }

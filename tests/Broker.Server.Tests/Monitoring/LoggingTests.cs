@@ -17,23 +17,23 @@ public sealed class LoggingTests
     [Fact]
     public void Routine_events_are_summarized_and_warnings_are_not()
     {
-        const int Transfer = 2208, Warning = 2206, Summary = 2800;
+        const int Routine = 2212, Warning = 2206, Summary = 2800;
         var time = new FakeTimeProvider();
         using var log = new EventLog();
         using var loggers = new PartitionLoggers(log, new(() => ClusterImage.Empty), new LogBursts(time));
         ILogger logger = loggers.CreateLogger("test");
         for (int index = 0; index < 100; index++)
         {
-            ReconciliationLog.GivenBack(logger, new PartitionId(TopicId.Empty, index), new BrokerId(1));
+            ReconciliationLog.ReplicaDeleted(logger, new PartitionId(TopicId.Empty, index));
             ReconciliationLog.RetentionHeld(logger, new PartitionId(TopicId.Empty, index), new BrokerId(1));
         }
 
         time.Advance(LogBursts.Window);
-        Assert.Equal((10, 100, 1), (log.Count(Transfer), log.Count(Warning), log.Count(Summary)));
+        Assert.Equal((10, 100, 1), (log.Count(Routine), log.Count(Warning), log.Count(Summary)));
 
-        ReconciliationLog.GivenBack(logger, default, new BrokerId(1));
+        ReconciliationLog.ReplicaDeleted(logger, default);
         time.Advance(LogBursts.Window);
-        Assert.Equal((11, 1), (log.Count(Transfer), log.Count(Summary)));
+        Assert.Equal((11, 1), (log.Count(Routine), log.Count(Summary)));
     }
 
     [Fact]

@@ -62,6 +62,27 @@ public sealed class BindTests
         }
     }
 
+    [Fact]
+    public async Task A_bound_listener_holds_its_port_and_refuses_clients_until_it_accepts()
+    {
+        using SocketListener listener = SocketListener.Bind("client", new HostAndPort("127.0.0.1", 0));
+        (HostAndPort address, int port) = (listener.BoundAddress, listener.BoundAddress.Port);
+        using TcpClient early = new(), late = new();
+
+        Assert.Throws<ListenerException>(() => SocketListener.Bind("other", address));
+        var refused = await Assert.ThrowsAsync<SocketException>(
+            async () => await early.ConnectAsync(address.Host, port, Token));
+        Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
+
+        ValueTask<IClientTransport?> accepting = listener.AcceptAsync();
+        await late.ConnectAsync(address.Host, port, Token);
+        (await accepting)!.Dispose();
+
+        // The connection that the broker has closed must not keep the next process from listening.
+        listener.Dispose();
+        using SocketListener next = SocketListener.Listen("client", address);
+    }
+
     private static Task<HttpServer> StartHttpAsync(HostAndPort bind) =>
         HttpServer.StartAsync(bind, () => true, NullLoggerFactory.Instance, Token);
 }

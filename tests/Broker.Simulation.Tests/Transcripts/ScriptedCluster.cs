@@ -69,7 +69,8 @@ internal sealed class ScriptedCluster(int seed) : IDisposable
             return seat.IsUp ? "starting" : "down";
 
         IEnumerable<string> kinds = seat.Node!.Services!.Health.Current().Select(condition => condition.Kind);
-        return string.Join(", ", ShownConditions.Intersect(kinds).Prepend(seat.Node.IsCaughtUp ? "ready" : "not ready"));
+        string readiness = seat.Node.IsCaughtUp ? "ready" : "not ready";
+        return string.Join(", ", ShownConditions.Intersect(kinds).Prepend(readiness));
     }
 
     private string[] Each(string ids, Action<BrokerSeat> action) =>

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Xunit;
 
@@ -40,8 +39,8 @@ public sealed class TranscriptTests
         int same = expected.Zip(actual).TakeWhile(pair => Matches(pair.First, pair.Second)).Count();
         if (same < Math.Max(expected.Length, actual.Count))
         {
-            var report = new StringBuilder($"{name}.txt expects \"{expected.ElementAtOrDefault(same)}\" at the mark:\n");
-            Assert.Fail(report.AppendJoin('\n', actual.Select((line, i) => (i == same ? "!! " : "   ") + line)).ToString());
+            string marked = string.Join('\n', actual.Select((line, i) => (i == same ? "!! " : "   ") + line));
+            Assert.Fail($"{name}.txt expects \"{expected.ElementAtOrDefault(same)}\" at the mark:\n{marked}");
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class ConsumerClient
     private readonly ClientInvariantSet _invariants;
     private readonly Func<PartitionLedger?> _choose;
     private readonly Func<bool> _isOver;
-    private readonly Func<int, bool> _canElect;
+    private readonly Func<PartitionId, int, bool> _canElect;
     private readonly FetchSessions _sessions = new();
     private readonly SortedDictionary<PartitionId, BrokerId> _preferred = [];
 
@@ -31,7 +31,7 @@ internal sealed class ConsumerClient
         ClientInvariantSet invariants,
         Func<PartitionLedger?> choose,
         Func<bool> isOver,
-        Func<int, bool> canElect)
+        Func<PartitionId, int, bool> canElect)
     {
         _canElect = canElect;
         _client = client;
@@ -267,7 +267,7 @@ internal sealed class ConsumerClient
             _client.Complain($"what was read of {partition} below {from} is said to diverge");
         List<SeenBatch> batches = Cut(answer.Records.Memory);
         var highWatermark = new Offset(answer.HighWatermark);
-        string? asked = isFenced && _canElect(partition.ReplicaCounts.Min) ? _client.Name : null;
+        string? asked = isFenced && _canElect(partition.Id, partition.ReplicaCounts.Min) ? _client.Name : null;
         _invariants.Fetched(partition, asked, from, highWatermark, batches);
         if (asked is not null)
             _invariants.LogStartHeard(partition, asked, new Offset(answer.LogStartOffset));

@@ -124,6 +124,18 @@ internal sealed class MetadataMember : IMetadataLog, IAsyncDisposable
 
     public void AvoidLeaders(IReadOnlySet<BrokerId> brokers) => IsAvoided = brokers.Contains(Broker);
 
+    public void Adopt(ClusterImage image)
+    {
+        if (image.Index > _group.Last || ImageHash.Of(image) != ImageHash.Of(_group.ImageAt(image.Index)))
+            throw new InvalidOperationException($"broker {Broker} adopts an image that was never committed");
+        if (image.Index <= _index)
+            return;
+
+        _index = image.Index;
+        _subscribers.ForEach(subscriber => subscriber.Loaded(Image));
+        Changed();
+    }
+
     public void Subscribe(IMetadataSubscriber subscriber)
     {
         _subscribers.Add(subscriber);

@@ -16,6 +16,9 @@ internal sealed class ClientListener(ClientNetwork network, BrokerId broker, Lif
 
     public HostAndPort BoundAddress => ClientNetwork.AddressOf(broker);
 
+    /// <summary>Like a real listener, it refuses connections until the broker first accepts.</summary>
+    public bool IsListening { get; private set; }
+
     public void Add(ClientEnd end)
     {
         _backlog.Enqueue(end);
@@ -24,6 +27,7 @@ internal sealed class ClientListener(ClientNetwork network, BrokerId broker, Lif
 
     public async ValueTask<IClientTransport?> AcceptAsync()
     {
+        IsListening = true;
         while (!_isDisposed && _backlog.Count == 0)
         {
             _waiting = new TaskCompletionSource();

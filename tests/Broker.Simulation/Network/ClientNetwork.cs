@@ -100,7 +100,7 @@ public sealed class ClientNetwork(EventQueue queue)
         if (_cut.Contains((client, broker)) || _off.Contains(broker))
             return;
 
-        if (!_listeners.TryGetValue(broker, out ClientListener? listener))
+        if (!_listeners.TryGetValue(broker, out ClientListener? listener) || !listener.IsListening)
         {
             answer.TrySetException(new ClientLostException($"broker {broker} refuses connections"));
             return;

@@ -101,7 +101,12 @@ internal sealed record CreatePartitions(ImmutableArray<PartitionsWish> Wishes, b
     public override ControllerRequest Again() => this with { MayBeDone = true };
 }
 
-internal sealed record AllocateProducerIds(BrokerId Broker, ProcessIncarnation Process) : ControllerRequest;
+internal sealed record AllocateProducerIds(BrokerId Broker, ProcessIncarnation Process) : ControllerRequest
+{
+    /// <summary>0 for one block. Sent from <see cref="FeatureLevel.ImageCopies"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Count { get; init; }
+}
 
 internal sealed record ReassignPartitions(ImmutableArray<ReassignmentWish> Wishes) : ControllerRequest
 {

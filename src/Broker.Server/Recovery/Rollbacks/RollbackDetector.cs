@@ -11,7 +11,7 @@ namespace Broker.Server.Recovery.Rollbacks;
 /// <param name="incarnation">See <see cref="DirectoryHistory.Incarnation"/>.</param>
 /// <param name="rolledBack">
 /// Gets the peer that has seen a newer state of this broker's directory. Called at most once, and only before
-/// <see cref="TryBeginServing"/> succeeds. Every connection is refused from then on.
+/// <see cref="TryBeginServing"/> succeeds or while <see cref="IsAlone"/>. Every connection is refused from then on.
 /// </param>
 internal sealed partial class RollbackDetector(
     BrokerId self, uint incarnation, HistoryTable stored, Action<BrokerId> rolledBack, ILogger logger) : IPeerHistory
@@ -21,12 +21,16 @@ internal sealed partial class RollbackDetector(
     /// <summary>The reason for each refused peer, until that peer is accepted or unregistered.</summary>
     private readonly SortedDictionary<BrokerId, string> _conflicts = [];
 
+    /// <summary>The peers whose histories this process has received.</summary>
+    private readonly SortedSet<BrokerId> _met = [];
+
     /// <summary>This broker's own history in it is durable.</summary>
     private volatile HistoryTable _table = stored;
 
     /// <summary>They enter the table once this broker serves, so that a wiped one joins the running side.</summary>
     private ImmutableSortedDictionary<BrokerId, DirectoryHistory> _forks = stored.Forks;
     private bool _isServing;
+    private volatile bool _isAlone;
     private bool _isRolledBack;
     private bool _hasPeer;
     private bool _hasSeenLeader;
@@ -36,6 +40,12 @@ internal sealed partial class RollbackDetector(
 
     public HistoryTable Table => _table;
 
+    /// <summary>
+    /// The broker serves, but has neither registered nor accepted a peer. No other broker depends on its votes yet, so
+    /// a reset still repairs a rollback.
+    /// </summary>
+    public bool IsAlone => _isAlone;
+
     /// <summary>Why a peer is refused, and the remedy; null if none is.</summary>
     public string? Conflict
     {
@@ -44,6 +54,12 @@ internal sealed partial class RollbackDetector(
             lock (_gate)
                 return _conflicts.Values.FirstOrDefault();
         }
+    }
+
+    public bool HasMet(BrokerId peer)
+    {
+        lock (_gate)
+            return _met.Contains(peer);
     }
 
     public byte[] Export(BrokerId peer) =>
@@ -56,6 +72,7 @@ internal sealed partial class RollbackDetector(
 
         lock (_gate)
         {
+            _met.Add(peer);
             if (!_isRolledBack && theirs.Cluster == _table.Cluster && Merge(peer, theirs) is { } conflict)
             {
                 if (_conflicts.TryAdd(peer, conflict))
@@ -65,6 +82,7 @@ internal sealed partial class RollbackDetector(
 
             _conflicts.Remove(peer);
             _hasPeer = true;
+            _isAlone &= _isRolledBack;
             return _isRolledBack ? $"broker {self} is restarting, because its data directory is an older copy" : null;
         }
     }
@@ -80,10 +98,11 @@ internal sealed partial class RollbackDetector(
     }
 
     /// <summary>Call before any replica opens. Returns false if the directory was found to be rolled back.</summary>
-    public bool TryBeginServing(ClusterId cluster)
+    public bool TryBeginServing(ClusterId cluster, bool isRegistered = true)
     {
         lock (_gate)
         {
+            _isAlone = !isRegistered && !_hasPeer;
             _table = _table with { Cluster = cluster, WasRolledBack = false, Forks = _forks };
             return _isServing = !_isRolledBack;
         }
@@ -137,7 +156,7 @@ internal sealed partial class RollbackDetector(
                 merged = merged.With(broker, seen);
         }
 
-        if (isOutdated && (_isServing || _hasSeenLeader))
+        if (isOutdated && ((_isServing && !_isAlone) || _hasSeenLeader))
             return Diverged(self, peer);
 
         (_table, _isRolledBack) = (merged, isOutdated);

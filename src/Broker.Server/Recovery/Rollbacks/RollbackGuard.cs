@@ -12,7 +12,7 @@ namespace Broker.Server.Recovery.Rollbacks;
 /// Keeps a broker from voting with a data directory that was restored from an older snapshot (decision 0086). It
 /// records the directory's progress, shares it with the peers, and stores theirs.
 /// </summary>
-internal sealed partial class RollbackGuard : IDisposable
+internal sealed partial class RollbackGuard
 {
     /// <summary>Both bodies are an exported <see cref="HistoryTable"/>.</summary>
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
@@ -31,6 +31,9 @@ internal sealed partial class RollbackGuard : IDisposable
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DialPoll = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>After this long a silent peer counts as down. The broker must still serve within 30 s.</summary>
+    private static readonly TimeSpan MinSilence = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan NoticePeriod = TimeSpan.FromHours(1);
 
     private readonly PeerMesh _mesh;
@@ -44,16 +47,15 @@ internal sealed partial class RollbackGuard : IDisposable
     private HistoryTable _saved;
     private (long Written, long Metadata)? _recorded;
 
-    /// <summary>How much longer this start may wait for peers that are being dialed.</summary>
-    private TimeSpan _dialTimeout = Interval;
-
     /// <summary>Null until the broker serves.</summary>
     private volatile Sources? _sources;
+    private volatile string? _awaited;
 
     /// <summary>Call before the mesh starts.</summary>
     /// <param name="fail">Gets a refusal with <see cref="Detected"/>, after which the caller must reset.</param>
     public RollbackGuard(
-        string root, PeerMesh mesh, HealthConditions health, BrokerEnvironment environment, Action<Exception> fail)
+        string root, PeerMesh mesh, DiskReads disk, HealthConditions health, BrokerEnvironment environment,
+        Action<Exception> fail)
     {
         (_mesh, _time, _logger) = (mesh, environment.Time, environment.Loggers.CreateLogger("Broker.Recovery"));
         _file = new HistoryFile(environment.Files, root);
@@ -68,7 +70,7 @@ internal sealed partial class RollbackGuard : IDisposable
                 ? (HashOf(peer.Incarnation.Value), HashOf(peer.Process.Value))
                 : null,
         };
-        _disk = new DiskReads(environment.Scheduler, 1, "history");
+        _disk = disk;
         mesh.CompareHistories(_detector);
         mesh.Serve(Call, Respond);
 
@@ -86,7 +88,13 @@ internal sealed partial class RollbackGuard : IDisposable
     }
 
     /// <summary>What may keep this broker from finding a metadata leader; null if nothing here does.</summary>
-    public string? Obstacle => _detector.Conflict ?? (_detector.Table.WasRolledBack ? NoQuorum : null);
+    public string? Obstacle => _detector.Conflict ?? _awaited ?? (_detector.Table.WasRolledBack ? NoQuorum : null);
+
+    /// <inheritdoc cref="RollbackDetector.IsAlone"/>
+    public bool IsAlone => _detector.IsAlone;
+
+    /// <summary>peer.connect.timeout.ms</summary>
+    public required TimeSpan ConnectTimeout { get; init; }
 
     /// <summary>
     /// Gives up all votes, so that the next start abstains everywhere. Deletes nothing. Call it with the logs closed.
@@ -107,9 +115,29 @@ internal sealed partial class RollbackGuard : IDisposable
         file.Write(new(directory.Cluster, table.Brokers.Remove(self)) { WasRolledBack = true, Forks = table.Forks });
     }
 
-    /// <summary>Call before the metadata log opens, so that reachable peers are heard before any election.</summary>
-    public Task MeetPeersAsync(CancellationToken stop) =>
-        _detector.Table.Brokers.IsEmpty ? Task.CompletedTask : UntilDialedAsync(stop);
+    /// <summary>
+    /// Call before the metadata log opens, so that the peers are heard before any election. A silent peer may be the
+    /// only one that has seen a later state of this directory, so only a refused connection ends the wait for it early.
+    /// </summary>
+    /// <param name="hasQuorum">Whether a peer knows a metadata leader, whose voters have waited already.</param>
+    public async Task MeetPeersAsync(Func<Task<bool>> hasQuorum, CancellationToken stop)
+    {
+        long began = _time.GetTimestamp();
+        TimeSpan limit = TimeSpan.FromTicks(Math.Max(MinSilence.Ticks, 3 * ConnectTimeout.Ticks));
+        while (!_detector.Table.Brokers.IsEmpty && SilentPeers() is [_, ..] silent
+            && _time.GetElapsedTime(began) < limit && (_mesh.IsDialing || !await hasQuorum()))
+        {
+            if (_awaited is null && _time.GetElapsedTime(began) > Interval)
+            {
+                _awaited = $"waiting up to {limit.TotalSeconds:0} s for the silent brokers {string.Join(", ", silent)}";
+                LogWaiting(_logger, _awaited);
+            }
+
+            await Task.Delay(_mesh.IsDialing ? DialPoll : 10 * DialPoll, _time, stop);
+        }
+
+        _awaited = null;
+    }
 
     /// <inheritdoc cref="RollbackDetector.ObserveLeader"/>
     public void ObserveLeader(BrokerId leader)
@@ -118,20 +146,22 @@ internal sealed partial class RollbackGuard : IDisposable
             _detector.ObserveLeader();
     }
 
-    /// <summary>Records this run. Call it once the broker is registered, and before any replica opens.</summary>
+    /// <summary>Records this run. Call it once the broker is admitted, and before any replica opens.</summary>
     /// <param name="written">Changes whenever a replica writes.</param>
-    public async Task BeginAsync(Func<ClusterImage> image, Func<long> written, CancellationToken stop)
+    public async Task BeginAsync(
+        Func<ClusterImage> image, Func<long> written, bool isRegistered, CancellationToken stop)
     {
         // After this point a rollback splits the cluster, so a peer that is only slower than the quorum gets its turn.
         long began = _time.GetTimestamp();
         if (image().Level >= FeatureLevel.DirectoryHistories)
         {
             Task exchanged = ExchangeAsync(image());
-            await UntilDialedAsync(stop);
+            while (_mesh.IsDialing && _time.GetElapsedTime(began) < ConnectTimeout)
+                await Task.Delay(DialPoll, _time, stop);
             await exchanged.OrCancelledAsync(stop);
         }
 
-        if (!_detector.TryBeginServing(image().ClusterId))
+        if (!_detector.TryBeginServing(image().ClusterId, isRegistered))
             await Task.Delay(Timeout.InfiniteTimeSpan, _time, stop);
         _sources = new Sources(image, written, began);
         await RecordAsync().OrCancelledAsync(stop);
@@ -149,25 +179,25 @@ internal sealed partial class RollbackGuard : IDisposable
     /// <summary>Records the last changes in a controlled shutdown, without waiting long for a hung disk.</summary>
     public Task EndAsync() => RecordAsync().WithinAsync(2 * Interval, _time, CancellationToken.None);
 
-    public void Dispose() => _disk.Dispose();
-
     /// <summary>Stores what has changed, and then sends it to the peers. An idle cluster does neither.</summary>
     private async Task RecordAsync()
     {
-        if (_sources is { } sources && sources.Image() is { Level: >= FeatureLevel.DirectoryHistories } image
+        // A recorded run would turn a rollback into a divergence.
+        if (_sources is { } sources && !_detector.IsAlone
+            && sources.Image() is { Level: >= FeatureLevel.DirectoryHistories } image
             && await _disk.RunAsync(() => TrySave(image, sources.Written())))
         {
             _ = ExchangeAsync(image);
         }
     }
 
-    private async Task UntilDialedAsync(CancellationToken stop)
-    {
-        long began = _time.GetTimestamp();
-        while (_mesh.IsDialing && _time.GetElapsedTime(began) < _dialTimeout)
-            await Task.Delay(DialPoll, _time, stop);
-        _dialTimeout -= _time.GetElapsedTime(began);
-    }
+    private BrokerId[] SilentPeers() =>
+    [
+        .. from peer in _detector.Table.Brokers.Keys.Union(_mesh.Topology.Links.Select(link => link.Peer))
+           where peer != _mesh.Self.Broker && !_detector.HasMet(peer)
+           where _mesh.Topology.LinkWith(peer) is not ({ HasStopped: true } or { IsRejected: true })
+           select peer,
+    ];
 
     private static uint HashOf(Guid id) => Crc32C.Compute(id.ToByteArray());
 
@@ -225,6 +255,9 @@ internal sealed partial class RollbackGuard : IDisposable
         "Data directory {Directory} is older than the cluster has seen it, according to broker {Witness}. It was "
         + "probably restored from a snapshot. Restarting as a new incarnation, which abstains until it has caught up")]
     private static partial void LogRolledBack(ILogger logger, string directory, BrokerId witness);
+
+    [LoggerMessage(2347, LogLevel.Information, "Checking the data directory for a rollback: {Step}.")]
+    private static partial void LogWaiting(ILogger logger, string step);
 
     /// <summary>Marks the refusal that <see cref="Reset"/> and a restart resolve.</summary>
     internal sealed class Detected(BrokerId[] brokers) : Exception

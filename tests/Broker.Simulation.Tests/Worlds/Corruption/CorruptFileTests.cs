@@ -16,7 +16,7 @@ public sealed class CorruptFileTests
     private static readonly string[] OtherFiles =
     [
         "first.index", "last.index", "checkpoint", "votes/journal.0", "votes/journal.1", "votes/progress", "power",
-        "journal/0.wal", "journal/1.wal",
+        "journal/0.wal", "journal/1.wal", "metadata.copy",
     ];
 
     public static TheoryData<string, string, Shutdown> EveryFile => Table([.. Segments, .. OtherFiles]);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Metadata;
+using Broker.MetadataQuorum;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -30,6 +31,7 @@ internal sealed class BrokerSeat : Machine
     private bool _wasRestored;
     private int _mounts;
     private Life? _openedIn;
+    private Incarnation _incarnation;
     private LiveOptions? _options;
 
     public BrokerSeat(ClusterWorld world, BrokerId id)
@@ -48,7 +50,10 @@ internal sealed class BrokerSeat : Machine
     /// <summary>Not one that was told to stop and has not heard it yet, because it pauses.</summary>
     public bool IsReady => IsUp && !_isToStop && _node is { IsReady: true };
 
-    public bool HasQuarantinedReplicas => IsUp && _node?.Replicas?.Reconciler.Quarantine.Current() is [_, ..];
+    public bool HasQuarantinedReplicas => QuarantinedReplicas.Length > 0;
+
+    public PartitionId[] QuarantinedReplicas =>
+        IsUp && _node?.Replicas?.Reconciler.Quarantine.Current() is [_, ..] all ? [.. all.Select(each => each.Id)] : [];
 
     /// <summary>It runs, and what is sent to it is heard.</summary>
     public bool IsThere => IsUp && Life.PausedUntil <= Queue.Now;
@@ -123,6 +128,14 @@ internal sealed class BrokerSeat : Machine
         Queue.After(1, Life, "stop", stop.Cancel);
     }
 
+    /// <summary>Stops or kills the broker, or takes its power or its volume, and waits until it is down.</summary>
+    public void EndAtRandom()
+    {
+        Action[] ways = [Stop, Kill, PowerOff, ReattachVolume];
+        ways[Queue.Random.Next(ways.Length)]();
+        _world.RunUntil(_world.Options.Recovery, () => !IsUp);
+    }
+
     protected override async Task LiveAsync(Life life)
     {
         var files = new LifeFileSystem(Disk, life);
@@ -140,7 +153,7 @@ internal sealed class BrokerSeat : Machine
             MountOf = _ => $"{_mounts}",
             PeerNetwork = _world.Network.For(Id, life),
             Listen = _ => _world.ClientNetwork.Listen(Id, life),
-            OpenMetadataLog = (_, _, _, _) => OpenMetadataAsync(life, time),
+            OpenMetadataLog = (options, _, _, _) => OpenMetadataAsync(options, life, time),
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
             Replicas = _world.HostOptions,
@@ -193,14 +206,14 @@ internal sealed class BrokerSeat : Machine
     }
 
     // What it had is still on its disk, but how much of it is committed it may have to hear again.
-    private async ValueTask<IMetadataLog> OpenMetadataAsync(Life life, TimeProvider time)
+    private async ValueTask<IMetadataLog> OpenMetadataAsync(QuorumOptions options, Life life, TimeProvider time)
     {
-        // Only a reset opens the log twice in one process.
-        if (_openedIn == life)
+        // A process opens the log again after a reset, and after its metadata has expired.
+        if (_openedIn == life && options.Registered != _incarnation)
             Resets++;
         if (Resets > 0 && !_wasRestored)
             _world.Findings.Add($"{Name} gave up its votes, although its disk was not rolled back");
-        _openedIn = life;
+        (_openedIn, _incarnation) = (life, options.Registered);
         await Task.Delay(TimeSpan.FromMilliseconds(Queue.Draw(1, 50)), time);
         long index = Queue.Chance(0.5) ? 0 : Queue.Draw(0, MetadataIndex);
         var member = new MetadataMember(Queue, _world.Metadata, life, Id, index);

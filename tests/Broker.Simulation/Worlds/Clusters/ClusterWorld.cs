@@ -31,6 +31,8 @@ public sealed class ClusterWorld : World
     private readonly ReducedTargets _reduced = new();
     private readonly GroupWatch _groups;
     private readonly long[] _downAt;
+    private readonly long[] _impairedAt;
+    private readonly Dictionary<PartitionId, long> _quarantinedAt = [];
 
     public ClusterWorld(int seed, WorldOptions options, TextWriter? lines = null)
         : base(seed, options, lines)
@@ -73,6 +75,7 @@ public sealed class ClusterWorld : World
         Bucket = options.HasTiering ? new SimulatedBucket(this) : null;
         Workload = new Workload(this);
         _downAt = [.. Enumerable.Repeat(long.MinValue / 2, brokers.Length + 1)];
+        _impairedAt = [.. _downAt];
         Queue.Happened = _ => Count();
     }
 
@@ -175,7 +178,9 @@ public sealed class ClusterWorld : World
         Faults.Heal();
         return Findings.First ?? DoWithout() ?? Drain() ?? Converge("after the faults")
             ?? (Options.HasStalls ? new StallTrial(this).Run() : null) ?? CheckLiveness()
-            ?? (Options is { ChecksLiveness: true, PermanentFaults: null } ? new RollbackTrial(this).Run() : null)
+            ?? (Options is { ChecksLiveness: true, PermanentFaults: null }
+                ? new RollbackTrial(this).Run() ?? new QuorumLossTrial(this).Run()
+                : null)
             ?? SurvivePowerCut() ?? Agree();
     }
 
@@ -189,7 +194,13 @@ public sealed class ClusterWorld : World
     /// <summary>
     /// For a while now so many brokers have lived that any partition with so many replicas can be led.
     /// </summary>
-    internal bool CanElect(int replicas) => Queue.Now - _downAt[replicas - (replicas / 2)] > Remembered.Ticks;
+    internal bool CanElect(PartitionId id, int replicas)
+    {
+        // A quarantined replica does not vote either.
+        int needed = replicas - (replicas / 2);
+        bool wasQuarantined = _quarantinedAt.TryGetValue(id, out long at) && Queue.Now - at <= Remembered.Ticks;
+        return Queue.Now - (wasQuarantined ? _impairedAt : _downAt)[needed] > Remembered.Ticks;
+    }
 
     public bool AllReady() => _seats.TrueForAll(seat => seat.IsReady);
 
@@ -305,12 +316,17 @@ public sealed class ClusterWorld : World
 
     private void Count()
     {
-        int down = 0;
+        (int down, int impaired) = (0, 0);
         foreach (BrokerSeat seat in _seats)
         {
-            // A quarantined replica does not vote either.
-            if (!seat.IsThere || seat.Pace.IsHung || (ReplicaFailures?.Quarantined > 0 && seat.HasQuarantinedReplicas))
+            bool isDown = !seat.IsThere || seat.Pace.IsHung;
+            PartitionId[] quarantined = ReplicaFailures?.Quarantined > 0 ? seat.QuarantinedReplicas : [];
+            foreach (PartitionId id in quarantined)
+                _quarantinedAt[id] = Queue.Now;
+            if (isDown)
                 _downAt[++down] = Queue.Now;
+            if (isDown || quarantined.Length > 0)
+                _impairedAt[++impaired] = Queue.Now;
         }
     }
 

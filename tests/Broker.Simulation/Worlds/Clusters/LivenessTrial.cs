@@ -15,7 +15,7 @@ namespace Broker.Simulation.Worlds.Clusters;
 internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
 {
     /// <summary>Longer than the trial's steps take if none of them is late.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(150);
+    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(180);
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
@@ -89,6 +89,7 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         await demotions;
         await CheckRestAsync();
         await CheckNewTopicAsync();
+        await CheckRestartAsync();
     }
 
     /// <summary>Every producer writes to every partition, and its consumer reads that far.</summary>
@@ -209,6 +210,19 @@ internal sealed class LivenessTrial(ClusterWorld world, PermanentFaults faults)
         await ExchangeAsync(
             [.. brokers.Select(broker => NewPair("newest", broker))],
             [.. ledger.Partitions.Where(partition => faults.IsConnected(topic.Partitions[partition.Id.Index]))]);
+    }
+
+    /// <summary>A broker that starts during the faults rejoins the majorities that need it.</summary>
+    private Task CheckRestartAsync()
+    {
+        BrokerSeat[] healthy = [.. world.Seats.Where(seat => faults.IsHealthy(seat.Id))];
+        BrokerSeat restarted = healthy[_queue.Random.Next(healthy.Length)];
+        restarted.Kill();
+        restarted.Start();
+
+        // Without the quorum it may have nothing to serve, and then refuses its clients.
+        IEnumerable<BrokerSeat> entries = Running.Where(seat => seat != restarted || faults.IsWithQuorum(seat.Id));
+        return ExchangeAsync([.. entries.Select(seat => NewPair("after-restart", seat.Id))], _partitions);
     }
 
     private IEnumerable<string> Complaints() =>

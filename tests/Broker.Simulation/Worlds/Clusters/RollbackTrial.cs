@@ -3,8 +3,9 @@ using Broker.Simulation.Disks;
 namespace Broker.Simulation.Worlds.Clusters;
 
 /// <summary>
-/// A broker returns from an old snapshot beside a lagging broker, while all that have the newer records are down. The
-/// lagging broker has seen it after the snapshot, so nothing may be lost. Needs three replicas of every partition.
+/// A broker returns from an old snapshot beside a lagging broker, and nothing may be lost. Either the lagging broker
+/// has seen it after the snapshot, and all others are down, or it has not, and the others are silent for a few seconds.
+/// Needs three replicas of every partition.
 /// </summary>
 internal sealed class RollbackTrial(ClusterWorld world)
 {
@@ -18,34 +19,51 @@ internal sealed class RollbackTrial(ClusterWorld world)
         BrokerSeat[] voters = [.. world.Seats.Take(ClusterWorld.Voters)];
         world.Queue.Random.Shuffle(voters);
         (BrokerSeat restored, BrokerSeat lagging) = (voters[0], voters[1]);
+        bool hasSilentWitness = world.Queue.Chance(0.5);
         if (world.Queue.Chance(0.5))
-            End(restored);
+            restored.EndAtRandom();
         SimulatedFileSystem snapshot = restored.Disk.Durable();
         if (world.Converge("after a snapshot") is { } early)
             return early;
 
         world.RunFor(Remembered);
-        End(lagging);
+        lagging.EndAtRandom();
+        if (hasSilentWitness)
+        {
+            world.RunFor(Remembered);
+            snapshot = restored.Disk.Durable();
+        }
+
         world.Workload.UseOnly(world.Seats.Except([lagging]).Select(seat => seat.Id));
         Task written = world.Workload.Verify();
         if (!world.RunUntil(3 * Elections, () => written.IsCompleted))
             return world.Findings.First ?? $"Liveness: without {lagging.Name}, {world.Workload.Doing} does not finish";
 
         world.Workload.UseOnly(world.Seats.Select(seat => seat.Id));
+        world.RunFor(Remembered);
         foreach (BrokerSeat seat in world.Seats)
-            seat.Kill();
+        {
+            if (hasSilentWitness && seat != restored && seat != lagging)
+                Silence(seat, [restored, lagging]);
+            else
+                seat.Kill();
+        }
+
         world.Losses.RollBack(restored, snapshot);
         restored.Start();
         lagging.Start();
-        world.RunFor(Elections);
+        world.RunFor(hasSilentWitness ? TimeSpan.FromSeconds(world.Queue.Draw(1, 6)) : Elections);
+        world.Network.MendAll();
         return world.Converge($"after {restored.Name} was rolled back")
             ?? (restored.Resets == 1 ? null : $"{restored.Name} gave up its votes {restored.Resets} times");
     }
 
-    private void End(BrokerSeat seat)
+    private void Silence(BrokerSeat witness, BrokerSeat[] starting)
     {
-        Action[] ways = [seat.Stop, seat.Kill, seat.PowerOff, seat.ReattachVolume];
-        ways[world.Queue.Random.Next(ways.Length)]();
-        world.RunUntil(world.Options.Recovery, () => !seat.IsUp);
+        foreach (BrokerSeat seat in starting)
+        {
+            world.Network.Cut(witness.Id, seat.Id);
+            world.Network.Cut(seat.Id, witness.Id);
+        }
     }
 }

@@ -1,6 +1,6 @@
 using Broker.Metadata;
 
-namespace Broker.Server.Reconciliation;
+namespace Broker.Server.Elections;
 
 /// <summary>
 /// Spreads one decision about preferred leaders over several rounds. A decision examines every misplaced leadership,

@@ -1,9 +1,9 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Server.Reconciliation;
+using Broker.Server.Elections;
 using Xunit;
 
-namespace Broker.Server.Tests.Reconciliation;
+namespace Broker.Server.Tests.Elections;
 
 public sealed class TransferScheduleTests
 {
