@@ -47,6 +47,8 @@ public sealed class AvailabilityCommandTests
     [InlineData("minority --nodes 5", "peer traffic was blocked")]
     [InlineData("silent-death", "traffic was dropped")]
     [InlineData("zone-loss --nodes 5", "traffic was dropped")]
+    [InlineData("quorum-loss --nodes 5", "exited", "Starting without the metadata quorum")]
+    [InlineData("isolated-start", "peer traffic was blocked")]
     public async Task The_cluster_survives_a_slow_silent_or_stale_host(string fault, string effect, string? log = null)
     {
         Requires.Namespaces();

@@ -92,6 +92,28 @@ public sealed class ReportFolderTests : IDisposable
     }
 
     [Fact]
+    public void Time_without_a_majority_is_not_part_of_the_failover()
+    {
+        History history = new Story()
+            .Tells(Functions.Start + "kill", new Told("brokers 1, 2"))
+            .Record(0, OperationType.Invoke, Functions.Send, new Steps([Story.To(0, 1)]))
+            .Wait(1)
+            .Tells(Functions.MajorityLost, new Told(""))
+            .Wait(20)
+            .Tells(Functions.Stop + "kill", new Told(""))
+            .Tells(Functions.MajorityRestored, new Told(""))
+            .Wait(2)
+            .Record(0, OperationType.Ok, Functions.Send, new Steps([Story.To(0, 1, 0)]))
+            .ToHistory();
+
+        FailoverRow row = Assert.Single(Report.Of(Facts, history).Failovers);
+
+        Assert.Equal(23, row.Total.Max.TotalSeconds, 0.01);
+        Assert.Equal(3, row.Failover.Max.TotalSeconds, 0.01);
+        Assert.Equal(20, row.WithoutMajority.TotalSeconds, 0.01);
+    }
+
+    [Fact]
     public void What_a_fault_did_and_how_often_belongs_to_it()
     {
         History history = new Story()

@@ -23,6 +23,11 @@ internal static class LivenessFlaws
         new("stalled-operation",
             Bad: story => story.FailsWithoutMajority().Fails(31).Succeeds(),
             Good: story => story.Fails(29).FailsWithoutMajority().Fails(29).Succeeds()),
+
+        // A fault's own check counts without a majority too.
+        new("stalled-operation",
+            Bad: story => story.Tells(Functions.MajorityLost, new Told("")).Tells(Functions.Stalled, new Told("no id")),
+            Good: story => story.FailsWithoutMajority().Succeeds()),
         new("false-health",
             Bad: story => story.Fails(21).Reports("healthy").Fails(6),
             Good: story => story.Fails(19).Reports("healthy").Fails(6).Reports("error").Fails(6)),

@@ -67,4 +67,10 @@ internal abstract class Fault
     /// history. Running a command or setting a rule is not an observation.
     /// </summary>
     public virtual string? Effect => null;
+
+    /// <summary>
+    /// An operation that the fault itself tried in its last injection, and that exceeded the recovery limit. Read after
+    /// <see cref="EndAsync"/>.
+    /// </summary>
+    public string? Stall { get; protected set; }
 }

@@ -30,7 +30,7 @@ internal static class FaultCatalogue
         () => new CorruptTail(), () => new CorruptMetadata(), () => new StoreOutage(),
         () => new OldSnapshot(), () => new ReattachedVolume(), () => new SlowElection(), () => new SaturatedLink(),
         () => new HeavyLoss(), () => new StarvedCpu(), () => new Minority(), () => new SilentDeath(),
-        () => new ZoneLoss(),
+        () => new ZoneLoss(), () => new QuorumLoss(), () => new IsolatedStart(),
     ];
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =

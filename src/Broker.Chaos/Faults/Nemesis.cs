@@ -25,9 +25,6 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     /// <summary>Selects the topics that must stay available, besides the internal ones.</summary>
     public Func<string, bool> IsChecked { get; init; } = _ => true;
 
-    /// <summary>The brokers' <c>min.insync.replicas</c>.</summary>
-    public int MinInSync { get; init; } = 1;
-
     /// <summary>Whether the active faults leave every partition and the metadata quorum a healthy majority.</summary>
     public bool HasMajority => Volatile.Read(ref _hasMajority);
 
@@ -101,7 +98,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
 
         // The second fault of a round must not wait for brokers that the first one has stopped.
         if (HasMajority && strike.After == TimeSpan.Zero)
-            _groups = await RaftGroups.DescribeAsync(rig.Cluster, IsChecked, MinInSync) ?? _groups;
+            _groups = await RaftGroups.DescribeAsync(rig.Cluster, IsChecked, rig.MinInSync) ?? _groups;
         Victims victims = await sights.FindAsync(strike, dice);
         Tell(Functions.Start + strike.Fault.Name, $"{victims}");
         int[] ids = [.. victims.Nodes.Select(node => node.Id)];
@@ -130,6 +127,8 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
         await WaitReadyAsync();
         if (strike.Fault.Effect is { } effect)
             Tell(Functions.Effect + strike.Fault.Name, effect);
+        if (strike.Fault.Stall is { } stall)
+            Tell(Functions.Stalled, stall);
         Tell(Functions.Stop + strike.Fault.Name, strike.Fault.Outcome);
         SetImpaired(strike.Fault, null);
     }
@@ -142,7 +141,7 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
                 _impaired.Remove(fault);
             else
                 _impaired[fault] = impairment;
-            RaftGroups groups = _groups ?? RaftGroups.AnyThree(rig.Cluster.Nodes.Count, MinInSync);
+            RaftGroups groups = _groups ?? RaftGroups.AnyThree(rig.Cluster.Nodes.Count, rig.MinInSync);
             bool hasMajority = groups.AreHealthy(_impaired.Values);
             if (hasMajority != _hasMajority)
                 Tell(hasMajority ? Functions.MajorityRestored : Functions.MajorityLost, "");

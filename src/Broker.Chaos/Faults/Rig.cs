@@ -17,6 +17,12 @@ internal sealed record Rig(NodeCluster Cluster, INetwork Network, MortalLibrary 
     /// <summary>Null unless the run is tiered.</summary>
     public TieredStore? Store { get; init; }
 
+    /// <summary>The time within which every operation must resume; null if that is not checked.</summary>
+    public TimeSpan? RecoveryLimit { get; init; }
+
+    /// <summary>The brokers' <c>min.insync.replicas</c>.</summary>
+    public int MinInSync { get; init; } = 1;
+
     public LinkCuts Cuts { get; } = new(Network);
 
     public NodeDisks Disks { get; } = new(Cluster);

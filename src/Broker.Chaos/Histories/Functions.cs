@@ -125,4 +125,7 @@ internal static class Functions
     public const string MajorityLost = "majority-lost";
 
     public const string MajorityRestored = "majority-restored";
+
+    /// <summary><see cref="Told"/>, from the nemesis: a fault's own check exceeded the recovery limit.</summary>
+    public const string Stalled = "stalled";
 }

@@ -15,6 +15,12 @@ internal sealed record FaultWindow(
     /// <summary>The index of the operation that started it.</summary>
     public int FirstIndex { get; init; }
 
+    /// <summary>Like <see cref="LongestOutage"/>, counting only the time in which a majority was healthy.</summary>
+    public TimeSpan Failover { get; init; } = LongestOutage;
+
+    /// <summary>Likewise, counting only the other time.</summary>
+    public TimeSpan WithoutMajority { get; init; }
+
     /// <summary>The observations that prove that the fault took effect. Empty if there are none.</summary>
     public ImmutableArray<string> Effects { get; init; } = [];
 

@@ -38,8 +38,23 @@ internal static class FaultWindows
         }
 
         found.AddRange(open.Values);
-        TimeSpan[] longest = Outages.LongestIn(history, found.ConvertAll(window => (window.From, window.To)));
-        return [.. found.Select((each, at) => each with { LongestOutage = longest[at] }).OrderBy(each => each.From)];
+        List<(long, long)> periods = found.ConvertAll(window => (window.From, window.To));
+        (TimeSpan, TimeSpan)[] healthy = [.. StalledOperation.HealthyMajorities(history)];
+        bool isAlwaysHealthy = healthy is [var only] && only == (TimeSpan.Zero, TimeSpan.MaxValue);
+        TimeSpan[] longest = Outages.LongestIn(history, periods);
+        TimeSpan[] failovers =
+            isAlwaysHealthy ? longest : Outages.LongestIn(history, periods, outage => outage.LengthIn(healthy));
+        TimeSpan[] withoutMajority = isAlwaysHealthy
+            ? new TimeSpan[found.Count]
+            : Outages.LongestIn(history, periods, outage => outage.Length - outage.LengthIn(healthy));
+        return [.. found.Select(Measure).OrderBy(each => each.From)];
+
+        FaultWindow Measure(FaultWindow window, int at) => window with
+        {
+            LongestOutage = longest[at],
+            Failover = failovers[at],
+            WithoutMajority = withoutMajority[at],
+        };
     }
 
     private static FaultWindow With(FaultWindow window, string deed) => deed.Length == 0

@@ -80,11 +80,14 @@ internal static class Summary
             return;
         int width = Math.Max(rows.Max(row => row.Fault.Length), Title.Length) + 2;
         string delay = rows[0].Delay is null ? "" : "  max record delay";
-        to.WriteLine($"\n{Title.PadRight(width)}times{"p50",9}{"p99",9}{"max",9}{delay}");
+        string lost = rows.Any(row => row.WithoutMajority > TimeSpan.Zero) ? "  max without a majority" : "";
+        to.WriteLine($"\n{Title.PadRight(width)}times{"p50",9}{"p99",9}{"max",9}{delay}{lost}");
         foreach (FailoverRow row in rows)
         {
-            to.WriteLine($"{row.Fault.PadRight(width)}{row.Times,5}{Text.Of(row.P50),9}{Text.Of(row.P99),9}"
-                + $"{Text.Of(row.Max),9}{(row.Delay is { } longest ? $"{Text.Of(longest),18}" : "")}");
+            (TimeSpan p50, TimeSpan p99, TimeSpan max) = row.Failover;
+            to.WriteLine($"{row.Fault.PadRight(width)}{row.Times,5}{Text.Of(p50),9}{Text.Of(p99),9}{Text.Of(max),9}"
+                + (row.Delay is { } longest ? $"{Text.Of(longest),18}" : "")
+                + (lost.Length > 0 ? Text.Of(row.WithoutMajority).PadLeft(lost.Length) : ""));
         }
 
         to.WriteLine();

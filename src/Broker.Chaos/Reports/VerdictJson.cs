@@ -29,7 +29,7 @@ internal static class VerdictJson
         {
             ["fault"] = row.Fault,
             ["times"] = row.Times,
-            ["longestMs"] = row.Max.TotalMilliseconds,
+            ["longestMs"] = row.Total.Max.TotalMilliseconds,
         }),
         ["failover"] = Array(report.Failovers, Write),
         ["findings"] = Array(report.Verdict.Findings, Write),
@@ -71,9 +71,13 @@ internal static class VerdictJson
     {
         ["fault"] = row.Fault,
         ["times"] = row.Times,
-        ["p50Ms"] = row.P50.TotalMilliseconds,
-        ["p99Ms"] = row.P99.TotalMilliseconds,
-        ["maxMs"] = row.Max.TotalMilliseconds,
+        ["p50Ms"] = row.Total.P50.TotalMilliseconds,
+        ["p99Ms"] = row.Total.P99.TotalMilliseconds,
+        ["maxMs"] = row.Total.Max.TotalMilliseconds,
+        ["failoverP50Ms"] = row.Failover.P50.TotalMilliseconds,
+        ["failoverP99Ms"] = row.Failover.P99.TotalMilliseconds,
+        ["failoverMaxMs"] = row.Failover.Max.TotalMilliseconds,
+        ["maxWithoutMajorityMs"] = row.WithoutMajority.TotalMilliseconds,
         ["maxRecordDelayMs"] = row.Delay?.TotalMilliseconds,
     };
 

@@ -83,7 +83,14 @@ internal sealed class Run(
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
         TieredStore? store = options.IsTiered ? new(brokers) : null;
         store?.Attach(cluster);
-        Rig rig = new(cluster, network, clients) { Program = program?.Program, Proxy = proxy, Store = store };
+        Rig rig = new(cluster, network, clients)
+        {
+            Program = program?.Program,
+            Proxy = proxy,
+            Store = store,
+            RecoveryLimit = options.Objectives.MaxRecovery,
+            MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", _settings) ?? 1),
+        };
         await _plan.PrepareAsync(rig);
 
         IWorkload workload = Choices.Workload(options.Workload);
@@ -157,7 +164,6 @@ internal sealed class Run(
         {
             OnInjected = () => probes?.Request(ProbeDelay),
             IsChecked = topic => Probes.Owns(topic) || stage.Keys.Contains(new TopicPartition(topic, 0)),
-            MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", _settings) ?? 1),
         };
         DeployedCluster view = new(stage, options.HealTimeout);
         if (options.Scenario is { HasCommands: true })

@@ -58,7 +58,9 @@ internal static class Outages
     }
 
     /// <summary>For each period, the length of the longest outage that overlaps it. Takes nanoseconds.</summary>
-    public static TimeSpan[] LongestIn(History history, IReadOnlyList<(long From, long To)> periods)
+    /// <param name="measure">Returns the part of an outage that counts; by default all of it.</param>
+    public static TimeSpan[] LongestIn(
+        History history, IReadOnlyList<(long From, long To)> periods, Func<Outage, TimeSpan>? measure = null)
     {
         // The bounds cut time into cells: odd ones are the bounds themselves, even ones the gaps around them.
         long[] bounds = [.. periods.SelectMany(period => new[] { period.From, period.To }).Distinct().Order()];
@@ -67,10 +69,12 @@ internal static class Outages
         var longest = new TimeSpan[(2 * bounds.Length) + 1];
         foreach (Outage outage in periods.Count == 0 ? [] : Of(history))
         {
+            TimeSpan length = measure?.Invoke(outage) ?? outage.Length;
+
             // An outage does not include its ends.
             for (int cell = (CellOf(outage.From) + 1) & ~1, last = CellOf(outage.To) & ~1; cell <= last; cell++)
             {
-                longest[cell] = outage.Length > longest[cell] ? outage.Length : longest[cell];
+                longest[cell] = length > longest[cell] ? length : longest[cell];
             }
         }
 

@@ -11,7 +11,11 @@ internal sealed class StalledOperation(TimeSpan? limit) : IChecker
 
     public string Name => "stalled-operation";
 
-    public IEnumerable<Anomaly> Check(History history)
+    public IEnumerable<Anomaly> Check(History history) => CheckClients(history).Concat(
+        from operation in limit is null ? [] : history.With(name => name == Functions.Stalled)
+        select new Anomaly(Name, (operation.Value as Told)?.Text ?? Name, [operation]));
+
+    private IEnumerable<Anomaly> CheckClients(History history)
     {
         (TimeSpan From, TimeSpan To)[] healthy = [.. HealthyMajorities(history)];
         return from stall in limit is null ? [] : Stalls(history)

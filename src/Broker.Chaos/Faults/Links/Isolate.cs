@@ -2,7 +2,7 @@ using Broker.Chaos.Network;
 
 namespace Broker.Chaos.Faults.Links;
 
-internal sealed class Isolate : PeerLinkFault
+internal class Isolate : PeerLinkFault
 {
     public override string Name => "isolate";
 

@@ -9,9 +9,11 @@ internal static class FaultTable
         <section>
         <h2>Failover</h2>
         <p class="note">Each sample is the longest write pause during one fault: the time in which clients tried to
-        write to a partition and nothing was acknowledged.</p>
+        write to a partition and nothing was acknowledged. Time in which the faults left no healthy majority is shown
+        separately.</p>
         <div class="scroll"><table>
         <tr><th>fault<th class="number">times<th class="number">p50<th class="number">p99<th class="number">max
+        <th class="number">max without a majority
         {(report.Facts.Delays is null ? "" : "<th class=\"number\">max record delay")}<th>worst case</tr>
         {string.Join('\n', report.Failovers.Select(Write))}
         </table></div>
@@ -30,8 +32,9 @@ internal static class FaultTable
         """;
 
     private static string Write(FailoverRow row) => $"""
-        <tr><td>{Text.Html(row.Fault)}<td class="number">{row.Times}<td class="number">{Text.Of(row.P50)}
-        <td class="number">{Text.Of(row.P99)}<td class="number">{Text.Of(row.Max)}
+        <tr><td>{Text.Html(row.Fault)}<td class="number">{row.Times}<td class="number">{Text.Of(row.Failover.P50)}
+        <td class="number">{Text.Of(row.Failover.P99)}<td class="number">{Text.Of(row.Failover.Max)}
+        <td class="number">{Text.Of(row.WithoutMajority)}
         {(row.Delay is { } delay ? $"<td class=\"number\">{Text.Of(delay)}" : "")}
         <td>{Text.Html(row.Worst.Victims)} at {Text.Clock(row.Worst.From)}</tr>
         """;

@@ -14,7 +14,7 @@ internal static class Heading
         int written = history.Logs.Values
             .Sum(log => log.Entries.Count(entry => entry.Writer?.Type == OperationType.Ok));
         int effective = faults.Count(fault => !fault.Effects.IsEmpty);
-        TimeSpan longest = report.Failovers.Select(row => row.Max).DefaultIfEmpty().Max();
+        TimeSpan longest = report.Failovers.Select(row => row.Total.Max).DefaultIfEmpty().Max();
         string duration = Text.Clock(history.Operations.IsEmpty ? 0 : history.Operations[^1].Time);
         return $"""
             <header class="{Text.Of(verdict.Outcome)}">

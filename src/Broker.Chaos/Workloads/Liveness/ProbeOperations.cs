@@ -13,7 +13,8 @@ internal delegate Task ProbeAction(BrokerClient client, CancellationToken token)
 /// <param name="names">The start of its group ids and transactional ids.</param>
 internal sealed class ProbeOperations(int partitions, int groups, TimeSpan timeout, string names = Probes.Prefix)
 {
-    private const string Topic = Probes.Prefix + "s";
+    public const string Topic = Probes.Prefix + "s";
+
     private const string ShareGroup = Probes.Prefix + "-queue";
     private const int MaxJobs = 500;
 
