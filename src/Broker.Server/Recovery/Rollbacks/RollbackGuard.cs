@@ -14,11 +14,13 @@ namespace Broker.Server.Recovery.Rollbacks;
 /// </summary>
 internal sealed partial class RollbackGuard
 {
-    /// <summary>Both bodies are an exported <see cref="HistoryTable"/>.</summary>
+    /// <summary>
+    /// Both bodies are an exported <see cref="HistoryTable"/>. The callers check the feature level, because the mesh
+    /// does not know it before the metadata log opens.
+    /// </summary>
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Call = new(
         PeerMethods.DirectoryHistories, PeerCodec.Bytes, PeerCodec.Bytes)
     {
-        RequiredLevel = FeatureLevel.DirectoryHistories,
         Path = PeerCallPath.Direct,
     };
 
@@ -136,6 +138,9 @@ internal sealed partial class RollbackGuard
             await Task.Delay(_mesh.IsDialing ? DialPoll : 10 * DialPoll, _time, stop);
         }
 
+        // A connected peer may have met a silent one since the handshake. Once a leader is seen, a reset is too late.
+        if (!_detector.Table.Brokers.IsEmpty && SilentPeers() is [_, ..])
+            await ExchangeAsync(_detector.Table.Brokers.Keys.Where(_detector.HasMet)).OrCancelledAsync(stop);
         _awaited = null;
     }
 
@@ -155,7 +160,7 @@ internal sealed partial class RollbackGuard
         long began = _time.GetTimestamp();
         if (image().Level >= FeatureLevel.DirectoryHistories)
         {
-            Task exchanged = ExchangeAsync(image());
+            Task exchanged = ExchangeAsync(image().Brokers.Keys);
             while (_mesh.IsDialing && _time.GetElapsedTime(began) < ConnectTimeout)
                 await Task.Delay(DialPoll, _time, stop);
             await exchanged.OrCancelledAsync(stop);
@@ -187,7 +192,7 @@ internal sealed partial class RollbackGuard
             && sources.Image() is { Level: >= FeatureLevel.DirectoryHistories } image
             && await _disk.RunAsync(() => TrySave(image, sources.Written())))
         {
-            _ = ExchangeAsync(image);
+            _ = ExchangeAsync(image.Brokers.Keys);
         }
     }
 
@@ -232,7 +237,7 @@ internal sealed partial class RollbackGuard
         return true;
     }
 
-    private Task ExchangeAsync(ClusterImage image) => Waiting.AllAsync([.. image.Brokers.Keys.Select(async peer =>
+    private Task ExchangeAsync(IEnumerable<BrokerId> peers) => Waiting.AllAsync([.. peers.Select(async peer =>
     {
         var reply = await _mesh.SendAsync(peer, Call, _detector.Export(peer), Interval, CancellationToken.None);
         if (reply.IsOk)
