@@ -24,12 +24,24 @@ internal sealed class LoadClient(KafkaClient client, string topic, PartitionId p
             request.TopicData.Add(
                 new() { Name = topic, PartitionData = { new() { Index = partition.Index, Records = records } } });
             if (client.LeaderOf(partition).Leader == BrokerId.None)
-                await client.DescribeAsync(topic, client.AnyBroker());
+                await FindLeaderAsync();
             BrokerId leader = client.LeaderOf(partition).Leader;
             ProduceResponse? response = leader == BrokerId.None ? null : await client.TryAskAsync(leader, request, 9);
             if (response?.Responses[0].PartitionResponses[0].ErrorCode != ErrorCode.None)
                 client.Forget(partition);
             await pause;
+        }
+    }
+
+    private async Task FindLeaderAsync()
+    {
+        try
+        {
+            await client.DescribeAsync(topic, client.AnyBroker());
+        }
+        catch (LinkLostException)
+        {
+            // The broker is restarting. The next round picks another.
         }
     }
 }
