@@ -145,9 +145,9 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         {
             return topic.EndsWith(".dlq", StringComparison.Ordinal) || await client.Queues.ExistsAsync(topic, token);
         }
-        catch (RequestException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        catch (RequestException e) when (e.Code is ErrorCode.TopicAuthorizationFailed or ErrorCode.RequestTimedOut)
         {
-            // Workers need no permission to describe configs.
+            // Describing configs needs a permission and the metadata quorum. A worker needs neither.
             return true;
         }
     }

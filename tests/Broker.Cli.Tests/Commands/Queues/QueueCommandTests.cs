@@ -103,6 +103,17 @@ public sealed class QueueCommandTests(CliFixture cli)
             cli.RunAsync([.. command.Split(' '), "-b", cluster.BootstrapServers]);
     }
 
+    [Fact]
+    public async Task A_queue_is_consumed_by_its_name_without_the_metadata_quorum()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(2, TestContext.Current.CancellationToken);
+        (await cli.RunAsync("queue", "create", "jobs", "-b", cluster.BootstrapServers)).Success();
+        await cluster[2].KillAsync();
+
+        // Without -n 0 it would wait for the queue's partition, which has no majority either.
+        (await cli.RunAsync("queue", "consume", "jobs", "-n", "0", "-b", cluster.BootstrapServers)).Success();
+    }
+
     private async Task<string> RunAsync(string command) => (await cli.RunAsync(command.Split(' '))).Success();
 
     private async Task<JsonNode> JsonAsync(string line) => JsonNode.Parse(await RunAsync($"{line} --format json"))!;
