@@ -89,6 +89,10 @@ public sealed class ImageCopyTests : IDisposable
         Assert.True(await copy.RequireAsync(AddTopic(copy, bytes: 25_000)));
         Assert.Equal((Image.Index, Image.Index - 1), (Open().MinIndex, Open().Stored!.Index));
 
+        // After a failed append, the next change tries to replace the file.
+        Assert.True(await copy.RequireAsync(AddTopic(copy)));
+        Assert.Equal((Image.Index, Image.Index - 2), (Open().MinIndex, Open().Stored!.Index));
+
         _disk.Capacity = long.MaxValue;
         await copy.EndAsync();
         Assert.Equal(Image.Index, Open().Stored!.Index);
