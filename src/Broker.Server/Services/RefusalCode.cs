@@ -7,8 +7,8 @@ namespace Broker.Server.Services;
 /// <summary>Maps the controller's results to Kafka error codes and messages.</summary>
 internal static class RefusalCode
 {
-    public const string CutOff =
-        "This broker cannot reach the majority of the cluster. Use another broker, and see `broker cluster health`.";
+    public const string CutOff = "This broker cannot reach the majority of the cluster or of its metadata voters. "
+        + "Use another broker, and see `broker cluster health`.";
 
     public static (ErrorCode Code, string? Message) Of(TopicAnswer answer) => Of(answer.Fault, answer.Refusal);
 

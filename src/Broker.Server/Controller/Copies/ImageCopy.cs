@@ -60,7 +60,7 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
         }
     }
 
-    /// <summary>The image that the broker found at its start; null if there was none, and once it has a newer.</summary>
+    /// <summary>The image found at the start; null if there was none, and once the broker is admitted.</summary>
     public ClusterImage? Stored { get; private set; }
 
     /// <summary>A time from before this start, which no wrong clock of this process has influenced.</summary>

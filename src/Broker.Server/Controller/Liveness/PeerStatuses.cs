@@ -5,7 +5,7 @@ using Broker.Replication;
 
 namespace Broker.Server.Controller.Liveness;
 
-/// <summary>What brokers report to each other without the metadata leader. The names are part of the protocol.</summary>
+/// <summary>What brokers exchange without a metadata leader. The names are part of the protocol.</summary>
 /// <param name="HasLeader">The broker knows a metadata leader.</param>
 /// <param name="Index">The index of its image.</param>
 /// <param name="ConfirmedAt">When that image was last known to be current, in Unix milliseconds.</param>
