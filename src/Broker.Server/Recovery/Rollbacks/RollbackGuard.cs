@@ -44,6 +44,7 @@ internal sealed partial class RollbackGuard
     private readonly HistoryFile _file;
     private readonly RollbackDetector _detector;
     private readonly DiskReads _disk;
+    private readonly Action<Exception> _fail;
 
     // Only the disk loop uses these.
     private HistoryTable _saved;
@@ -54,7 +55,7 @@ internal sealed partial class RollbackGuard
     private volatile string? _awaited;
 
     /// <summary>Call before the mesh starts.</summary>
-    /// <param name="fail">Gets a refusal with <see cref="Detected"/>, after which the caller must reset.</param>
+    /// <param name="fail">Gets a failed flush, or a refusal with <see cref="Detected"/>, which needs a reset.</param>
     public RollbackGuard(
         string root, PeerMesh mesh, DiskReads disk, HealthConditions health, BrokerEnvironment environment,
         Action<Exception> fail)
@@ -72,7 +73,7 @@ internal sealed partial class RollbackGuard
                 ? (HashOf(peer.Incarnation.Value), HashOf(peer.Process.Value))
                 : null,
         };
-        _disk = disk;
+        (_disk, _fail) = (disk, fail);
         mesh.CompareHistories(_detector);
         mesh.Serve(Call, Respond);
 
@@ -226,7 +227,13 @@ internal sealed partial class RollbackGuard
         {
             _file.Write(table);
         }
-        catch (StorageException failure) when (failure is not FlushFailedException)
+        catch (FlushFailedException failure)
+        {
+            // A controlled shutdown would observe the exception only after it has left the cluster.
+            _fail(failure);
+            throw;
+        }
+        catch (StorageException)
         {
             // The logs report a full or read-only disk. The next interval tries again.
             return false;
