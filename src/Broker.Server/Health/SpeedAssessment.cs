@@ -54,14 +54,15 @@ internal sealed class SpeedAssessment
 
     public bool IsSlow => Cause is not null;
 
-    /// <summary>Whether the broker is slow, or one of its links has been delayed lately.</summary>
-    public bool IsSuspect => IsSlow || _suspicion > 0;
+    /// <summary>Whether the broker is slow, has failed a comparison, or had a delayed link lately.</summary>
+    public bool IsSuspect => IsSlow || _evidence > 0 || _suspicion > 0;
 
     /// <summary>A demoted broker is idle, so it is tested with the load under which it failed.</summary>
     public long ProbeBytes => Cause?.Bytes ?? Math.Max(MinProbeBytes, _traffic.Max());
 
-    public bool IsComparisonDue =>
-        _window >= _nextComparison && (IsSlow || _suspicion >= WindowsToSuspect) && ProbeBytes <= MaxProbeBytes;
+    /// <summary>Failed comparisons outlast the delay, which also ends when an election takes the load away.</summary>
+    public bool IsComparisonDue => _window >= _nextComparison && ProbeBytes <= MaxProbeBytes
+        && (IsSlow || _evidence > 0 || _suspicion >= WindowsToSuspect);
 
     /// <summary>The time from which a broker fails a comparison; null if its peers are too slow for that.</summary>
     public static TimeSpan? Limit(bool isSlow, TimeSpan peers) => peers >= PeerLimit(isSlow) ? null
@@ -77,8 +78,10 @@ internal sealed class SpeedAssessment
     {
         _traffic[++_window % _traffic.Length] = traffic;
         _suspicion = Math.Clamp(_suspicion + (delay >= SlowDelay && cpu < BusyCpu ? 1 : -1), 0, 2 * WindowsToSuspect);
+        if (cpu >= BusyCpu && _suspicion < WindowsToSuspect)
+            _evidence = 0;
         if (!IsSuspect)
-            (_evidence, _acquittals, _nextComparison) = (0, 0, 0);
+            (_acquittals, _nextComparison) = (0, 0);
     }
 
     public void Add(SpeedComparison comparison)
