@@ -58,10 +58,12 @@ public sealed class ConfigApiTests(WireCluster cluster) : IClassFixture<WireClus
             (await WireCluster.UntilAsync(() => client.AskAsync(beat, 1), r => r.MemberEpoch > 0)).MemberEpoch;
 
         Assert.Equal(ErrorCode.InvalidConfig, await client.TryAlterAsync(OfGroup, "g", $"{Session}=200"));
-        await client.AlterAsync(OfGroup, "g", $"{Session}=200", $"{Heartbeat}= 50", "streams.session.timeout.ms");
+        await client.AlterAsync(OfGroup, "g", $"{Heartbeat}= 50", "streams.session.timeout.ms");
         Assert.Equal(("50", 8), (await client.DescribeAsync(OfGroup, "g"))[Heartbeat]);
         Assert.Equal(("200", 4), (await client.DescribeAsync(OfGroup, "other"))[Heartbeat]);
         Assert.Equal(50, (await client.AskAsync(beat, 1)).HeartbeatIntervalMs);
+        await client.AlterAsync(OfGroup, "g", $"{Session}=200");
+        await client.AskAsync(beat, 1);
         await WireCluster.UntilAsync(
             () => client.AskAsync(new ConsumerGroupDescribeRequest { GroupIds = { "g" } }, 0),
             described => described.Groups[0].GroupState == "Empty");
