@@ -26,6 +26,22 @@ public sealed class SpeedAssessmentTests
         Assert.NotNull(WindowsToChange(own: 1000, cpu: 0.1));
     }
 
+    [Theory]
+    [InlineData(0.1, true)]
+    [InlineData(0.9, false)]
+    public void Comparisons_continue_after_the_load_has_left_unless_the_broker_is_busy(double cpu, bool isSlow)
+    {
+        Assert.Null(WindowsToChange(own: 1000, windows: 3));
+        for (int window = 0; window < 30 && !_speed.IsSlow; window++)
+        {
+            _speed.EndWindow(TimeSpan.Zero, 0, cpu);
+            if (_speed.IsComparisonDue)
+                _speed.Add(new(_speed.ProbeBytes, TimeSpan.FromSeconds(1), TimeSpan.Zero));
+        }
+
+        Assert.Equal(isSlow, _speed.IsSlow);
+    }
+
     [Fact]
     public void Short_stalls_do_not_add_up()
     {
