@@ -45,7 +45,7 @@ public static class QueueConfigs
             UnusedExpiryMs,
             TopicConfigType.Long,
             "-1",
-            "a whole number of at least 1000, or -1",
+            $"a whole number of at least 1000 and at most {long.MaxValue / 4}, or -1",
             text => long.TryParse(text, CultureInfo.InvariantCulture, out long ms)
                 && ms is -1 or (>= 1000 and <= long.MaxValue / 4),
             "A queue is deleted with its jobs once it has had no consumer for this long; -1 for never."),

@@ -31,6 +31,7 @@ namespace Broker.Metadata;
 //   TopicRestoreChanged   of a topic that is there
 //   TopicCharged          of an existing topic
 //   TeamSet, TeamRemoved  always
+//   ProtectionChanged     always
 //   TopologyRecord        see TopologyPlanner.FindConflict
 
 /// <summary>
@@ -131,6 +132,8 @@ public sealed record ClusterImage
         ImmutableDictionary<TopicId, string>.Empty;
 
     public ExchangeTopology Topology { get; internal init; } = ExchangeTopology.Empty;
+
+    internal ProtectedNames Protections { get; init; } = ProtectedNames.None;
 
     /// <summary>Of all brokers, whether they live or not. Made anew at each call.</summary>
     public RackMap Racks => new(Brokers.Values.Select(broker => (broker.Id, broker.Rack)));
@@ -298,6 +301,7 @@ public sealed record ClusterImage
             TopologyRecord change => Declare(change),
             TeamSet { Team: var team } => this with { Teams = Teams.SetItem(team.Prefix, team) },
             TeamRemoved removed => this with { Teams = Teams.Remove(removed.Prefix) },
+            ProtectionChanged changed => this with { Protections = Protections.Apply(changed) },
             QueueDeletionChanged { Deletion: { } begun } changed =>
                 this with { QueueDeletions = QueueDeletions.SetItem(changed.Queue, begun with { Index = index }) },
             QueueDeletionChanged ended => this with { QueueDeletions = QueueDeletions.Remove(ended.Queue) },

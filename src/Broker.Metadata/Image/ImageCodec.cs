@@ -38,6 +38,7 @@ public static class ImageCodec
             QueueDeletions = image.QueueDeletions,
             Topology = [.. image.Topology.ToRecords()],
             Teams = [.. image.Teams.Values],
+            Protections = [.. image.Protections.All],
             ChargedTopics = [.. image.ChargedPrincipals.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicCharged(pair.Key, pair.Value))],
         };
@@ -89,6 +90,7 @@ public static class ImageCodec
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),
             Teams = ClusterImage.Empty.Teams.AddRange(snapshot.Teams.ToDictionary(team => team.Prefix)),
+            Protections = snapshot.Protections.Aggregate(ProtectedNames.None, (all, each) => all.Apply(each)),
             ChargedPrincipals =
                 snapshot.ChargedTopics.ToImmutableDictionary(each => each.Topic, each => each.Principal),
             BrokerConfigs = snapshot.BrokerConfigs ?? ClusterImage.Empty.BrokerConfigs,

@@ -59,4 +59,7 @@ public sealed record ImageSnapshot(
 
     [Key(21)]
     public ImmutableArray<MetadataRecord> Topology { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(22)]
+    public ImmutableArray<ProtectionChanged> Protections { get; init => field = value.IsDefault ? [] : value; } = [];
 }

@@ -48,4 +48,7 @@ public enum RefusalReason
 
     /// <summary>The change would violate a limit of the topic's team.</summary>
     TeamLimit,
+
+    /// <summary>The change would discard data of a protected topic.</summary>
+    Protected,
 }

@@ -58,15 +58,16 @@ public static class TopicPlanner
     }
 
     public static Plan Delete(ClusterImage image, string name) => image.FindTopic(name) is { } topic
-        ? Delete(topic)
+        ? Delete(image, topic)
         : Plan.Refuse(RefusalReason.UnknownTopic, $"Topic '{name}' does not exist.");
 
     public static Plan Delete(ClusterImage image, TopicId id) => image.FindTopic(id) is { } topic
-        ? Delete(topic)
+        ? Delete(image, topic)
         : Plan.Refuse(RefusalReason.UnknownTopicId, $"Topic id {id} does not exist.");
 
-    private static Plan Delete(TopicImage topic) =>
-        InternalTopics.CheckChange(topic.Name) ?? Plan.Of(new TopicDeleted(topic.Id));
+    private static Plan Delete(ClusterImage image, TopicImage topic) =>
+        InternalTopics.CheckChange(topic.Name) ?? ProtectedNames.RefuseDeletion(image, topic.Name)
+        ?? Plan.Of(new TopicDeleted(topic.Id));
 
     /// <summary>
     /// Brings a topic to <paramref name="total"/> partitions. <paramref name="assignments"/> is empty, or names the

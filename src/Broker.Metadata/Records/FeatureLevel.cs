@@ -182,4 +182,7 @@ public static class FeatureLevel
 
     /// <summary>Every broker stores the metadata image and some producer ids, to start without the quorum.</summary>
     public const int ImageCopies = 12;
+
+    /// <summary>Protected names, ACLs on a virtual host, trimming a queue, and counts of dropped messages.</summary>
+    public const int Protections = 12;
 }

@@ -40,6 +40,7 @@ namespace Broker.Metadata;
 [Union(40, typeof(BindingDeclaration))]
 [Union(41, typeof(DeclarationRemoved))]
 [Union(42, typeof(MessageKeyCreated))]
+[Union(43, typeof(ProtectionChanged))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -26,6 +26,12 @@ public sealed record AclBinding(
     /// </summary>
     public const string ExchangePrefix = "exchange:";
 
+    /// <summary>
+    /// A literal topic ACL whose name starts with this applies to the topics, groups, transactional ids and exchanges
+    /// of exactly one virtual host, as in <c>vhost:shop</c>. It needs feature level 12.
+    /// </summary>
+    public const string VirtualHostPrefix = "vhost:";
+
     /// <summary>Whether <see cref="ResourceName"/> is a name or a prefix.</summary>
     public AclPatternType PatternType { get; init; } = AclPatternType.Literal;
 

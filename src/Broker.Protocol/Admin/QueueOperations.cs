@@ -46,6 +46,13 @@ public static class QueueOperations
     public static AdminOperation<PurgeJobsRequest, PurgeJobsResponse> Purge { get; } =
         new("PurgeJobs", QueueJson.Default.PurgeJobsRequest, QueueJson.Default.PurgeJobsResponse);
 
+    /// <summary>Needs feature level 12.</summary>
+    public static AdminOperation<TrimQueueRequest, TrimQueueResponse> Trim { get; } =
+        new("TrimQueue", QueueJson.Default.TrimQueueRequest, QueueJson.Default.TrimQueueResponse)
+        {
+            IsIdempotent = true,
+        };
+
     public static AdminOperation<PeekJobsRequest, PeekJobsResponse> Peek { get; } =
         new("PeekJobs", QueueJson.Default.PeekJobsRequest, QueueJson.Default.PeekJobsResponse)
         {
@@ -80,6 +87,8 @@ public static class QueueOperations
 [JsonSerializable(typeof(ConfigureQueueResponse))]
 [JsonSerializable(typeof(PurgeJobsRequest))]
 [JsonSerializable(typeof(PurgeJobsResponse))]
+[JsonSerializable(typeof(TrimQueueRequest))]
+[JsonSerializable(typeof(TrimQueueResponse))]
 [JsonSerializable(typeof(PeekJobsRequest))]
 [JsonSerializable(typeof(PeekJobsResponse))]
 [JsonSerializable(typeof(RedriveStepRequest))]

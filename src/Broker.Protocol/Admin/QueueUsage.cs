@@ -12,4 +12,7 @@ public sealed record QueueUsage(IReadOnlyList<QueueReceiver> Consumers, long? De
 
     /// <summary>The exclusive or single active consumer; null if there is none, or that is unknown.</summary>
     public ActiveConsumer? ActiveConsumer { get; init; }
+
+    /// <summary>The slowest other readers, as of the last minute. Null from brokers before 1.3.0.</summary>
+    public IReadOnlyList<QueueReader>? Readers { get; init; }
 }

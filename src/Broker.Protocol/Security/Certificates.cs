@@ -100,7 +100,7 @@ public static class Certificates
     /// <exception cref="IOException">The file is unreadable.</exception>
     public static string? DefectOf(string path)
     {
-        _ = PemBlock.ReadAll(PemBlock.Unwrap(Naming(path, () => File.ReadAllBytes(path))), out string? defect);
+        _ = PemBlock.ReadAll(PemBlock.Unwrap(Naming(path, () => SmallFile.ReadBytes(path))), out string? defect);
         return defect is null ? null : $"in {path}, {defect}";
     }
 
@@ -137,7 +137,7 @@ public static class Certificates
 
     private static CertificateFile Read(string path, string? password, bool withKeys) => Directory.Exists(path)
         ? throw new IOException("it is a directory; name one file with all the certificates")
-        : new CertificateFile(File.ReadAllBytes(path), password, withKeys);
+        : new CertificateFile(SmallFile.ReadBytes(path), password, withKeys);
 
     private static CertificateFile Parse(string source, string text) =>
         Naming(source, () => new CertificateFile(Encoding.UTF8.GetBytes(text), null, withKeys: false));

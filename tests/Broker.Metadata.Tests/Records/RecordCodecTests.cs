@@ -20,6 +20,7 @@ public sealed class RecordCodecTests
             new ReplicationDefaultSet(3),
             new TeamSet(new("red.", 1, 2, null, AllowRestore: true)),
             new TeamRemoved("red."),
+            new ProtectionChanged("red.", IsPrefix: true),
             new VirtualHostDeclaration("v"),
             new ExchangeDeclaration("v", "x", "topic"),
             new MessageKeyCreated("00FF"),

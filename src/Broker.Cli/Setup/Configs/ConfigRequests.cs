@@ -66,8 +66,12 @@ internal sealed class ConfigRequests(BrokerClient client, CancellationToken toke
                 }
             }
 
-            foreach (var result in (await client.SendToControllerAsync(request, token)).Responses)
+            // The plan's review has decided on protections, and unlike this dry run knows the plan's other changes.
+            foreach (var result in (await client.SendToControllerAsync(request, token)).Responses
+                .Where(each => !validateOnly || !ProtectedNames.IsRefusal(each.ErrorMessage)))
+            {
                 batch.First(each => each.Name == result.ResourceName).Record(result.ErrorCode, result.ErrorMessage);
+            }
         }
     }
 

@@ -1,12 +1,14 @@
 using System.Globalization;
-using Broker.Cli.Setup.Files;
-using Broker.Metadata;
 
-namespace Broker.Cli.Setup.Configs;
+namespace Broker.Metadata;
 
 /// <summary>Decides whether a config change discards data, from the effective values before and after it.</summary>
 internal sealed class DataLoss(Func<string, string?> before, Func<string, string?> after)
 {
+    public const string OfTopic = "all its records are deleted";
+    public const string OfQueue = "its jobs and its dead letters are deleted";
+    public const string OfDeclaredQueue = "its messages are deleted";
+
     /// <summary>What the change of this config discards; null for nothing.</summary>
     public string? Of(string key) => before(key) == after(key) ? null : key switch
     {
@@ -24,6 +26,9 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             or "log.cleaner.min.compaction.lag.ms" or "log.cleaner.max.compaction.lag.ms"
             when Shrinks(key) && HasPolicy("compact") => "superseded records are compacted sooner",
         "remote.storage.enable" when before(key) == "true" => "the records in remote storage are deleted",
+        QueueConfigs.IsQueue => after(key) == "true"
+            ? "its records become jobs, which are deleted once they are finished"
+            : "retention also deletes unfinished jobs",
         ShareConfigTable.RecordTtlMs when Limit(after(key), min: 1) < Limit(before(key), min: 1) =>
             $"jobs that have waited for {Time(key)} {Fate}",
         QueueConfigs.MaxBacklogRecords when Shrinks(key) && DropsOldest => Overflow,
@@ -32,6 +37,7 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             $"the queue, its jobs and its dead letters are deleted after {Time(key)} without a consumer",
         ShareConfigTable.DeadLetterTopic when !HasDeadLetters => "failed and expired jobs are dropped",
         ShareConfigTable.DeadLetterCopy when after(key) == "false" => "dead letters no longer contain their jobs",
+        ShareConfigTable.DeadLetterLoopAction when after(key) == "discard" => "jobs that keep failing are dropped",
         ShareConfigTable.DeliveryCountLimit when Shrinks(key) && !HasDeadLetters =>
             $"jobs are dropped after {after(key)} deliveries",
         ShareConfigTable.AutoOffsetReset when before(key) != "latest" && after(key) != "earliest" =>

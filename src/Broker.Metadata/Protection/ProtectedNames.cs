@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+
+namespace Broker.Metadata;
+
+/// <summary>The names and prefixes whose topics no request may discard data of (decision 0123). Immutable.</summary>
+internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, ImmutableSortedSet<string> Prefixes)
+{
+    public const int MaxCount = 10_000;
+    public const string Stays = "it cannot be deleted";
+
+    /// <summary>Part of every refusal.</summary>
+    private const string Remedy = "broker protection remove";
+
+    public static ProtectedNames None { get; } = new(
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal),
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
+
+    public bool IsEmpty => Names.IsEmpty && Prefixes.IsEmpty;
+
+    public IEnumerable<ProtectionChanged> All =>
+        Names.Select(name => new ProtectionChanged(name, IsPrefix: false))
+            .Concat(Prefixes.Select(prefix => new ProtectionChanged(prefix, IsPrefix: true)));
+
+    /// <summary>Tells a protection from the limits that have the same error code.</summary>
+    public static bool IsRefusal(string? message) => message?.Contains(Remedy, StringComparison.Ordinal) == true;
+
+    public static Plan Change(ClusterImage image, ProtectionChanged change)
+    {
+        ProtectedNames current = image.Protections;
+        if (FeatureLevelPlanner.Require(image, FeatureLevel.Protections, "A protection") is { } tooOld)
+            return tooOld;
+        if (current.Contains(change) == change.IsProtected)
+            return Plan.Nothing;
+        string? problem = change switch
+        {
+            { IsProtected: false } => null,
+            _ when TopicNames.Check(change.Name) is not null =>
+                $"A protection needs a topic's name or its start: 1 to {TopicNames.MaxLength} ASCII letters, digits, "
+                + "'.', '_' or '-', without a wildcard.",
+            { IsPrefix: false } when IsExempt(image, change.Name) =>
+                $"'{change.Name}' is internal or temporary, so the broker manages it, and it cannot be protected.",
+            _ when current.Names.Count + current.Prefixes.Count >= MaxCount =>
+                $"A cluster has at most {MaxCount} protections. Protect prefixes to need fewer.",
+            _ => null,
+        };
+        return problem is null ? Plan.Of(change) : Plan.Refuse(RefusalReason.InvalidRequest, problem);
+    }
+
+    /// <summary>The protections that cover a topic, which need not exist. The most specific one is first.</summary>
+    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic)
+    {
+        ProtectedNames all = image.Protections;
+
+        // Deleting a topic is how its restore is cancelled.
+        if (all.IsEmpty || topic.Length > TopicNames.MaxLength || IsExempt(image, topic)
+            || (image.FindTopic(topic) is { } found && image.TopicRestores.ContainsKey(found.Id)))
+        {
+            yield break;
+        }
+
+        if (all.Names.Contains(topic))
+            yield return new(topic, IsPrefix: false);
+        if (DeadLetterTopics.IsDefaultName(topic) && topic[..^QueueConfigs.DeadLetterSuffix.Length] is var queue
+            && all.Names.Contains(queue) && image.FindTopic(queue) is not { Settings.IsQueue: false })
+        {
+            yield return new(queue, IsPrefix: false);
+        }
+
+        // A Streams application deletes the records that it has read there, or the topic would grow without limit.
+        int longest = GeneratedTopics.IsRepartition(topic) ? 0 : topic.Length;
+        for (int length = longest; length > 0; length--)
+        {
+            if (all.Prefixes.Contains(topic[..length]))
+                yield return new(topic[..length], IsPrefix: true);
+        }
+    }
+
+    /// <summary>Null unless the topic is protected.</summary>
+    /// <param name="consequence">Completes "so", as <see cref="Stays"/> does.</param>
+    public static Refusal? Refuse(ClusterImage image, string topic, string consequence) =>
+        Covering(image, topic).FirstOrDefault() is { } protection
+            ? new(
+                RefusalReason.Protected,
+                $"'{topic}' is protected, so {consequence}. If you intend that, first run "
+                + $"`{Remedy} {protection.Name}{(protection.IsPrefix ? " --prefixed" : "")}`.")
+            : null;
+
+    public static Refusal? RefuseDeletion(ClusterImage image, string topic) => Refuse(image, topic, Stays);
+
+    /// <summary>Whether the state of the share group with this name decides which records a topic keeps.</summary>
+    public static bool HasJobs(ClusterImage image, string name) =>
+        image.FindTopic(name) is { } topic && (topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(name));
+
+    public bool Contains(ProtectionChanged protection) =>
+        (protection.IsPrefix ? Prefixes : Names).Contains(protection.Name);
+
+    public ProtectedNames Apply(ProtectionChanged change) => change switch
+    {
+        { IsPrefix: true, IsProtected: true } => this with { Prefixes = Prefixes.Add(change.Name) },
+        { IsPrefix: true } => this with { Prefixes = Prefixes.Remove(change.Name) },
+        { IsProtected: true } => this with { Names = Names.Add(change.Name) },
+        _ => this with { Names = Names.Remove(change.Name) },
+    };
+
+    /// <summary>Internal topics, and queues that end with their clients.</summary>
+    private static bool IsExempt(ClusterImage image, string name) => GeneratedTopics.IsOfBroker(name)
+        || (image.FindTopic(name) is { } topic
+            && image.Topology.FindQueue(topic.Id) is { IsAutoDelete: true } or { IsExclusive: true });
+}

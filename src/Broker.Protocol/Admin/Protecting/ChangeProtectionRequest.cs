@@ -1,0 +1,5 @@
+namespace Broker.Protocol.Admin.Protecting;
+
+/// <summary>Adds or lifts a protection.</summary>
+/// <param name="ValidateOnly">Checks the request, and changes nothing.</param>
+public sealed record ChangeProtectionRequest(Protection Protection, bool ValidateOnly = false);

@@ -1,0 +1,11 @@
+namespace Broker.Protocol.Admin.Protecting;
+
+/// <summary>The consequences of a <see cref="ProposedChange"/>. It does not say whether the change is valid.</summary>
+/// <param name="Discards">Empty if it discards no data.</param>
+/// <param name="Warnings">Such as the groups that read a topic, or an overlap with another team.</param>
+/// <param name="Refusal">The error that the change would get because of a protection, or null.</param>
+/// <param name="InUse">For a queue's deletion: its consumers on any protocol, or null without any.</param>
+/// <param name="Owner">For a topic's deletion: the application or tool that generated it, or null.</param>
+public sealed record ChangeReview(
+    IReadOnlyList<DiscardedData> Discards, IReadOnlyList<string> Warnings, string? Refusal = null,
+    string? InUse = null, string? Owner = null);

@@ -1,0 +1,4 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>Deletes a queue's finished jobs, although other groups have not read them.</summary>
+public sealed record TrimQueueRequest(string Name);
