@@ -471,8 +471,9 @@ public sealed class BrokerNode
         NodeSweeps.Start(services, router, consumers);
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
+        AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
-        MessageFlow flow = NodeFlow.Start(services, parts, control.Watch, replicas.Queues, router, consumers, topology);
+        MessageFlow flow = NodeFlow.Start(services, parts, control, replicas.Queues, router, consumers, topology);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)
             .ForClients(services, router, consumers, tunnels, Reports, topology, flow);

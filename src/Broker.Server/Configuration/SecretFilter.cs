@@ -57,6 +57,10 @@ public sealed partial class SecretFilter
         _secrets.Value.Aggregate(text, (rest, secret) => rest.Replace(secret, Hidden, StringComparison.Ordinal)),
         "${prefix}" + Hidden);
 
+    /// <summary>Hides the user information and the query of a URL. Other values stay as they are.</summary>
+    internal static string HideInUrl(string value) =>
+        value.Contains("://", StringComparison.Ordinal) ? Default.Redact(value) : value;
+
     /// <summary>Returns a <c>key=value</c> line for each setting, without secrets.</summary>
     public string Format(IEnumerable<KeyValuePair<string, string>> settings) => string.Concat(settings.Select(
         each => $"{each.Key}={(each.Value != "" && SecretKey.IsMatch(each.Key) ? Hidden : Redact(each.Value))}\n"));

@@ -7,7 +7,7 @@ namespace Broker.Server.Configuration;
 internal sealed class SettingAlias(string key, string target, long unitMs, long min, string unit) : SettingDefinition(
     key,
     Text(WeekMs / unitMs),
-    $"{Text(min)} or more",
+    SettingKind.Range(min, long.MaxValue),
     $"`{target}` in {unit}; used if that is not set.")
 {
     private const long WeekMs = 604_800_000;

@@ -50,11 +50,7 @@ internal static class SettingKind
     /// <summary>The parsed value of an optional address that is empty. Null would mean invalid.</summary>
     internal static readonly object NoAddress = new();
 
-    private static string Range(long min, long max) => (min, max) switch
-    {
-        (_, int.MaxValue or long.MaxValue) => string.Create(CultureInfo.InvariantCulture, $"{min} or more"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{min} to {max}"),
-    };
+    public static string Range(long min, long max) => string.Create(CultureInfo.InvariantCulture, $"{min} to {max}");
 
     private static bool TryInteger(string text, long min, long max, out long value) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value)

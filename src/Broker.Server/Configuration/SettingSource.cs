@@ -11,6 +11,7 @@ internal static class SettingSource
     {
         CommentHandling = JsonCommentHandling.Skip,
         AllowTrailingCommas = true,
+        MaxDepth = 64,
     };
 
     /// <summary>Reads JSON or Java properties, depending on the file's extension and first character.</summary>
@@ -44,7 +45,8 @@ internal static class SettingSource
         catch (JsonException broken)
         {
             errors.Add($"{origin}: invalid JSON at line {broken.LineNumber + 1}, "
-                + $"column {broken.BytePositionInLine + 1}. Check quotes, commas and backslashes.");
+                + $"column {broken.BytePositionInLine + 1}. Check quotes, commas and backslashes. "
+                + $"Values may be nested {JsonForm.MaxDepth} deep.");
         }
         catch (InvalidOperationException)
         {

@@ -19,7 +19,7 @@ internal readonly record struct SettingText(string Key, string Value, string Ori
     public string Invalid(string expected)
     {
         bool isSecret = Key.Split('.').Any(word => word is "password" or "secret" or "jaas" or "headers");
-        return $"{WrittenKey ?? Key}: invalid value {(isSecret ? "" : $"'{Value}' ")}in {Origin}; "
-            + $"expected: {expected}.";
+        string shown = isSecret ? "" : $"'{SecretFilter.HideInUrl(Value)}' ";
+        return $"{WrittenKey ?? Key}: invalid value {shown}in {Origin}; expected: {expected}.";
     }
 }

@@ -65,6 +65,9 @@ internal sealed class ControllerService
     public Func<IEnumerable<BrokerId>, Task<BrokerId[]>> FindFrozen { get; init; } =
         _ => Task.FromResult<BrokerId[]>([]);
 
+    /// <summary>Refuses a change of configs if it discards data of a protected topic.</summary>
+    public ProtectionCheck CheckProtections { get; init; } = (_, _, _) => null;
+
     private TimeSpan Now => _clock.Read();
 
     public async Task<ControllerReply> HandleAsync(ControllerRequest request, CancellationToken cancellation)
@@ -141,30 +144,43 @@ internal sealed class ControllerService
     {
         ClusterImage known = _log.Image;
         BrokerId[] frozen = PlacesReplicas(request) ? await FindFrozen(known.Brokers.Keys.Where(known.IsAlive)) : [];
-        return await _decisions.DecideAsync(KindOf(request), image => Decide(image, request, frozen), cancellation);
+        return await _decisions.DecideAsync(
+            KindOf(request), image => Decide(image, image, request, frozen), cancellation);
     }
 
-    private Decision Decide(ClusterImage image, ControllerRequest request, BrokerId[] frozen) => request switch
-    {
-        CreateTopics create => TopicDecisions.Create(image, create, _defaults(image), Avoided(image, frozen), _budget),
-        DeleteTopics delete => TopicDecisions.Delete(image, delete),
-        CreatePartitions grow => TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image, frozen), _budget),
-        AlterTopicConfigs alter => TopicDecisions.Alter(image, alter, _defaults(image), _budget),
-        AlterGroupConfigs alter => Alter(image, alter),
-        BeginTopicRestore begin => TopicDecisions.BeginRestore(
-            Decide(image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
-        EndTopicRestore end => TopicDecisions.EndRestore(image, end),
-        AtomicChange change => Decision.OfAll(image, change.Steps, (next, step) => Decide(next, step, frozen)),
-        BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
-        CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
-        EndQueueDeletion end => QueueDecisions.End(image, end),
-        RequireNoNewRestore check => TopicDecisions.CheckRestores(image, check),
-        ChangeTopology change => Decision.Of(
-            _budget.Admit(image, TopologyPlanner.Change(image, change.Decode())), new(ControllerStatus.Done)),
-        SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
-        RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),
-        _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),
-    };
+    /// <param name="origin">The image before the first step of an atomic change.</param>
+    private Decision Decide(ClusterImage origin, ClusterImage image, ControllerRequest step, BrokerId[] frozen) =>
+        step switch
+        {
+            CreateTopics create =>
+                TopicDecisions.Create(image, create, _defaults(image), Avoided(image, frozen), _budget),
+            DeleteTopics delete => TopicDecisions.Delete(image, delete),
+            CreatePartitions grow =>
+                TopicDecisions.Grow(image, grow, _defaults(image), Avoided(image, frozen), _budget),
+            AlterTopicConfigs alter => TopicDecisions.Alter(
+                image, alter, _defaults(image), (next, plan) => _budget.Admit(next, Protect(origin, next, plan))),
+            AlterGroupConfigs alter => Alter(origin, image, alter),
+            BeginTopicRestore begin => TopicDecisions.BeginRestore(
+                Decide(origin, image, new CreateTopics([begin.Topic], ValidateOnly: false), frozen), begin),
+            EndTopicRestore end => TopicDecisions.EndRestore(image, end),
+            AtomicChange change =>
+                Decision.OfAll(image, change.Steps, (next, each) => Decide(origin, next, each, frozen)),
+            BeginQueueDeletion begin => QueueDecisions.Begin(image, begin),
+            CommitQueueDeletion commit => QueueDecisions.Commit(image, commit),
+            EndQueueDeletion end => QueueDecisions.End(image, end),
+            RequireNoNewRestore check => TopicDecisions.CheckRestores(image, check),
+            ChangeTopology change => Decision.Of(
+                _budget.Admit(image, TopologyPlanner.Change(image, change.Decode())), new(ControllerStatus.Done)),
+            SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
+            RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),
+            ChangeProtection change => Decision.Of(
+                ProtectedNames.Change(image, new(change.Name, change.IsPrefix, change.IsProtected)),
+                new(ControllerStatus.Done)),
+            _ => new Decision([], new ControllerReply(ControllerStatus.Refused)),
+        };
+
+    private Plan Protect(ClusterImage origin, ClusterImage image, Plan plan) =>
+        CheckProtections(origin, image, plan.Records) ?? plan;
 
     private async Task TickAsync(CancellationToken cancellation)
     {
@@ -219,16 +235,16 @@ internal sealed class ControllerService
         return await _decisions.DecideAsync(
             image =>
             {
-                Plan plan = BrokerConfigPlanner.Change(image, wish, disks.Reports);
+                Plan plan = Protect(image, image, BrokerConfigPlanner.Change(image, wish, disks.Reports));
                 var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
                 return validateOnly ? decision with { Records = [] } : decision;
             },
             cancellation);
     }
 
-    private Decision Alter(ClusterImage image, AlterGroupConfigs request)
+    private Decision Alter(ClusterImage origin, ClusterImage image, AlterGroupConfigs request)
     {
-        Plan plan = _budget.Admit(image, GroupConfigPlanner.Change(image, request.Spec));
+        Plan plan = _budget.Admit(image, Protect(origin, image, GroupConfigPlanner.Change(image, request.Spec)));
         if (plan.Records is [GroupConfigsChanged change] && DeadLetterReferences.Check(image, change) is { } refusal)
             plan = refusal;
         var decision = Decision.Of(plan, new ControllerReply(ControllerStatus.Done));
@@ -320,3 +336,8 @@ internal sealed class ControllerService
             cancellation);
     }
 }
+
+/// <param name="origin">Only its topics are protected, so that a queue can be created with any configs.</param>
+/// <param name="image">The image to which the records apply.</param>
+internal delegate Refusal? ProtectionCheck(
+    ClusterImage origin, ClusterImage image, IReadOnlyList<MetadataRecord> records);

@@ -104,14 +104,15 @@ internal static class TopicDecisions
         return draft.Decide(request.ValidateOnly);
     }
 
+    /// <param name="admit">Returns the plan, or its refusal.</param>
     public static Decision Alter(
-        ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults, MetadataBudget budget)
+        ClusterImage image, AlterTopicConfigs request, TopicDefaults defaults, Func<ClusterImage, Plan, Plan> admit)
     {
         var draft = new Draft(image);
         foreach (TopicConfigWish wish in request.Wishes)
         {
             Plan plan = TopicConfigPlanner.Change(draft.Image, wish, defaults);
-            draft.Take(budget.Admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Id)!);
+            draft.Take(admit(draft.Image, plan), wish.Topic, next => next.FindTopic(wish.Id)!);
         }
 
         return draft.Decide(request.ValidateOnly);

@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
@@ -39,6 +40,31 @@ internal readonly struct GroupViews(GroupTable table, LiveGroups live)
     /// <summary>Every topic that a share group reads.</summary>
     public List<(string Group, string Topic)> SharedTopics() =>
         [.. table.Ids.Select(table.ShareOf).SelectMany(each => each?.Topics ?? [], (each, topic) => (each!.Id, topic))];
+
+    /// <summary>
+    /// The internal topics of Streams applications: all that streams groups declare, and those of the candidates that
+    /// are named after a group, as they are on the classic protocol.
+    /// </summary>
+    public List<(string Group, string Topic)> StreamsTopics(IEnumerable<string> candidates)
+    {
+        List<(string Group, string Topic)> found = [];
+        foreach (string id in table.Ids)
+        {
+            foreach (Subtopology part in table.ConsumerOf(id)?.Topology?.Subtopologies ?? [])
+                found.AddRange(part.Changelogs.Concat(part.RepartitionSources).Select(topic => (id, topic.Name)));
+        }
+
+        foreach (string topic in candidates.Where(GeneratedTopics.IsOfStreams))
+        {
+            for (int end = topic.IndexOf('-'); end >= 0; end = topic.IndexOf('-', end + 1))
+            {
+                if (Describe(topic[..end]).State != GroupState.Dead)
+                    found.Add((topic[..end], topic));
+            }
+        }
+
+        return found;
+    }
 
     private ListedGroup ListedOf(string id)
     {

@@ -51,13 +51,16 @@ internal sealed class TopicReaderSearch(IClusterView cluster, PeerMesh mesh, Gro
         ReadersReport report = new([], topics.ToDictionary(each => each.Key, each => TopicReaders.None(each.Value)));
         foreach (GroupCoordinator coordinator in groups.All())
         {
-            (ErrorCode error, var (commits, shares)) = coordinator.Look(view => (view.Commits(), view.SharedTopics()));
+            (ErrorCode error, var (commits, shares, generated)) =
+                coordinator.Look(view => (view.Commits(), view.SharedTopics(), view.StreamsTopics(topics.Keys)));
             if (error != ErrorCode.None)
                 continue;
 
             report.Coordinators.Add(coordinator.Id.Index);
             foreach ((string group, string topic) in shares)
                 report.Topics.GetValueOrDefault(topic)?.ShareGroups.Add(group);
+            foreach ((string group, string topic) in generated)
+                report.Topics.GetValueOrDefault(topic)?.Generator = group;
             foreach (var ofGroup in commits.Where(each => topics.ContainsKey(each.Partition.Topic))
                 .GroupBy(each => (each.Group, each.Partition.Topic)))
             {
@@ -65,7 +68,8 @@ internal sealed class TopicReaderSearch(IClusterView cluster, PeerMesh mesh, Gro
                 long[] offsets = new long[topics[ofGroup.Key.Topic]];
                 foreach (var commit in ofGroup.Where(each => (uint)each.Partition.Partition < offsets.Length))
                     offsets[commit.Partition.Partition] = commit.Offset;
-                report.Topics[ofGroup.Key.Topic].Add(new(offsets, []));
+                report.Topics[ofGroup.Key.Topic].Add(
+                    new(offsets, []) { Offsets = new() { [ofGroup.Key.Group] = offsets } });
             }
         }
 

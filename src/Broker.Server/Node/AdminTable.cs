@@ -2,11 +2,13 @@ using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
 using Broker.Server.Controller;
 using Broker.Server.Messaging;
 using Broker.Server.Monitoring;
+using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Schemas;
@@ -15,6 +17,7 @@ using Broker.Server.Services;
 using Broker.Server.Services.Admin;
 using Broker.Server.Services.Admin.Checks;
 using Broker.Server.Services.Admin.Exchanges;
+using Broker.Server.Services.Admin.Protecting;
 using Broker.Server.Services.Admin.Queues;
 using Broker.Server.Services.Admin.Restoring;
 using Broker.Server.Services.Exchanges;
@@ -49,6 +52,20 @@ internal static class AdminTable
         services.Admin.Add(HealthOperations.DescribeDiagnostics, diagnostics.DescribeAsync);
     }
 
+    /// <summary>Call before <see cref="Start"/>.</summary>
+    public static void AddProtections(
+        NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, ITopicReaders readers)
+    {
+        ProtectionAdmin protections = new(services.Cluster, control.Client, services.Authorizer, services.Audit);
+        services.Admin.Add(ProtectionOperations.List, protections.ListAsync);
+        services.Admin.Add(ProtectionOperations.Add, protections.AddAsync);
+        services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
+        ChangeReviewer reviewer = new(
+            services.Cluster, new(readers, router.Subscriptions, consumers, services.Authorizer),
+            services.LiveOptions.Own, services.Authorizer);
+        services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
+    }
+
     private static QueueDeleter AddQueues(
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers, NodeParts parts,
         NodeWork work)
@@ -61,7 +78,7 @@ internal static class AdminTable
         DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(
             cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
-            services.Options.Legacy, authorizer, audit);
+            services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.LiveOptions, authorizer, audit);
@@ -80,8 +97,9 @@ internal static class AdminTable
         services.Admin.Add(QueueOperations.Delete, deleter.DeleteAsync);
         services.Admin.Add(QueueOperations.Redrive, redriver.StepAsync);
         services.Admin.Add(QueueOperations.RedriveRecord, redriver.CopyAsync);
-        QueueInspector inspector =
-            new(cluster, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers, authorizer);
+        QueueInspector inspector = new(
+            cluster, consumers, contents, services.LiveOptions, services.QueueService.SoleConsumers,
+            services.ShareStates!, authorizer);
         services.Admin.Add(QueueOperations.DescribeUsage, inspector.DescribeAsync);
 
         AbandonedDeletions abandoned = new(cluster, control.Watch, deleter, services.Time);
@@ -132,8 +150,11 @@ internal static class AdminTable
     private static void AddJobs(NodeServices services, Router router)
     {
         JobTopics topics = new(services.Cluster, router.Subscriptions, services.Authorizer);
-        JobPurger purger =
-            new(services.Cluster, topics, services.ShareGroupService, services.ShareStates!, services.Audit);
+        JobPurger purger = new(
+            services.Cluster, topics, services.ShareGroupService, services.ShareStates!, services.ProtectionGuard,
+            services.Audit);
+        QueueTrimmer trimmer = new(services.Cluster, services.ShareStates!, services.Authorizer, services.Audit);
+        services.Admin.Add(QueueOperations.Trim, trimmer.TrimAsync);
         JobBrowser browser = new(
             services.Cluster, topics, router, services.ShareStates!, services.QueueUses, services.Options.Groups.Share,
             services.Time);
@@ -193,7 +214,7 @@ internal static class AdminTable
             services.Cluster, router.Inspector, services.ClusterService, services.Authorizer, services.Time);
         HealthCheck health = new(
             services.Cluster, inspection, control.Probe, control.Unreplicated, new(services.Cluster, control.Teams),
-            services.Authorizer, stalls);
+            control.AccessWarnings, services.Authorizer, stalls);
         var stop = new StopCheck(services.Cluster, inspection, services.LiveOptions, services.Authorizer);
         services.Admin.Add(HealthOperations.Check, health.RunAsync);
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);

@@ -25,9 +25,14 @@ internal static class NodeAccess
     {
         while (!stop.IsCancellationRequested)
         {
-            AccessRules seen = watch.Image.Access;
+            // A new virtual host takes names away from the ACLs on another.
+            ClusterImage seen = watch.Image;
+            (AccessRules access, object hosts) = (seen.Access, seen.Topology.Hosts);
             authorizer.NotifyWatchers();
-            await watch.UntilAsync(image => !ReferenceEquals(image.Access, seen), Timeout.InfiniteTimeSpan, stop);
+            await watch.UntilAsync(
+                image => !ReferenceEquals(image.Access, access) || !ReferenceEquals(image.Topology.Hosts, hosts),
+                Timeout.InfiniteTimeSpan,
+                stop);
         }
     }
 }

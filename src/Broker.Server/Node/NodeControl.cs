@@ -15,6 +15,7 @@ using Broker.Server.Monitoring;
 using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
 using Broker.Server.Reconciliation;
+using Broker.Server.Services.Protecting;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Node;
@@ -69,6 +70,7 @@ internal sealed class NodeControl
             Balancer = _balancer,
             IsLeftOut = () => Liveness!.SeemsLeftOut,
             FindFrozen = peers.FindFrozenAsync,
+            CheckProtections = (origin, image, records) => ConfigImpact.Check(options, origin, image, records),
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
@@ -117,6 +119,8 @@ internal sealed class NodeControl
         Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
         Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
         Unreplicated.Register(parts.Health);
+        AccessWarnings = new AccessMonitor(View);
+        AccessWarnings.Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);
         peers.Mesh.Serve(ControllerRoute.Call, async (_, request, token) => await _service.HandleAsync(request, token));
         sight.Serve();
@@ -134,6 +138,8 @@ internal sealed class NodeControl
     public BlockedMoves BlockedMoves { get; } = new();
 
     public UnreplicatedTopics Unreplicated { get; }
+
+    public AccessMonitor AccessWarnings { get; }
 
     public IBrokerProbe Probe { get; }
 

@@ -1,6 +1,5 @@
 using Broker.Metadata.Exchanges;
 using Broker.Model;
-using Broker.Server.Controller;
 using Broker.Server.Messaging;
 using Broker.Server.Messaging.Channels;
 using Broker.Server.Routing;
@@ -25,21 +24,23 @@ internal static class NodeFlow
     }
 
     public static MessageFlow Start(
-        NodeServices services, NodeParts parts, MetadataWatch metadata, NodeQueues shares, Router router,
+        NodeServices services, NodeParts parts, NodeControl control, NodeQueues shares, Router router,
         ConsumerRegistry consumers, TopologyService topology)
     {
-        QueueDirectory queues =
-            new(router.Leaders, shares.States, consumers, topology, services.ConfigAlteration, services.Audit);
+        QueueDirectory queues = new(
+            router.Leaders, shares.States, consumers, topology, services.ConfigAlteration, services.ProtectionGuard,
+            services.Audit);
+        var fullTeams = new FullTeams(services.Cluster, control.Teams.Bytes, services.Authorizer, services.Time);
         var monitor = new FlowMonitor(services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         TransientQueues transient = router.Transient;
         var watch = new QueueWatch(services.Cluster, queues.Exists, services.Time);
-        var deadLetters = new DeadLetterRouter(router, topology, queues, monitor);
+        var deadLetters = new DeadLetterRouter(router, topology, queues, fullTeams, monitor);
         var unwritten = new MemoryBudget(services.Options.Resources.Share(24, 256 << 20)) { MaxDivisor = 4 };
         shares.DeadLetters.Republish = deadLetters.SendAsync;
         transient.Delete = topology.RemoveQueueAsync;
-        metadata.Changed += transient.OnMetadataChanged;
-        metadata.Changed += watch.OnMetadataChanged;
+        control.Watch.Changed += transient.OnMetadataChanged;
+        control.Watch.Changed += watch.OnMetadataChanged;
         monitor.Register(parts.Health, parts.Metrics.Meter, transient, unwritten);
-        return new(router, queues, transient, watch, deadLetters, monitor, unwritten);
+        return new(router, queues, transient, watch, deadLetters, monitor, fullTeams, unwritten);
     }
 }

@@ -34,7 +34,10 @@ internal sealed class NodeQueues
     {
         (PeerMesh mesh, Deadlines deadlines) = (parts.Peers.Mesh, parts.Listeners.Deadlines);
         var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category));
-        var authorizer = new Authorizer(options.Authorization, () => cluster.Image.Access.Acls, audit, deadlines.Time);
+        var authorizer = new Authorizer(options.Authorization, () => cluster.Image.Access.Acls, audit, deadlines.Time)
+        {
+            Hosts = () => cluster.Image.Topology.Hosts,
+        };
         _resources = new QueueResources
         {
             Cluster = cluster,
@@ -51,15 +54,17 @@ internal sealed class NodeQueues
         };
         States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
-        var readers = new TopicReaderSearch(cluster, mesh, groups);
-        readers.Serve();
-        Cleaner = new QueueCleaner(Replicas, host, readers, _resources, options.Topics.RetentionCheckInterval);
+        Readers = new TopicReaderSearch(cluster, mesh, groups);
+        Readers.Serve();
+        Cleaner = new QueueCleaner(Replicas, host, Readers, _resources, options.Topics.RetentionCheckInterval);
         QueueHealth.Register(parts.Health, Replicas);
     }
 
     public ShareReplicas Replicas { get; } = new();
 
     public QueueCleaner Cleaner { get; }
+
+    public TopicReaderSearch Readers { get; }
 
     public MeshShareStates States { get; }
 

@@ -14,6 +14,7 @@ using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Services.Protecting;
 using Broker.Server.Services.Queues;
 using Broker.Server.Services.Share;
 using Broker.Server.Services.Streams;
@@ -74,8 +75,12 @@ internal sealed class NodeServices
 
     public AuditLog Audit => field ??= new(Loggers.CreateLogger(AuditLog.Category));
 
-    public Authorizer Authorizer =>
-        field ??= new(Options.Authorization, () => Cluster.Image.Access.Acls, Audit, Time);
+    public Authorizer Authorizer => field ??= new(Options.Authorization, () => Cluster.Image.Access.Acls, Audit, Time)
+    {
+        Hosts = () => Cluster.Image.Topology.Hosts,
+    };
+
+    public ProtectionGuard ProtectionGuard => field ??= new(Cluster, (Controller as ControllerClient)?.Lease, Audit);
 
     public PartitionFinder Finder => field ??= new(Cluster, Partitions, Authorizer);
 
@@ -91,7 +96,7 @@ internal sealed class NodeServices
             Groups = ShareGroupService,
         };
 
-    public PartitionService PartitionService => field ??= new(Cluster, Finder, Authorizer, Audit, Time);
+    public PartitionService PartitionService => field ??= new(Cluster, Finder, ProtectionGuard, Authorizer, Audit, Time);
 
     public LogDirService LogDirService =>
         field ??= new(Cluster, Partitions, Options.DataDirectory, DiskSpace, Authorizer);
@@ -136,7 +141,7 @@ internal sealed class NodeServices
         Authorizer, Time);
 
     public ShareOffsetService ShareOffsetService =>
-        field ??= new(Cluster, ShareGroupFinder, ShareStates!, Authorizer, Audit);
+        field ??= new(Cluster, ShareGroupFinder, ShareStates!, ProtectionGuard, Authorizer, Audit);
 
     public OffsetService OffsetService =>
         field ??= new(new GroupFinder(Groups, Authorizer), Finder, Options.Offsets, Authorizer, Audit, Time);

@@ -39,6 +39,10 @@ internal interface IShareStates
         TimeSpan timeout,
         CancellationToken cancellation);
 
+    /// <summary>Deletes the records of a queue that precede its first unfinished job. From level 12.</summary>
+    Task<ShareStateResult[]> TrimAsync(
+        string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation);
+
     /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
     Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,

@@ -72,6 +72,10 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    public Task<ShareStateResult[]> TrimAsync(
+        string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(new(queue, false, [.. partitions.Select(id => TargetOf(id))], Trims: true), timeout, cancellation);
+
     public Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
         TimeSpan timeout,
@@ -90,6 +94,21 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
                     offsets, at => machine.Locks.HolderOf(at) is null ? machine.Ledger.At(at).Value.NotBefore : -1),
             };
         }
+    }
+
+    private static async Task<ShareStateResult> TrimAsync(ShareReplica replica, SharePartition share)
+    {
+        (long first, long end) = (replica.Partition.Replica.LogStart.Value, share.Start ?? 0);
+        if (!replica.Partition.Settings.IsQueue || end <= first)
+            return new(ErrorCode.None);
+        if (!await share.Flush()
+            || (await replica.Partition.DeleteRecordsAsync(new Offset(end), AttemptTimeout, default)).Fault != default)
+        {
+            return NotLeader;
+        }
+
+        replica.SlowestReader = null;
+        return new(ErrorCode.None) { Purged = end - first };
     }
 
     private static ShareStateTarget TargetOf(PartitionId id, long? start = null) =>
@@ -190,10 +209,14 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             return await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader;
         if (call.Purges)
             return await (share.Purge = BacklogTrimmer.PurgeAsync(share, call.Before, share.Purge));
+        if (call.Trims)
+            return await TrimAsync(replica, share);
         if (!call.Replaces)
         {
             await share.Reader.FindOldestAsync(awaitsDownload: true);
             ShareStateResult described = share.Describe();
+            if (share.IsQueue && replica.SlowestReader is { } reader)
+                described = described with { SlowestReader = reader };
 
             // A redrive that has not seen level 11 yet would browse, and pass parked dead letters for good.
             if (share.ReceivesDeadLetters)
@@ -219,7 +242,8 @@ internal sealed record ShareStateCall(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Fence = 0,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Purges = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? Before = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Starts = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Starts = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Trims = false);
 
 /// <param name="Start">The new start offset. A replacement without one deletes the state.</param>
 /// <param name="Offsets">Describes only these records. Sent from feature level 11.</param>

@@ -47,15 +47,25 @@ internal sealed class QueueCleaner(
             [.. _finished.Keys.Where(each => earlier.GetValueOrDefault(each) > each.Partition.Replica.LogStart.Value)];
         var topics = due.GroupBy(each => each.Topic)
             .ToDictionary(topic => topic.Key, topic => topic.Max(each => each.Partition.Id.Index) + 1);
+        foreach (ShareReplica clean in _finished.Keys.Except(due))
+            clean.SlowestReader = null;
         if (due.Length == 0 || await readers.FindAsync(topics, token) is not { } found)
             return [];
+        return due.ToDictionary(each => each, each => FindDeletable(each, found[each.Topic], earlier[each]));
+    }
 
-        return due.ToDictionary(replica => replica, replica => found[replica.Topic].ShareGroups
-            .Append(replica.Topic)
-            .Select(replica.StartOf)
-            .Append(found[replica.Topic].Committed[replica.Partition.Id.Index])
-            .Append(earlier[replica])
-            .Min());
+    /// <summary>Also notes the reader that keeps the most finished jobs.</summary>
+    private static long FindDeletable(ShareReplica replica, TopicReaders readers, long finished)
+    {
+        int index = replica.Partition.Id.Index;
+        finished = Math.Min(finished, replica.StartOf(replica.Topic));
+        (string? group, long offset) = readers.ShareGroups.Where(each => each != replica.Topic)
+            .Select((string? Group, long Offset) (each) => (each, replica.StartOf(each)))
+            .Append((readers.SlowestIn(index), readers.Committed[index]))
+            .MinBy(each => each.Item2);
+        long kept = finished - Math.Max(offset, replica.Partition.Replica.LogStart.Value);
+        replica.SlowestReader = group is not null && kept > 0 ? new(group, kept) : null;
+        return Math.Min(offset, finished);
     }
 
     private async Task CleanAsync(ShareReplica replica, long deletable)

@@ -5,6 +5,9 @@ namespace Broker.Server.Queues;
 /// <summary>The ways in which jobs get stuck or lost. They are warnings, because the brokers themselves work.</summary>
 internal static class QueueHealth
 {
+    private const string KeptByReader = "queue_kept_by_reader";
+    private const long MaxKeptBytes = 1 << 30;
+
     public static void Register(HealthConditions health, ShareReplicas replicas)
     {
         Add(
@@ -49,8 +52,22 @@ internal static class QueueHealth
             "queue_discards",
             () => replicas.Led().Count(share => share.HasDiscardedRecently),
             "lost unfinished records of a share group in the last 10 minutes; give the group a dead-letter topic");
+        Add(
+            KeptByReader,
+            () => FindReaders(replicas).Count(),
+            "keep finished jobs that another group has not read; start or delete it, or run `broker queue trim`");
+        health.AddDetails(() => FindReaders(replicas).Distinct());
 
         void Add(string kind, Func<int> count, string message) => health.Add(
             kind, Severity.Warning, () => count() is > 0 and int found ? $"{found} partition(s) {message}" : null);
     }
+
+    /// <summary>One for each partition in which a reader keeps enough to matter.</summary>
+    private static IEnumerable<HealthDetail> FindReaders(ShareReplicas replicas) =>
+        from queue in replicas.WithSlowestReader()
+        let reader = queue.SlowestReader
+        let log = queue.Partition.Replica
+        where reader is not null && (queue.Partition.Teams.IsNearLimit
+            || log.BytesFrom(log.LogStart) - queue.Partition.BacklogBytes >= MaxKeptBytes)
+        select new HealthDetail(KeptByReader, queue.Topic, $"Group '{reader.Group}' keeps those of '{queue.Topic}'");
 }

@@ -38,6 +38,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public Partition Partition => partition;
 
+    /// <summary>On the leader of a queue, as of the last pass of the <see cref="QueueCleaner"/>.</summary>
+    public SlowestReader? SlowestReader { get; set; }
+
     public string Topic => topic;
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);

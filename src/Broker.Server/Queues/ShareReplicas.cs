@@ -27,6 +27,10 @@ internal sealed class ShareReplicas
         All.Where(each =>
             each.Partition.Settings is { MaxBacklogBytes: >= 0 } or { MaxBacklogRecords: >= 0 } && each.IsLeading);
 
+    /// <summary>The led partitions of queues whose finished jobs another group keeps, sorted.</summary>
+    public IEnumerable<ShareReplica> WithSlowestReader() =>
+        All.Where(each => each.SlowestReader is not null && each.IsLeading).OrderBy(each => each.Partition.Id);
+
     public ShareReplica Add(ShareReplica replica)
     {
         Find(replica.Partition.Id)?.Close();

@@ -28,7 +28,7 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long IdleMs { get; init; }
 
-    /// <summary>The number of jobs that a purge has finished.</summary>
+    /// <summary>The number of jobs that a purge has finished, or a trim has deleted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Purged { get; init; }
 
@@ -38,6 +38,9 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LetterReport? Letters { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SlowestReader? SlowestReader { get; init; }
 
     public long PendingDeadLetters { get; init; }
 

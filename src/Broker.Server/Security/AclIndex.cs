@@ -1,3 +1,4 @@
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 
 namespace Broker.Server.Security;
@@ -12,14 +13,34 @@ internal sealed class AclIndex
 
     private readonly Dictionary<AclResourceType, Patterns> _byType = [];
 
-    public AclIndex(IReadOnlyCollection<AclBinding> acls)
+    /// <summary>The ACLs of each virtual host by its prefix, or null without any such ACL.</summary>
+    private readonly Dictionary<string, Entries>? _byHost;
+
+    /// <param name="hosts">The prefixes of the virtual hosts that exist, by name.</param>
+    public AclIndex(IReadOnlyCollection<AclBinding> acls, IReadOnlyDictionary<string, string>? hosts = null)
     {
-        Source = acls;
+        (Source, Hosts) = (acls, hosts);
         foreach (var ofType in acls.Select(WithEffectiveType).GroupBy(acl => acl.ResourceType))
-            _byType.Add(ofType.Key, new Patterns(ofType));
+        {
+            if (ofType.Key != Resource.HostType)
+            {
+                _byType.Add(ofType.Key, new Patterns(ofType));
+                continue;
+            }
+
+            _byHost = ofType.GroupBy(acl => TopologyNames.PrefixOf(acl.ResourceName))
+                .ToDictionary(group => group.Key, group => new Entries(group), StringComparer.Ordinal);
+            foreach (string prefix in (hosts?.Values ?? []).Append(""))
+                _byHost.TryAdd(prefix, Entries.None);
+        }
     }
 
     public IReadOnlyCollection<AclBinding> Source { get; }
+
+    public IReadOnlyDictionary<string, string>? Hosts { get; }
+
+    /// <summary>Whether its decisions depend on <see cref="Hosts"/>.</summary>
+    public bool HasHostAcls => _byHost is not null;
 
     /// <summary>Identifies this index in caches without keeping it alive.</summary>
     public object Version { get; } = new();
@@ -31,10 +52,12 @@ internal sealed class AclIndex
     /// <param name="asPrefix">Evaluates the names that start with the resource's name, not the name itself.</param>
     public int? Evaluate(ReadOnlySpan<string> principals, string host, Resource resource, bool asPrefix = false)
     {
-        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
-            return null;
-
         Access access = default;
+        if (HostOf(resource) is { } ofHost && ofHost != Entries.None)
+            ofHost.AddTo(ref access, principals, host);
+        if (!_byType.TryGetValue(resource.Type, out Patterns? patterns))
+            return access.Result;
+
         patterns.Literal.GetValueOrDefault(AclBinding.Wildcard)?.AddTo(ref access, principals, host);
         if (!asPrefix)
             patterns.Literal.GetValueOrDefault(resource.Name)?.AddTo(ref access, principals, host);
@@ -46,20 +69,24 @@ internal sealed class AclIndex
                 entries.AddTo(ref access, principals, host);
         }
 
-        return access.IsMatched ? access.Allowed & ~access.Denied : null;
+        return access.Result;
     }
 
     /// <summary>Whether an ACL allows the operation on some resource of the type, and none overrides it.</summary>
     public bool AllowsAny(
         string[] principals, string host, AclResourceType type, AclOperation operation, string prefix = "") =>
-        _byType.TryGetValue(type, out Patterns? patterns)
-        && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
-            (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
-                & Bit(operation)) > 0 && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal));
+        (_byType.TryGetValue(type, out Patterns? patterns)
+            && principals.Append(AllUsers).SelectMany(principal => patterns.ByPrincipal[principal]).Any(acl =>
+                (Evaluate(principals, host, new(type, acl.ResourceName), acl.PatternType == AclPatternType.Prefixed)
+                    & Bit(operation)) > 0 && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)))
+        || (prefix == "" && _byHost is not null && _byHost.Keys.Any(each =>
+            (Evaluate(principals, host, new(type, each), asPrefix: true) & Bit(operation)) > 0));
 
     /// <summary>Whether every ACL matches both topics or neither.</summary>
     public bool MatchSamePatterns(string topic, string other)
     {
+        if (HostOf(Resource.Topic(topic)) != HostOf(Resource.Topic(other)))
+            return false;
         if (!_byType.TryGetValue(AclResourceType.Topic, out Patterns? patterns))
             return true;
         int common = topic.AsSpan().CommonPrefixLength(other);
@@ -78,17 +105,43 @@ internal sealed class AclIndex
     public static bool IsMembership(AclBinding acl) =>
         acl.ResourceType == AclResourceType.User && acl.ResourceName.StartsWith("Role:", StringComparison.Ordinal);
 
-    // Subjects and exchanges get types of their own, so that no topic pattern matches them.
-    private static AclBinding WithEffectiveType(AclBinding acl) =>
+    /// <summary>Subjects, exchanges and virtual hosts get types of their own, which no topic pattern matches.</summary>
+    public static AclBinding WithEffectiveType(AclBinding acl) =>
         Retype(acl, AclBinding.SubjectPrefix, Resource.SubjectType)
-        ?? Retype(acl, AclBinding.ExchangePrefix, Resource.ExchangeType) ?? acl;
+        ?? Retype(acl, AclBinding.ExchangePrefix, Resource.ExchangeType)
+        ?? (acl.PatternType == AclPatternType.Literal
+            ? Retype(acl, AclBinding.VirtualHostPrefix, Resource.HostType)
+            : null)
+        ?? acl;
 
     private static AclBinding? Retype(AclBinding acl, string prefix, AclResourceType type) =>
         acl.ResourceType == AclResourceType.Topic && acl.ResourceName.StartsWith(prefix, StringComparison.Ordinal)
             ? acl with { ResourceType = type, ResourceName = acl.ResourceName[prefix.Length..] }
             : null;
 
-    private record struct Access(bool IsMatched, int Allowed, int Denied);
+    /// <summary>A name belongs to the virtual host with the longest prefix, which is "" or ends in a dot.</summary>
+    private Entries? HostOf(Resource resource)
+    {
+        if (_byHost is null || resource.Type is not (AclResourceType.Topic or AclResourceType.Group
+            or AclResourceType.TransactionalId or Resource.ExchangeType))
+        {
+            return null;
+        }
+
+        var byPrefix = _byHost.GetAlternateLookup<ReadOnlySpan<char>>();
+        for (ReadOnlySpan<char> rest = resource.Name.AsSpan(0, Math.Min(resource.Name.Length, byte.MaxValue)); ;)
+        {
+            rest = rest[..(rest.LastIndexOf('.') + 1)];
+            if (byPrefix.TryGetValue(rest, out Entries? entries))
+                return entries;
+            rest = rest[..^1];
+        }
+    }
+
+    private record struct Access(bool IsMatched, int Allowed, int Denied)
+    {
+        public readonly int? Result => IsMatched ? Allowed & ~Denied : null;
+    }
 
     /// <summary>The ACLs of one resource type.</summary>
     private sealed class Patterns
@@ -118,6 +171,8 @@ internal sealed class AclIndex
     /// <summary>The ACLs of one resource pattern.</summary>
     private sealed class Entries
     {
+        public static readonly Entries None = new([]);
+
         private readonly Dictionary<(string Principal, string Host), (int Allowed, int Denied)> _bits = [];
         private readonly bool _hasHosts;
 

@@ -29,17 +29,23 @@ internal sealed class Authorizer(
     public bool IsEnabled => options.IsEnabled;
 
     /// <summary>Read it before authorizing. The decision holds while this returns the same instance.</summary>
-    public object? Version => options.IsEnabled ? acls() : null;
+    public object? Version => options.IsEnabled ? Index.Version : null;
+
+    /// <summary>The prefixes of the virtual hosts by name. Returns the same instance until they change.</summary>
+    public Func<IReadOnlyDictionary<string, string>?> Hosts { get; init; } = () => null;
 
     private AclIndex Index
     {
         get
         {
-            if (ReferenceEquals(_index.Source, acls()))
-                return _index;
+            if (_index is var known && IsCurrent(known))
+                return known;
 
             lock (_gate)
-                return ReferenceEquals(_index.Source, acls()) ? _index : _index = new AclIndex(acls());
+                return IsCurrent(_index) ? _index : _index = new AclIndex(acls(), Hosts());
+
+            bool IsCurrent(AclIndex index) =>
+                ReferenceEquals(index.Source, acls()) && (!index.HasHostAcls || ReferenceEquals(index.Hosts, Hosts()));
         }
     }
 
@@ -120,11 +126,15 @@ internal sealed class Authorizer(
         Allows(call, operation, prefix)
         || Index.AllowsAny(IdentityOf(call.Principal).Names, call.Address, prefix.Type, operation, prefix.Name);
 
+    /// <summary>Whether the operation is allowed on a whole prefix, and not only on the name that equals it.</summary>
+    public bool AllowsAll(in CallContext call, AclOperation operation, Resource prefix) =>
+        (Evaluate(call, prefix, asPrefix: true) & AclIndex.Bit(operation)) != 0;
+
     /// <summary>The allowed operations as a bit field indexed by <see cref="AclOperation"/> (KIP-430).</summary>
     public int OperationsOn(in CallContext call, Resource resource) =>
         Evaluate(call, resource) & resource.Operations.Sum(AclIndex.Bit);
 
-    private int Evaluate(in CallContext call, Resource resource)
+    private int Evaluate(in CallContext call, Resource resource, bool asPrefix = false)
     {
         if (!options.IsEnabled || call.IsAuthorized)
             return Everything;
@@ -132,7 +142,7 @@ internal sealed class Authorizer(
         Identity identity = IdentityOf(call.Principal);
         if (identity.IsSuperUser)
             return Everything;
-        int? allowed = Index.Evaluate(identity.Names, call.Address, resource);
+        int? allowed = Index.Evaluate(identity.Names, call.Address, resource, asPrefix);
         return (allowed ?? (options.AllowIfNoAclFound ? Everything : 0)) & LimitOf(call, resource);
     }
 

@@ -1,3 +1,4 @@
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 
@@ -15,7 +16,7 @@ internal static class BootstrapUser
         try
         {
             string password = options.BootstrapPassword
-                ?? File.ReadAllText(options.BootstrapPasswordFile!).TrimEnd('\r', '\n');
+                ?? SmallFile.ReadText(options.BootstrapPasswordFile!).TrimEnd('\r', '\n');
             return password.Length > 0 ? (user, password) : throw new IOException("The file is empty.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -13,9 +13,18 @@ internal readonly record struct Resource(AclResourceType Type, string Name)
     /// <summary>Likewise: see <see cref="AclBinding.ExchangePrefix"/>.</summary>
     public const AclResourceType ExchangeType = (AclResourceType)(-2);
 
+    /// <summary>Likewise, and only in ACLs: see <see cref="AclBinding.VirtualHostPrefix"/>.</summary>
+    public const AclResourceType HostType = (AclResourceType)(-3);
+
     public static Resource Cluster => new(AclResourceType.Cluster, AclBinding.ClusterName);
 
-    public string TypeName => Type switch { SubjectType => "Subject", ExchangeType => "Exchange", _ => $"{Type}" };
+    public string TypeName => Type switch
+    {
+        SubjectType => "Subject",
+        ExchangeType => "Exchange",
+        HostType => "VirtualHost",
+        _ => $"{Type}",
+    };
 
     public ErrorCode DenialCode => Type switch
     {

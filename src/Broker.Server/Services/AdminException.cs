@@ -1,3 +1,4 @@
+using Broker.Metadata;
 using Broker.Protocol;
 
 namespace Broker.Server.Services;
@@ -7,6 +8,9 @@ namespace Broker.Server.Services;
 internal sealed class AdminException(ErrorCode code, string? message) : Exception(message ?? ErrorText.MessageFor(code))
 {
     public ErrorCode Code => code;
+
+    /// <summary>Whether a protection has refused the operation, which no force option overrides.</summary>
+    public bool IsProtection => code == ErrorCode.PolicyViolation && ProtectedNames.IsRefusal(Message);
 
     /// <param name="subject">Precedes the message, for errors whose text does not name the resource.</param>
     public static void ThrowIfFailed(string subject, ErrorCode code, string? message = null)

@@ -8,12 +8,14 @@ using Broker.Server.Partitions;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Services;
 
 /// <summary>Inspects and administers this broker's replicas. Thread-safe.</summary>
 internal sealed class PartitionService(
-    IClusterView cluster, PartitionFinder finder, Authorizer authorizer, AuditLog audit, TimeProvider time)
+    IClusterView cluster, PartitionFinder finder, ProtectionGuard protection, Authorizer authorizer, AuditLog audit,
+    TimeProvider time)
 {
     /// <param name="timestamp">Unix milliseconds, or a negative constant of the ListOffsets API.</param>
     public async ValueTask<(ErrorCode Error, OffsetOutcome Outcome)> ListOffsetAsync(
@@ -49,6 +51,13 @@ internal sealed class PartitionService(
             return (ErrorCode.InvalidTopicException, default);
         if (partition is null)
             return (error, default);
+
+        // The broker itself deletes only dead letters that a redrive has copied.
+        if (!call.IsAuthorized
+            && await protection.CheckAsync(call, "DeleteRecords", wanted.Topic, ProtectionGuard.KeepsRecords) is { } no)
+        {
+            return (no.Code, default);
+        }
 
         DeleteOutcome outcome = await partition.DeleteRecordsAsync(before, call.Timeout, AuditLog.Uncancelled);
         error = FaultCode.OfDelete(outcome.Fault);

@@ -36,7 +36,7 @@ internal static class RefusalCode
         RefusalReason.InternalTopic => ErrorCode.InvalidTopicException,
         RefusalReason.InvalidRequest => ErrorCode.InvalidRequest,
         RefusalReason.NoReassignmentInProgress => ErrorCode.NoReassignmentInProgress,
-        RefusalReason.BudgetFull or RefusalReason.TeamLimit => ErrorCode.PolicyViolation,
+        RefusalReason.BudgetFull or RefusalReason.TeamLimit or RefusalReason.Protected => ErrorCode.PolicyViolation,
         RefusalReason.NoRoom => ErrorCode.InvalidConfig,
         RefusalReason.LevelTooOld => ErrorCode.UnsupportedVersion,
         RefusalReason.UnsupportedLevel or RefusalReason.InvalidLevel => ErrorCode.InvalidUpdateVersion,

@@ -63,6 +63,11 @@ public sealed class AdminAuthorizationTests
         new("SetTeam", "{'Limits':{'Prefix':'red.'}}", [OnCluster(Alter)], Audits: "SetTeam"),
         new("ListTeams", "{}", []),
         new("RemoveTeam", "{'Prefix':'red.'}", [OnCluster(Alter)], Audits: "RemoveTeam"),
+        new("TrimQueue", "{'Name':'none'}", [OnTopic(Delete, "none")], ErrorCode.UnknownTopicOrPartition),
+        new("AddProtection", "{'Protection':{'Name':'p'}}", [OnTopic(Alter, "p")], Audits: "AddProtection"),
+        new("ListProtections", "{}", []),
+        new("ReviewChanges", "{'Changes':[{'Action':'delete','Kind':'topic','Name':'p'}]}", [OnTopic(Describe, "p")]),
+        new("RemoveProtection", "{'Protection':{'Name':'p'}}", [OnTopic(Alter, "p")], Audits: "RemoveProtection"),
         new("DeclareVirtualHost", "{'Definition':{'Name':'v'}}", [OnCluster(Alter)], Audits: "DeclareVirtualHost"),
         new("DeclareExchange", "{'Definition':{'Name':'x','Type':'topic','VirtualHost':'v'}}", Acls:
             [OnTopic(Create, "exchange:v.x")], Audits: "DeclareExchange"),

@@ -58,10 +58,12 @@ internal sealed class IgnoredSetting(string key, TopicConfigType type, string al
     internal override object? Read(string text) => text.Length <= MaxLength && allows(text) ? text : null;
 
     private static IEnumerable<IgnoredSetting> Integers(int min, params string[] keys) => keys.Select(key =>
-        new IgnoredSetting(key, TopicConfigType.Int, $"{min} or more", text => IsWhole(text, min, int.MaxValue)));
+        new IgnoredSetting(key, TopicConfigType.Int, SettingKind.Range(min, int.MaxValue),
+            text => IsWhole(text, min, int.MaxValue)));
 
     private static IEnumerable<IgnoredSetting> Longs(long min, params string[] keys) => keys.Select(key =>
-        new IgnoredSetting(key, TopicConfigType.Long, $"{min} or more", text => IsWhole(text, min, long.MaxValue)));
+        new IgnoredSetting(key, TopicConfigType.Long, SettingKind.Range(min, long.MaxValue),
+            text => IsWhole(text, min, long.MaxValue)));
 
     private static IEnumerable<IgnoredSetting> Flags(params string[] keys) => keys.Select(key =>
         new IgnoredSetting(key, TopicConfigType.Boolean, "true, false", text => bool.TryParse(text, out _)));

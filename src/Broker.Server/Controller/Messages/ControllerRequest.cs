@@ -36,6 +36,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(ChangeTopology), "change-topology")]
 [JsonDerivedType(typeof(SetTeam), "set-team")]
 [JsonDerivedType(typeof(RemoveTeam), "remove-team")]
+[JsonDerivedType(typeof(ChangeProtection), "change-protection")]
 [JsonDerivedType(typeof(UnregisterBroker), "unregister")]
 [JsonDerivedType(typeof(DescribeBalancer), "describe-balancer")]
 internal abstract record ControllerRequest
@@ -154,3 +155,5 @@ internal sealed record ChangeTopology(byte[] Encoded) : ControllerRequest
 internal sealed record SetTeam(Team Team) : ControllerRequest;
 
 internal sealed record RemoveTeam(string Prefix) : ControllerRequest;
+
+internal sealed record ChangeProtection(string Name, bool IsPrefix, bool IsProtected) : ControllerRequest;

@@ -64,15 +64,20 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     }
 
     /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>
-    public RouteTarget[] Route(PendingMessage pending)
+    /// <param name="isFinal">False if a transaction is going to route it again.</param>
+    public RouteTarget[] Route(PendingMessage pending, bool isFinal = true)
     {
         (string exchange, string key, _, _) = pending.Message;
-        RouteTarget[] targets = connection.Topology.Route(exchange, key, pending.Headers);
+        RouteTarget[] targets = connection.Flow.FullTeams.Exclude(
+            connection.Topology.Route(exchange, key, pending.Headers), OriginOf(pending), counts: isFinal);
         if (exchange != "" || ReplyAddress.Resolve(connection.Topology.VirtualHost, key) is not { } reply)
             return targets;
         QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };
         return [.. targets, new(null, queue, IsByName: true)];
     }
+
+    public MessageOrigin OriginOf(PendingMessage pending) =>
+        new(connection.Topology.Caller, connection.Topology.VirtualHost, pending.Message.Exchange);
 
     /// <param name="targets">Those that do not have the message yet.</param>
     /// <param name="isRouted">Whether it has any target at all.</param>

@@ -1,4 +1,5 @@
 using System.Text;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;
@@ -15,7 +16,7 @@ namespace Broker.Server.Messaging.Channels;
 
 /// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
 internal sealed class DeadLetterRouter(
-    Router router, TopologyService topology, QueueDirectory queues, FlowMonitor monitor)
+    Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor)
 {
     private const int MaxPauseMs = 1000;
     private const int MaxBytesInFlight = 2 << 20;
@@ -105,10 +106,15 @@ internal sealed class DeadLetterRouter(
         try
         {
             RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers);
-            if (targets.Length == 0 && queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once")
+            if (targets.Length == 0 && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
             else if (Topology.FindExchange(queue.VirtualHost, exchange) is null)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
+
+            // A dead letter waits for a full team unless another target keeps it.
+            MessageOrigin origin = new(DeadLetterOwner.Decode(queue.Creator), queue.VirtualHost, exchange);
+            if (letter.Written.Count > 0)
+                targets = fullTeams.Exclude(Array.FindAll(targets, each => !letter.Written.Contains(each.Id)), origin);
             return targets.Where(each => !letter.Written.Contains(each.Id))
                 .Where(each => each.Queue is null || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
                 .Select(QueueDirectory.DestinationOf);
@@ -119,6 +125,11 @@ internal sealed class DeadLetterRouter(
             return [];
         }
     }
+
+    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
+    private bool KeepsUnrouted(QueueDeclaration queue) =>
+        queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once"
+        || (!queue.IsTransient && ProtectedNames.Covering(router.Leaders.Cluster.Image, queue.Topic).Any());
 
     private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
     {

@@ -17,6 +17,7 @@ internal sealed record MessageFlow(
     QueueWatch Watch,
     DeadLetterRouter DeadLetters,
     FlowMonitor Monitor,
+    FullTeams FullTeams,
     MemoryBudget Unwritten)
 {
     /// <summary>

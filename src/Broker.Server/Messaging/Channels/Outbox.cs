@@ -115,6 +115,14 @@ internal sealed class Outbox(
     {
         if (connection.Flow.Queues.IsGone(target, error))
             return false;
+
+        // A mandatory message must not be confirmed without a copy.
+        if (message is not { IsMandatory: true, Confirm: not null }
+            && connection.Flow.FullTeams.TryDrop(target.Name, error, owner.OriginOf(message)))
+        {
+            return false;
+        }
+
         bool isExpected = error.IsLengthLimit && queue is { Settings.DropsHead: false };
         bool isConfirmed = message.Confirm is not null;
         if (!isExpected && (isConfirmed ? AwaitsOwner(error) : !IsPermanent(error)) && owner.MayRetry)

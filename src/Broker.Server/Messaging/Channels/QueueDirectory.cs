@@ -11,13 +11,14 @@ using Broker.Server.Routing.Transient;
 using Broker.Server.Security;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Exchanges;
+using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Messaging.Channels;
 
 /// <summary>Counts, purges and auto-deletes queues of either kind, for authorized callers. Thread-safe.</summary>
 internal sealed class QueueDirectory(
     LeaderCalls leaders, IShareStates states, ConsumerRegistry consumers, TopologyService topology,
-    ConfigAlteration configs, AuditLog audit)
+    ConfigAlteration configs, ProtectionGuard protection, AuditLog audit)
 {
     private const string AbandonedExpiryMs = "60000";
 
@@ -71,6 +72,8 @@ internal sealed class QueueDirectory(
         (ErrorCode code, long purged) = (ErrorCode.None, 0);
         if (queue.Owner is null)
         {
+            if (await protection.CheckJobsAsync(call, "PurgeJobs", queue.Name) is { } refusal)
+                throw ReplyException.Of(refusal.Code, refusal.Message);
             PartitionId[] all = [.. Enumerable.Range(0, queue.Partitions).Select(at => new PartitionId(queue.Id, at))];
             foreach (ShareStateResult each in await states.PurgeAsync(queue.Name, all, null, call.Timeout, default))
                 (code, purged) = (each.Error == ErrorCode.None ? code : each.Error, purged + each.Purged);

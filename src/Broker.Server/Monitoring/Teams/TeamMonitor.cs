@@ -11,6 +11,7 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
     private const string Reached = "team_limit_reached";
     private const string NearlyReached = "team_limit_nearly_reached";
     private const string BelowMinReplication = "team_below_min_replication";
+    private const string Dropped = "team_messages_dropped";
     private const string Remedy = "Delete topics or records, or raise the limit with 'broker team set'.";
 
     private TeamStatus[] All => usage.Describe(cluster.Image.Teams.Values);
@@ -24,6 +25,14 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
         meter.Counters(
             "broker.team.refused.batches", null, "Batches refused at a team's limit on stored bytes.",
             () => meter.By("team", cluster.Image.Teams.Values.Select(team => (team.Prefix, usage.RefusalsOf(team)))));
+        meter.Counters(
+            "broker.team.dropped.messages", null, "Messages from other teams' exchanges that a full team did not get.",
+            () => meter.By(
+                "team", cluster.Image.Teams.Values.Select(team => (team.Prefix, usage.Bytes.Of(team).Drops))));
+        health.Add(Dropped, Severity.Warning, () => FindDrops().Count() is > 0 and int count
+            ? $"{count} full team(s) missed messages from other teams' exchanges in the last 10 minutes. {Remedy}"
+            : null);
+        health.AddDetails(FindDrops);
 
         // Only the metadata leader warns, so that each warning appears once.
         foreach (string kind in (string[])[Reached, NearlyReached, BelowMinReplication])
@@ -58,6 +67,9 @@ internal sealed class TeamMonitor(IClusterView cluster, TeamUsage usage)
         : team.Partitions >= team.Limits.MaxPartitions * fraction
             ? $"{team.Partitions} of {team.Limits.MaxPartitions} partitions"
             : null;
+
+    private IEnumerable<HealthDetail> FindDrops() => cluster.Image.Teams.Values.Where(usage.HasDroppedRecently).Select(
+        team => new HealthDetail(Dropped, null, $"Team '{team.Prefix}' has missed {usage.Bytes.Of(team).Drops}"));
 
     private string? Describe(string state, string remedy, Func<TeamStatus, string?> detail, Func<string, bool> canSee)
     {

@@ -30,6 +30,13 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
         }
     }
 
+    /// <summary>Whether one of the topic's teams uses 80% or more of its limit. Any thread.</summary>
+    public bool IsNearLimit => Array.Exists(Current, static each => each.Used.Bytes >= each.Team.MaxBytes * 0.8);
+
+    /// <summary>Whether an error's message is a refusal at this team's limit.</summary>
+    public static bool IsRefusalOf(Team team, string message) =>
+        message.Contains(RefusalOf(team), StringComparison.Ordinal);
+
     /// <summary>Classifies a client's validated batch, and reads it only at a limit. Any thread.</summary>
     public WriteKind KindOf(ReadOnlyMemory<byte> batch, in BatchRules rules) =>
         partition.Settings.Compacts && Array.Exists(Current, static each => each.Used.Bytes >= each.Team.MaxBytes)
@@ -47,7 +54,7 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
             if (!isExempt && used.Bytes is var stored && stored >= team.MaxBytes)
             {
                 used.CountRefusal();
-                return $"Team '{team.Prefix}' stores {stored} bytes, and its limit is {team.MaxBytes}. Delete topics "
+                return $"{RefusalOf(team)} {stored} bytes, and its limit is {team.MaxBytes}. Delete topics "
                     + "or records, lower their retention, or raise the limit with "
                     + $"'broker team set {team.Prefix} --max-bytes'.";
             }
@@ -59,6 +66,8 @@ internal sealed class TeamGate(Partition partition, PartitionResources resources
             _tombstoneBytesLeft = null;
         return null;
     }
+
+    private static string RefusalOf(Team team) => $"Team '{team.Prefix}' stores";
 
     // Keys and headers take space too, so tombstones may only double the partition.
     private bool AdmitTombstones(int bytes)

@@ -11,7 +11,8 @@ namespace Broker.Server.Routing.Inspection;
 internal sealed class LocalInspection(
     IClusterView cluster, IPartitions partitions, HealthConditions conditions, Func<IEnumerable<PeerLinkState>> links)
 {
-    public BrokerHealth DescribeHealth() => new(conditions.Current(), [.. links().SelectMany(DirectionsOf)]);
+    public BrokerHealth DescribeHealth() =>
+        new(conditions.Current(), [.. links().SelectMany(DirectionsOf)]) { Details = conditions.Details() };
 
     public async Task<ReplicaReport[]> DescribeReplicasAsync(ReplicaQuery query, CancellationToken token)
     {

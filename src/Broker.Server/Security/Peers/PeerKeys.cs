@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;
@@ -53,7 +54,7 @@ internal sealed partial class PeerKeys
     {
         try
         {
-            return SecuritySettings.ParsePeerSecrets(File.ReadAllText(file))
+            return SecuritySettings.ParsePeerSecrets(SmallFile.ReadText(file))
                 ?? throw new IOException($"{file} must contain {SecuritySettings.PeerSecretRule}, one per line.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

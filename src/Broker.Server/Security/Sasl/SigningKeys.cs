@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Broker.Protocol.Security;
+using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
@@ -28,7 +30,7 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
     {
         try
         {
-            return FileOf(options) is not { } path || new JsonWebKeySet(File.ReadAllText(path)).GetSigningKeys().Any()
+            return FileOf(options) is not { } path || new JsonWebKeySet(SmallFile.ReadText(path)).GetSigningKeys().Any()
                 ? null
                 : $"{SecuritySettings.KeysUrl.Key}: {path} contains no signing key.";
         }
@@ -76,7 +78,8 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            LogFailed(logger, options.KeysUrl ?? options.Issuer, e.GetBaseException().Message);
+            string url = SecretFilter.HideInUrl(options.KeysUrl ?? options.Issuer);
+            LogFailed(logger, url, SecretFilter.HideInUrl(e.GetBaseException().Message));
         }
 
         lock (_gate)
@@ -90,7 +93,7 @@ internal sealed partial class SigningKeys(TokenOptions options, TimeProvider tim
     private async Task<string> DownloadAsync()
     {
         if (FileOf(options) is { } path)
-            return await File.ReadAllTextAsync(path);
+            return SmallFile.ReadText(path);
 
         string? url = options.KeysUrl;
         using var http = new HttpClient { Timeout = RequestTimeout, MaxResponseContentBufferSize = MaxDocumentBytes };

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Broker.Protocol.Security;
 
 namespace Broker.Server.Security.Tls;
 
@@ -105,7 +106,8 @@ public sealed class CertificateAuthority
 
     private string Issue(string file, X500DistinguishedName subject, X509Extension? hosts, TimeSpan validity)
     {
-        using var authority = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
+        using var authority =
+            X509Certificate2.CreateFromPem(SmallFile.ReadText(CertificateFile), SmallFile.ReadText(KeyFile));
         if (_time.GetUtcNow() + validity > authority.NotAfter.ToUniversalTime())
         {
             throw new ArgumentException($"The CA expires at {authority.NotAfter.ToUniversalTime():u}, before the "

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Authentication;
 using Microsoft.Extensions.Logging;
@@ -132,7 +133,7 @@ internal sealed partial class CertificateStore
     {
         try
         {
-            return path is null ? "" : Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)));
+            return path is null ? "" : Convert.ToHexString(SHA256.HashData(SmallFile.ReadBytes(path)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -46,7 +46,7 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
     private static bool IsDefined(AclFilter filter) => Enum.IsDefined(filter.ResourceType)
         && Enum.IsDefined(filter.PatternType) && Enum.IsDefined(filter.Operation) && Enum.IsDefined(filter.Permission);
 
-    private static string? Validate(AclBinding acl) => acl switch
+    private string? Validate(AclBinding acl) => acl switch
     {
         _ when !IsDefined(AclFilter.Of(acl)) => "The resource type, pattern type, operation or permission is unknown.",
         { ResourceType: AclResourceType.Any } or { Operation: AclOperation.Any } or { Permission: AclPermission.Any }
@@ -59,6 +59,11 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             $"The principal '{acl.Principal}' must have the form TYPE:NAME, such as User:alice.",
         _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null =>
             "The host must be an IP address or *. Host names and ranges are not supported.",
+        { ResourceType: AclResourceType.Topic, PatternType: AclPatternType.Prefixed }
+            when acl.ResourceName.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
+            "An ACL on a virtual host must be literal. It covers all names in that host.",
+        _ when AclIndex.WithEffectiveType(acl).ResourceType == Resource.HostType =>
+            FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Protections, "An ACL on a virtual host")?.Message,
         _ when AclIndex.IsMembership(acl)
             && acl != AclBinding.RoleMember(acl.ResourceName[5..], acl.Principal.Split(':', 2)[1]) =>
             "A role membership allows All to a user from every host, on a literal name. Roles cannot be nested.",

@@ -26,9 +26,14 @@ internal sealed class TeamAdmin(
             .. image.Teams.Values.Where(team => seesAll || image.Topics.Keys.Where(team.Contains).Prepend(team.Prefix)
                 .Any(topic => authorizer.CanSeeTopic(call, topic))),
         ];
-        if (visible.Length > 0)
-            await usage.RefreshAsync();
-        return new(usage.Describe(visible));
+        if (visible is [])
+            return new([]);
+        Task<Dictionary<string, long>> collecting = usage.CollectDropsAsync();
+        await usage.RefreshAsync();
+        Dictionary<string, long> drops = await collecting;
+        return new(Array.ConvertAll(
+            usage.Describe(visible),
+            team => team with { DroppedMessages = drops.GetValueOrDefault(team.Limits.Prefix) }));
     }
 
     public async Task<TeamStatus> SetAsync(CallContext call, SetTeamRequest request)

@@ -5,6 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Services.Admin;
 
@@ -90,8 +91,11 @@ internal sealed class TopicAdmin(IClusterView cluster, MetadataService metadata,
             if (end <= start)
                 continue;
             string done = deleted > 0 ? $"Only the partitions before {name}-{index} were purged. " : "";
-            AdminException.ThrowIfFailed(
-                $"{done}Purging {name}-{index} failed", await logs.DeleteRecordsAsync(call, topic, index, end));
+            ErrorCode error = await logs.DeleteRecordsAsync(call, topic, index, end);
+            string? cause = error == ErrorCode.PolicyViolation
+                ? ProtectedNames.Refuse(cluster.Image, name, ProtectionGuard.KeepsRecords)?.Message
+                : null;
+            AdminException.ThrowIfFailed($"{done}Purging {name}-{index} failed", error, cause);
             deleted += end - start;
         }
 

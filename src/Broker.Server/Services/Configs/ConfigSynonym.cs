@@ -32,7 +32,7 @@ internal readonly record struct ConfigSynonym(string Name, string? Value, sbyte 
         foreach ((IReadOnlyDictionary<string, string> values, sbyte source) in scopes)
         {
             foreach (string name in SettingAlias.NamesOf(key).Where(values.ContainsKey))
-                yield return new ConfigSynonym(name, isSecret ? null : values[name], source);
+                yield return new ConfigSynonym(name, isSecret ? null : SecretFilter.HideInUrl(values[name]), source);
         }
 
         if (setting.Default is not null)

@@ -6,12 +6,14 @@ using Broker.Server.Controller;
 using Broker.Server.Groups.Share;
 using Broker.Server.Queues;
 using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Services.Share;
 
 /// <summary>Describes, resets and deletes a share group's delivery state, on its coordinator. Thread-safe.</summary>
 internal sealed class ShareOffsetService(
-    IClusterView cluster, ShareGroupFinder finder, IShareStates states, Authorizer authorizer, AuditLog audit)
+    IClusterView cluster, ShareGroupFinder finder, IShareStates states, ProtectionGuard protection,
+    Authorizer authorizer, AuditLog audit)
 {
     /// <summary>As in Kafka, an unknown group, topic or partition is no error: it has no start offset.</summary>
     /// <param name="wanted">Null for all partitions of the group's topics that the caller may describe.</param>
@@ -50,6 +52,12 @@ internal sealed class ShareOffsetService(
             share => share.Using(parts.Where(part => part.IsOk).Select(part => part.Topic)),
             async share =>
             {
+                if (await SkipsJobsAsync(call, group, parts, OffsetOf)
+                    && await protection.CheckJobsAsync(call, "AlterShareGroupOffsets", group) is { } refusal)
+                {
+                    return new(share, refusal.Code, refusal.Message);
+                }
+
                 await RunAsync(parts, valid => states.ResetAsync(
                     group, [.. valid.Select(part => (part.Id, OffsetOf(part)))], call.Timeout, AuditLog.Uncancelled));
                 Audit(call, "AlterShareGroupOffsets", group, parts, part => $"{part.Partition}={OffsetOf(part)}");
@@ -71,6 +79,9 @@ internal sealed class ShareOffsetService(
         SharePartitionOffset[] parts = Resolve(call, AclOperation.Read, wanted);
         if (AllFailed(parts))
             return new(ErrorCode.None, null, parts);
+
+        if (parts.Any(part => part.IsOk && part.Topic == group) && await CheckDeletionAsync(call, group) is { } refusal)
+            return new(refusal.Code, refusal.Message, []);
 
         ShareResult result = await WhileEmptyAsync(group, async share =>
         {
@@ -102,6 +113,12 @@ internal sealed class ShareOffsetService(
             : new(share, ErrorCode.CoordinatorNotAvailable);
     });
 
+    /// <summary>Without its state, the group of a queue could start after the unfinished jobs.</summary>
+    public async ValueTask<(ErrorCode Code, string? Message)?> CheckDeletionAsync(CallContext call, string group) =>
+        cluster.Image.FindTopic(group) is { Settings.IsQueue: true }
+            ? await protection.CheckAsync(call, "DeleteShareGroupOffsets", group, "its state cannot be deleted")
+            : null;
+
     private static ShareOffsets Outcome(ShareResult result, SharePartitionOffset[] parts) =>
         new(result.Error, result.Message, result.Error == ErrorCode.None ? parts : []);
 
@@ -123,6 +140,17 @@ internal sealed class ShareOffsetService(
 
     private Task<ShareResult> WhileEmptyAsync(string group, Func<ShareGroup, Task<ShareResult>> work) =>
         finder.CallAsync(group, coordinator => coordinator.WhileEmptyAsync(group, share => share, work));
+
+    /// <summary>Whether a reset may pass unfinished jobs in the group's own topic. True if in doubt.</summary>
+    private async Task<bool> SkipsJobsAsync(
+        CallContext call, string group, SharePartitionOffset[] parts, Func<SharePartitionOffset, long> offsetOf)
+    {
+        SharePartitionOffset[] own = Array.FindAll(parts, part => part.IsOk && part.Topic == group);
+        if (own is [] || !ProtectedNames.Covering(cluster.Image, group).Any())
+            return own is not [];
+        ShareStateResult[] current = await states.DescribeAsync(group, IdsOf(own), call.Timeout, call.Cancellation);
+        return own.Zip(current).Any(each => offsetOf(each.First) > Math.Max(0, each.Second.StartOffset));
+    }
 
     // The topic may have just been created through another broker.
     private async Task AwaitTopicsAsync(CallContext call, IEnumerable<TopicPartition> wanted)

@@ -49,7 +49,7 @@ public sealed class AlterConfigsHandlerTests : IDisposable
     [InlineData(BrokerResource, "3", Draining, Append, "true", ErrorCode.InvalidRequest, "not a list")]
     [InlineData(BrokerResource, "three", Draining, Set, "true", ErrorCode.InvalidRequest, "is not a broker id")]
     [InlineData(BrokerResource, "", Draining, Set, "true", ErrorCode.InvalidRequest, "specify a broker id")]
-    [InlineData(BrokerResource, "3", "num.io.threads", Set, "0", ErrorCode.InvalidRequest, "allowed: 1 or more")]
+    [InlineData(BrokerResource, "3", "num.io.threads", Set, "0", ErrorCode.InvalidRequest, "1 to 2147483647")]
     [InlineData(BrokerResource, "3", "num.io.thread", Set, "4", ErrorCode.InvalidRequest, "'num.io.threads'?")]
     [InlineData(BrokerResource, "", "listener.name.x.max.connections", Set, "4", ErrorCode.InvalidRequest, "'x'")]
     [InlineData(

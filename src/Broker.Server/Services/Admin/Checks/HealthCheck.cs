@@ -21,9 +21,12 @@ internal sealed class HealthCheck(
     IBrokerProbe probe,
     UnreplicatedTopics unreplicated,
     TeamMonitor teams,
+    AccessMonitor access,
     Authorizer authorizer,
     StallAdmin stalls)
 {
+    private const int MaxDetails = 10;
+
     public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
     {
         ClusterState state = await inspection.ReadAsync(call, request.Unreachable);
@@ -59,7 +62,7 @@ internal sealed class HealthCheck(
 
         Finding[] warnings =
         [
-            .. survey.Conditions(Severity.Warning, WithNames),
+            .. survey.Conditions(Severity.Warning, WithNames).Select(AddDetails),
             .. CheckTwoReplicas(call, image),
             .. new DeadLetterDependencies(call, image, authorizer).Warnings(),
         ];
@@ -86,13 +89,20 @@ internal sealed class HealthCheck(
             ? finding with { Cause = QuarantineMonitor.WithNames(finding.Cause, image, CanSee) }
             : finding;
 
+        Finding AddDetails(Finding finding) => finding with
+        {
+            Cause = finding.Cause + string.Concat((survey.Reports[finding.Broker!.Value].Details ?? [])
+                .Where(each => each.Kind == finding.Condition && (each.Topic is null || CanSee(each.Topic)))
+                .Take(MaxDetails).SelectMany(each => $". {each.Text}").Select(c => char.IsControl(c) ? '?' : c)),
+        };
+
         string? WithNames(string kind) => kind switch
         {
             UnreplicatedTopics.Condition => unreplicated.Describe(CanSee),
             LeaderRackCondition.Kind => LeaderRackCondition.Describe(image, CanSee),
 
-            // Health needs Describe on the cluster, which also lists all teams.
-            _ => teams.Describe(kind, _ => true),
+            // Health needs Describe on the cluster, which also lists all teams and ACLs.
+            _ => teams.Describe(kind, _ => true) ?? access.Describe(kind, withNames: true),
         };
     }
 

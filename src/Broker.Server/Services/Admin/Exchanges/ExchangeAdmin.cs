@@ -118,7 +118,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             await session.DeleteQueueAsync(queue, ifEmpty: !request.Force);
             return true;
         }
-        catch (ReplyException notEmpty) when (notEmpty.KafkaCode == ErrorCode.PolicyViolation && !request.Force)
+        catch (ReplyException notEmpty) when (notEmpty.KafkaCode == ErrorCode.PolicyViolation && !request.Force
+            && !ProtectedNames.IsRefusal(notEmpty.Message))
         {
             throw NeedsForce(notEmpty.Message);
         }

@@ -38,6 +38,7 @@ internal sealed class DeletionCheck(
             IsConfigured = isConfigured,
             ReasonToKeep = topic.Settings.IsQueue ? "it is a queue"
                 : IsRestoring(topic) && !IsRestoring(queue) ? "it is being restored"
+                : ProtectedNames.Covering(image, topic.Name).Any() ? "it is protected"
                 : DescribeUser(call, topic, queue),
         };
     }

@@ -6,13 +6,15 @@ using Broker.Protocol.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
 using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
 using Broker.Server.Services.Share;
 
 namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Discards the jobs of a share group that no worker holds. Thread-safe.</summary>
 internal sealed class JobPurger(
-    IClusterView cluster, JobTopics topics, ShareGroupService groups, IShareStates states, AuditLog audit)
+    IClusterView cluster, JobTopics topics, ShareGroupService groups, IShareStates states, ProtectionGuard protection,
+    AuditLog audit)
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
     {
@@ -23,6 +25,9 @@ internal sealed class JobPurger(
 
         if (request.Before < 0)
             throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
+
+        if (Array.Exists(found, topic => topic.Name == group))
+            AdminException.ThrowIfFailed(await protection.CheckJobsAsync(call, "PurgeJobs", group));
 
         // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
         if (found is [{ Settings.IsQueue: false } letters] && letters.Name == group)

@@ -11,6 +11,7 @@ using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Security;
+using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Services.Admin.Queues;
 
@@ -33,6 +34,7 @@ internal sealed class QueueDeleter(
     GroupRequests offsets,
     TopicService topics,
     LegacyOptions legacy,
+    ProtectionGuard protection,
     Authorizer authorizer,
     AuditLog audit)
 {
@@ -60,7 +62,7 @@ internal sealed class QueueDeleter(
     }
 
     /// <summary>The caller has authorized Delete on the group.</summary>
-    /// <param name="confirm">Runs just before step 4, and throws to keep the queue.</param>
+    /// <param name="confirm">For an expiry. Runs just before step 4, and throws to keep the queue.</param>
     public async Task<DeleteQueueResponse> DeleteQueueAsync(
         CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null)
     {
@@ -69,6 +71,9 @@ internal sealed class QueueDeleter(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
         foreach (TopicImage topic in TopicsOf(queue, letters))
             AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
+
+        if (confirm is null)
+            AdminException.ThrowIfFailed(await protection.CheckAsync(call, "DeleteQueue", name, ProtectedNames.Stays));
 
         // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
         call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
@@ -92,7 +97,8 @@ internal sealed class QueueDeleter(
         string detail = (force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
         audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
         string? note = check.NoteOf(call, queue, letters);
-        if (kept is not null && force && !await TryDiscardAsync(call, name, letters!))
+        bool discards = kept is not null && force && !ProtectedNames.Covering(cluster.Image, kept).Any();
+        if (discards && !await TryDiscardAsync(call, name, letters!))
             note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
         await LeaveFailureAsync(FinishAsync(call, name));
         return new(WasQueue: true) { KeptTopic = kept, Note = note };

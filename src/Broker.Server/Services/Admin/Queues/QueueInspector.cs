@@ -5,6 +5,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Messaging;
+using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services.Queues;
 
@@ -13,7 +14,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// <summary>Reports what a share group's coordinator does not know about it. Thread-safe.</summary>
 internal sealed class QueueInspector(
     IClusterView cluster, ConsumerRegistry registry, QueueContents contents, LiveOptions options,
-    SoleConsumers soleConsumers, Authorizer authorizer)
+    SoleConsumers soleConsumers, IShareStates states, Authorizer authorizer)
 {
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 
@@ -22,11 +23,13 @@ internal sealed class QueueInspector(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(request.Group)));
         Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
         Task<ActiveConsumer?> active = FindActiveAsync(request.Group);
+        Task<QueueReader[]> readers = FindReadersAsync(call, request.Group);
         long? deadLetters = await CountDeadLettersAsync(call, request.Group);
         return new(await consumers, deadLetters)
         {
             Policies = DescribePolicies(call, request.Group),
             ActiveConsumer = await active,
+            Readers = await readers,
         };
     }
 
@@ -34,6 +37,23 @@ internal sealed class QueueInspector(
         await soleConsumers.DescribeAsync(queue) is { ClientId: { } client } sole
             ? new(client, sole.Host ?? "", sole.IsExclusive)
             : null;
+
+    // The owner of a queue must know who reads it, although the group belongs to another team.
+    private async Task<QueueReader[]> FindReadersAsync(CallContext call, string name)
+    {
+        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+            return [];
+        bool isOwner = authorizer.Allows(call, AclOperation.Delete, Resource.Topic(name));
+        return
+        [
+            .. from state in await states.DescribeAsync(name, QueueContents.IdsOf(queue), CountTimeout, default)
+               let reader = state.SlowestReader
+               where reader is not null
+               group reader.Jobs by reader.Group into jobs
+               let isVisible = isOwner || authorizer.Allows(call, AclOperation.Describe, Resource.Group(jobs.Key))
+               select new QueueReader(isVisible ? jobs.Key : null, jobs.Sum()),
+        ];
+    }
 
     private QueuePolicies? DescribePolicies(CallContext call, string group)
     {

@@ -62,7 +62,7 @@ internal sealed class ReplicatedQueues(
         {
             throw ReplyException.Of(failure.Code, failure.Code switch
             {
-                ErrorCode.PolicyViolation when ifEmpty => $"{queue} not empty",
+                ErrorCode.PolicyViolation when ifEmpty && !failure.IsProtection => $"{queue} not empty",
                 ErrorCode.NonEmptyGroup => $"{queue} in use: {failure.Message}",
                 _ => $"cannot delete {queue}: {failure.Message}",
             });

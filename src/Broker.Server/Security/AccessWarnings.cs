@@ -1,0 +1,123 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+
+namespace Broker.Server.Security;
+
+/// <summary>A virtual host or a team, each of which stands for all names with its prefix.</summary>
+internal sealed record NameOwner(string Name, bool IsHost)
+{
+    public string Prefix => IsHost ? TopologyNames.PrefixOf(Name) : Name;
+
+    public static IEnumerable<NameOwner> AllOf(ClusterImage image) =>
+        image.Topology.Hosts.Keys.Select(host => new NameOwner(host, IsHost: true))
+            .Concat(image.Teams.Keys.Select(team => new NameOwner(team, IsHost: false)));
+
+    public override string ToString() => $"{(IsHost ? "vhost" : "team")} '{Name}'";
+}
+
+/// <param name="Condition">Its kind in health. Null if it is usually intended, and shown only on creation.</param>
+/// <param name="Causes">The ACLs and <see cref="NameOwner"/>s whose creation shows it.</param>
+internal sealed record AccessWarning(string? Condition, string Text, object[] Causes);
+
+/// <summary>Finds the ACLs that match nothing, and the prefixes that reach into another team's names. Pure.</summary>
+internal static class AccessWarnings
+{
+    public const string Wildcard = "acl_wildcard";
+    public const string Overlap = "prefix_overlap";
+
+    public static IEnumerable<AccessWarning> Find(IReadOnlyCollection<AclBinding> acls, NameOwner[] owners) =>
+        FindWildcards(acls).Concat(FindGrants(acls, owners)).Concat(FindNested(owners));
+
+    private static IEnumerable<AccessWarning> FindWildcards(IEnumerable<AclBinding> acls) =>
+        from acl in acls
+        where acl.ResourceName.Contains('*')
+        let effective = AclIndex.WithEffectiveType(acl)
+        where effective is not
+        {
+            ResourceName: AclBinding.Wildcard, PatternType: AclPatternType.Literal,
+            ResourceType: not (Resource.HostType or AclResourceType.User),
+        }
+        let resource = new Resource(effective.ResourceType, effective.ResourceName)
+        let verb = acl.Permission == AclPermission.Deny ? "denies" : "allows"
+        select new AccessWarning(
+            Wildcard,
+            $"the ACL of {acl.Principal} on '{resource}' {verb} only names that contain a real '*'; use '*' alone for "
+                + "all names, or a prefixed ACL without '*'",
+            [acl]);
+
+    /// <summary>An ACL of the same principal on the longer prefix shows that the overlap is handled.</summary>
+    private static IEnumerable<AccessWarning> FindGrants(IReadOnlyCollection<AclBinding> acls, NameOwner[] owners)
+    {
+        ILookup<string, AclBinding> byPrefix =
+            acls.Where(acl => PrefixOf(acl) is not (null or "")).ToLookup(acl => PrefixOf(acl)!);
+        ILookup<string, NameOwner> named = owners.ToLookup(owner => owner.Prefix);
+        foreach (string inner in byPrefix.Select(each => each.Key).Union(named.Select(each => each.Key)))
+        {
+            AclBinding[] wider = [.. Outer(inner).SelectMany(outer => byPrefix[outer])];
+            var handled = byPrefix[inner].Concat(wider.Where(acl => acl.Permission == AclPermission.Deny))
+                .ToLookup(acl => acl.Principal);
+            foreach (var grants in wider.Where(IsOpen).GroupBy(acl => (acl.Principal, Prefix: PrefixOf(acl)!)))
+            {
+                (string principal, string outer) = grants.Key;
+                AclBinding[] others = [.. byPrefix[inner].Where(acl => Owns(acl) && acl.Principal != principal)];
+                NameOwner? owner = named[inner].FirstOrDefault();
+                if (owner is null && (others is [] || !grants.Any(Owns)))
+                    continue;
+                bool isOfTwoHosts = owner is { IsHost: true } && named[outer].Any(each => each.IsHost);
+                yield return new(
+                    others is not [] || isOfTwoHosts ? Overlap : null,
+                    $"the ACL of {principal} on the prefix '{outer}' also covers "
+                        + $"{owner?.ToString() ?? $"the prefix '{inner}' of {others[0].Principal}"}; "
+                        + (isOfTwoHosts ? "replace it with an ACL on its vhost (--vhost), " : "")
+                        + $"deny it the prefix '{inner}', or allow that prefix explicitly if you intend this",
+                    [.. grants, .. others, .. named[inner]]);
+            }
+
+            bool EndsAtHost(AclBinding acl) => TypeOf(acl) == Resource.HostType
+                && Outer(inner).Append(inner).Where(each => each.Length > PrefixOf(acl)!.Length).Any(each =>
+                    named[each].Any(owner => owner.IsHost)
+                    || byPrefix[each].Select(TypeOf).Contains(Resource.HostType));
+
+            bool IsOpen(AclBinding acl) =>
+                acl.Permission == AclPermission.Allow && !EndsAtHost(acl)
+                && !handled[acl.Principal].Select(TypeOf).Any(type =>
+                    type == TypeOf(acl) || type == Resource.HostType || TypeOf(acl) == Resource.HostType);
+        }
+    }
+
+    /// <summary>Teams may be nested on purpose, but hardly in the middle of a word.</summary>
+    private static IEnumerable<AccessWarning> FindNested(NameOwner[] owners)
+    {
+        ILookup<string, NameOwner> named = owners.ToLookup(owner => owner.Prefix);
+        return
+            from inner in owners
+            from outer in Outer(inner.Prefix).SelectMany(prefix => named[prefix])
+            let isAccidental = !IsSeparator(outer.Prefix[^1]) && !IsSeparator(inner.Prefix[outer.Prefix.Length])
+            select new AccessWarning(
+                isAccidental ? Overlap : null,
+                $"the names of {inner} start with the prefix of {outer}, so " + (outer.IsHost
+                    ? $"a prefixed ACL on '{outer.Prefix}' covers both; grant access with --vhost instead"
+                    : "that team's limits count them too; end each team's prefix with a separator"),
+                [inner, outer]);
+    }
+
+    /// <summary>The shorter prefixes, except one that lacks only the final separator, and so means the same.</summary>
+    private static IEnumerable<string> Outer(string prefix) =>
+        Enumerable.Range(1, Math.Max(0, prefix.Length - (prefix is [.., var last] && IsSeparator(last) ? 2 : 1)))
+            .Select(length => prefix[..length]);
+
+    private static bool IsSeparator(char character) => !char.IsLetterOrDigit(character);
+
+    private static AclResourceType TypeOf(AclBinding acl) => AclIndex.WithEffectiveType(acl).ResourceType;
+
+    private static bool Owns(AclBinding acl) =>
+        acl is { Permission: AclPermission.Allow, Operation: AclOperation.All or AclOperation.Delete };
+
+    private static string? PrefixOf(AclBinding acl) => AclIndex.WithEffectiveType(acl) switch
+    {
+        { ResourceType: Resource.HostType, ResourceName: var host } => TopologyNames.PrefixOf(host),
+        { PatternType: AclPatternType.Prefixed, ResourceName: var prefix } => prefix,
+        _ => null,
+    };
+}

@@ -1,0 +1,38 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+
+namespace Broker.Server.Services.Protecting;
+
+/// <summary>
+/// Refuses the operations that discard records or jobs of a protected topic without a metadata change. The metadata
+/// leader refuses the others. The caller authorizes first. Thread-safe.
+/// </summary>
+internal sealed class ProtectionGuard(IClusterView cluster, ImageLease? lease, AuditLog audit)
+{
+    public const string KeepsRecords = "its records cannot be deleted";
+    public const string KeepsJobs = "its jobs cannot be discarded";
+
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the error, which it has audited, or null if the topic is not protected.</summary>
+    /// <param name="action">The operation's name in the audit log.</param>
+    /// <param name="consequence">See <see cref="ProtectedNames.Refuse"/>.</param>
+    public async ValueTask<(ErrorCode Code, string? Message)?> CheckAsync(
+        CallContext call, string action, string topic, string consequence)
+    {
+        // A new protection is reported only once every broker has applied it, or has lost its lease.
+        if (lease is { IsHeld: false } && cluster.Image.Level >= FeatureLevel.Protections && !cluster.MayMissChanges)
+            await cluster.BarrierAsync(RefreshTimeout, call.Cancellation);
+        if (ProtectedNames.Refuse(cluster.Image, topic, consequence) is not { } refusal)
+            return null;
+        audit.Changed(call, action, Resource.Topic(topic), ErrorCode.PolicyViolation, "protected");
+        return (ErrorCode.PolicyViolation, refusal.Message);
+    }
+
+    /// <summary>For a share group. Only that of a queue or dead-letter topic decides which records are kept.</summary>
+    public async ValueTask<(ErrorCode Code, string? Message)?> CheckJobsAsync(
+        CallContext call, string action, string group) =>
+        ProtectedNames.HasJobs(cluster.Image, group) ? await CheckAsync(call, action, group, KeepsJobs) : null;
+}
