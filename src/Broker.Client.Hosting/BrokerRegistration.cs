@@ -112,6 +112,7 @@ public static class BrokerRegistration
         AddPart(client => client.Users);
         AddPart(client => client.Quotas);
         AddPart(client => client.Teams);
+        AddPart(client => client.Protections);
         AddPart(client => client.Exchanges);
         AddPart(client => client.BrokerConfigs);
         AddPart(client => client.Draining);

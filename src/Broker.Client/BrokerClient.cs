@@ -45,6 +45,7 @@ public sealed class BrokerClient : IBrokerClient
         Draining = new DrainMarks(this);
         Restores = new RestoreClient(this);
         Teams = new TeamClient(Admin);
+        Protections = new ProtectionClient(Admin);
         Exchanges = new ExchangeClient(Admin);
         Balancer = new BalancerClient(this, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
@@ -86,6 +87,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>The limits of teams that share the cluster.</summary>
     public TeamClient Teams { get; }
 
+    /// <summary>The protection of topics and queues against the loss of data, and dry runs.</summary>
+    public ProtectionClient Protections { get; }
+
     /// <summary>The virtual hosts, exchanges and bindings of AMQP 0-9-1 clients.</summary>
     public ExchangeClient Exchanges { get; }
 
@@ -124,6 +128,7 @@ public sealed class BrokerClient : IBrokerClient
 
     IRestoreClient IBrokerClient.Restores => Restores;
     ITeamClient IBrokerClient.Teams => Teams;
+    IProtectionClient IBrokerClient.Protections => Protections;
     IExchangeClient IBrokerClient.Exchanges => Exchanges;
     IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;

@@ -47,6 +47,10 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="BrokerClient.Teams"/>
     ITeamClient Teams => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Teams)}.");
 
+    /// <inheritdoc cref="BrokerClient.Protections"/>
+    IProtectionClient Protections =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Protections)}.");
+
     /// <inheritdoc cref="BrokerClient.Exchanges"/>
     IExchangeClient Exchanges =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Exchanges)}.");

@@ -35,6 +35,10 @@ public interface IQueueClient
         string group, string? topic = null, DateTimeOffset? before = null, CancellationToken token = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PurgeAsync)}.");
 
+    /// <inheritdoc cref="QueueClient.TrimAsync"/>
+    Task<long> TrimAsync(string queue, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(TrimAsync)}.");
+
     /// <inheritdoc cref="QueueClient.PeekAsync"/>
     Task<PeekJobsResponse> PeekAsync(string group, PeekOptions? options = null, CancellationToken token = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PeekAsync)}.");

@@ -136,6 +136,21 @@ public sealed class QueueClient : IQueueClient
     }
 
     /// <summary>
+    /// Deletes a queue's finished jobs that other groups keep on disk because they have not read them. Those groups
+    /// then skip them. Unfinished jobs stay. Needs Delete on the topic.
+    /// </summary>
+    /// <returns>The number of deleted jobs.</returns>
+    /// <exception cref="RequestException">It is not authorized, or the feature level is below 12.</exception>
+    public async Task<long> TrimAsync(string queue, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(queue);
+        string failed = $"trimming '{queue}' failed";
+        TrimQueueResponse? response =
+            await Operations.TryRunAsync(QueueOperations.Trim, new(queue), failed, token).ConfigureAwait(false);
+        return response?.Deleted ?? throw ApacheKafka.OrOlder(failed, "it needs brokers of release 1.3.0");
+    }
+
+    /// <summary>
     /// Returns a page of unfinished jobs without locking them or counting a delivery. A page can be short or empty
     /// although more follow: continue until its <c>Next</c> is null. Needs Describe on the group and Read
     /// on the topic.

@@ -59,6 +59,7 @@ public sealed class ApacheKafkaTests
             () => client.Queues.CreateAsync("jobs", token: Token),
             () => client.Queues.PurgeAsync("jobs", token: Token),
             () => client.Teams.ListAsync(Token),
+            () => client.Protections.ListAsync(Token),
             () => client.Exchanges.ListAsync(token: Token),
             () => client.Restores.ListAsync(Token),
         ];
