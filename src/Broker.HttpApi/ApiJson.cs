@@ -10,6 +10,7 @@ using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Restoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
@@ -68,6 +69,10 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<EntityQuotas>))]
 [JsonSerializable(typeof(Page<TeamInfo>))]
 [JsonSerializable(typeof(NewTeamLimits))]
+[JsonSerializable(typeof(Page<ProtectionInfo>))]
+[JsonSerializable(typeof(DryRunRequest))]
+[JsonSerializable(typeof(ReviewChangesResponse))]
+[JsonSerializable(typeof(TrimQueueResponse))]
 [JsonSerializable(typeof(Page<VirtualHostDefinition>))]
 [JsonSerializable(typeof(Page<ExchangeDefinition>))]
 [JsonSerializable(typeof(Page<QueueDefinition>))]

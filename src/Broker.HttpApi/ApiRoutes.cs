@@ -52,5 +52,6 @@ internal static class ApiRoutes
         AclEndpoints.Map(api);
         QuotaEndpoints.Map(api);
         TeamEndpoints.Map(api);
+        ProtectionEndpoints.Map(api);
     }
 }

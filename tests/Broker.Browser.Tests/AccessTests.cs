@@ -11,6 +11,32 @@ namespace Broker.Browser.Tests;
 public sealed class AccessTests(ConsoleFixture fixture) : ConsoleTest(fixture)
 {
     [Fact]
+    public async Task A_protection_shows_in_the_dialog_of_a_deletion_until_it_is_lifted()
+    {
+        await CreateTopicAsync("guarded");
+        await OpenAsync("/access/protections");
+        await Button("Add protection").ClickAsync();
+        await Field("Topic or queue").FillAsync("guarded");
+        await Button("Add").ClickAsync();
+        await Expect(Button("Lift guarded")).ToBeVisibleAsync();
+
+        await OpenAsync("/topics/guarded");
+        await Button("Delete").ClickAsync();
+        await Expect(Dialog).ToContainTextAsync("'guarded' is protected");
+        await Button("Cancel").ClickAsync();
+
+        await OpenAsync("/access/protections");
+        await Button("Lift guarded").ClickAsync();
+        await Field("Type its name to confirm").FillAsync("guarded");
+        await Button("Lift").ClickAsync();
+        await Expect(Main).ToContainTextAsync("No protections");
+        await OpenAsync("/topics/guarded/configuration");
+        await Button("Edit retention.ms").ClickAsync();
+        await Field("Value").FillAsync("1000");
+        await Expect(Dialog).ToContainTextAsync("records older than 1s are deleted");
+    }
+
+    [Fact]
     public async Task An_administrator_limits_a_new_user_to_a_prefix_and_the_user_lands_on_its_own_topics()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);

@@ -4,6 +4,7 @@ using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Access;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Microsoft.AspNetCore.Builder;
@@ -50,11 +51,14 @@ internal static class AclEndpoints
     {
         AclList request = await JsonBody.ReadAsync(call, ApiJson.Default.AclList);
         AclBinding[] acls = [.. Inputs.Items("acls", request.Acls, MaxAcls).Select(acl => acl.ToBinding())];
-        return await call.ChangeAsync(async caller =>
+        NoContent done = await call.ChangeAsync(async caller =>
         {
             foreach (var (acl, result) in acls.Zip(await call.Services.AclService.CreateAsync(caller, acls)))
                 AdminException.ThrowIfFailed($"Cannot create ACL '{acl}'", result.Code, result.Message);
         });
+        await ProtectionEndpoints.WarnAsync(
+            call, acls.Select(acl => new ProposedChange(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: acl)));
+        return done;
     }
 
     internal static async Task<AclList> DeleteAsync(

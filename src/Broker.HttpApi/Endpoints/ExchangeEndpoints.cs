@@ -7,6 +7,7 @@ using Broker.Metadata.Exchanges;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -67,8 +68,13 @@ internal static class ExchangeEndpoints
         each => KeyOf(each.VirtualHost, each.Source, each.Destination, each.DestinationType, MatchOf(each)),
         after, limit);
 
-    internal static async Task<Declared> CreateHostAsync(ApiCall call) => await DeclareAsync(
-        call, ExchangeOperations.DeclareHost, await JsonBody.ReadAsync(call, ApiJson.Default.VirtualHostDefinition));
+    internal static async Task<Declared> CreateHostAsync(ApiCall call)
+    {
+        VirtualHostDefinition host = await JsonBody.ReadAsync(call, ApiJson.Default.VirtualHostDefinition);
+        Declared declared = await DeclareAsync(call, ExchangeOperations.DeclareHost, host);
+        await ProtectionEndpoints.WarnAsync(call, [new(ProposedChange.Create, ProposedChange.VirtualHost, host.Name)]);
+        return declared;
+    }
 
     internal static async Task<Declared> CreateExchangeAsync(ApiCall call) => await DeclareAsync(
         call, ExchangeOperations.Declare, await JsonBody.ReadAsync(call, ApiJson.Default.ExchangeDefinition));

@@ -3,6 +3,7 @@ using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Model.Acls;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Teams;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -41,7 +42,9 @@ internal static class TeamEndpoints
             MinReplicationFactor = body.MinReplicationFactor,
             AllowRestore = body.AllowRestore,
         };
-        return InfoOf(await call.RunAsync(TeamOperations.Set, new(limits)));
+        TeamStatus team = await call.RunAsync(TeamOperations.Set, new(limits));
+        await ProtectionEndpoints.WarnAsync(call, [new(ProposedChange.Create, ProposedChange.Team, prefix)]);
+        return InfoOf(team);
     }
 
     internal static async Task<NoContent> RemoveAsync(ApiCall call, string prefix) =>
@@ -51,7 +54,8 @@ internal static class TeamEndpoints
 
     private static TeamInfo InfoOf(TeamStatus team) => new(
         team.Limits.Prefix, team.Topics, team.Partitions, team.Limits.MaxPartitions, team.Bytes, team.Limits.MaxBytes,
-        team.Limits.MinReplicationFactor, team.TopicsBelowMinReplicationFactor, team.Limits.AllowRestore);
+        team.Limits.MinReplicationFactor, team.TopicsBelowMinReplicationFactor, team.Limits.AllowRestore,
+        team.DroppedMessages);
 }
 
 internal sealed record NewTeamLimits(
@@ -69,4 +73,5 @@ internal sealed record TeamInfo(
     long? MaxBytes,
     int? MinReplicationFactor,
     int TopicsBelowMinReplicationFactor,
-    bool AllowRestore);
+    bool AllowRestore,
+    [property: Description("From other teams' exchanges, while it was at its byte limit.")] long DroppedMessages);

@@ -32,6 +32,9 @@ internal static class JobEndpoints
         return await call.RunAsync(QueueOperations.Purge, new(group, request.Topic, request.BeforeTimestamp));
     }
 
+    internal static Task<TrimQueueResponse> TrimAsync(ApiCall call, string group) =>
+        call.RunAsync(QueueOperations.Trim, new(group));
+
     internal static async Task<ReleaseJobsResponse> ReleaseAsync(ApiCall call, string group)
     {
         QueueRelease request = await JsonBody.ReadAsync(call, ApiJson.Default.QueueRelease);

@@ -42,6 +42,8 @@ internal static class QueueEndpoints
             .WithName("peekJobs").WithSummary("Show unfinished jobs without taking them");
         queues.MapPost("/queues/{group}/purge", JobEndpoints.PurgeAsync).Accepts<QueuePurge>(JsonBody.MediaType)
             .WithName("purgeJobs").WithSummary("Discard the jobs that no worker holds");
+        queues.MapPost("/queues/{group}/trim", JobEndpoints.TrimAsync)
+            .WithName("trimQueue").WithSummary("Delete the finished jobs that other groups have not read yet");
         queues.MapPost("/queues/{group}/release", JobEndpoints.ReleaseAsync).Accepts<QueueRelease>(JsonBody.MediaType)
             .WithName("releaseJobs").WithSummary("Detach stalled consumers, so that other workers get their jobs");
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
@@ -87,6 +89,7 @@ internal static class QueueEndpoints
             DeadLetters = usage.DeadLetters,
             Policies = usage.Policies,
             ActiveConsumer = usage.ActiveConsumer,
+            Readers = usage.Readers ?? [],
         };
     }
 
@@ -104,7 +107,7 @@ internal static class QueueEndpoints
                 call.Http.Response.Headers["X-Kept-Topic"] = kept;
             return TypedResults.NoContent();
         }
-        catch (AdminException e) when (e.Code == ErrorCode.PolicyViolation)
+        catch (AdminException e) when (e is { Code: ErrorCode.PolicyViolation, IsProtection: false })
         {
             throw new ProblemException(409, ErrorText.NameOf(e.Code), DetailOf(e), "Drain it, or set force=true.");
         }
@@ -216,6 +219,9 @@ internal sealed record QueueInfo(
 
     [Description("The exclusive or single active consumer, if there is one.")]
     public required ActiveConsumer? ActiveConsumer { get; init; }
+
+    [Description("The other groups that keep finished jobs on disk, because they have not read them.")]
+    public required IReadOnlyList<QueueReader> Readers { get; init; }
 }
 
 internal sealed record QueuePartition(

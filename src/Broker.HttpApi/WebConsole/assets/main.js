@@ -1,4 +1,4 @@
-import { statusOf } from "./core/api.js";
+import { onWarning, statusOf } from "./core/api.js";
 import { h, mount } from "./core/dom.js";
 import { devPanel } from "./shell/dev.js";
 import { currentPage } from "./shell/router.js";
@@ -7,11 +7,12 @@ import { handleShortcut } from "./shell/shortcuts.js";
 import { sidebar } from "./shell/sidebar.js";
 import { sso } from "./shell/sso.js";
 import { loaded } from "./ui/states.js";
-import { button } from "./ui/widgets.js";
+import { button, toast } from "./ui/widgets.js";
 
 const dev = devPanel();
 const mustSignIn = () => statusOf(session.error) === 401 || (sso.error && session.data && !session.data.authenticated);
 
+onWarning(text => toast(`Warning: ${text}`, "lasting", 20000));
 document.addEventListener("keydown", handleShortcut);
 mount(document.createElement("div"), () => mustSignIn() ? signInPage() : h("div.shell", {},
     button("Skip to content", () => document.querySelector("main")?.focus(), { class: "skip" }),

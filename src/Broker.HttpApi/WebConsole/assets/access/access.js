@@ -3,11 +3,12 @@ import { clusterOperations } from "../shell/session.js";
 import { empty } from "../ui/states.js";
 import { heading, tabs } from "../ui/widgets.js";
 import { aclList } from "./acls.js";
+import { protectionList } from "./protections.js";
 import { quotaList } from "./quotas.js";
 import { teamList } from "./teams.js";
 import { userList } from "./users.js";
 
-const TABS = { users: "Users", acls: "ACLs", quotas: "Quotas", teams: "Teams" };
+const TABS = { users: "Users", acls: "ACLs", quotas: "Quotas", teams: "Teams", protections: "Protections" };
 
 /** @param {AbortSignal} lifetime @param {string} tab @param {string | undefined} search */
 function openTab(lifetime, tab, search) {
@@ -16,6 +17,7 @@ function openTab(lifetime, tab, search) {
         case "acls": return aclList(lifetime, search);
         case "quotas": return quotaList(lifetime);
         case "teams": return teamList(lifetime);
+        case "protections": return protectionList(lifetime);
         default: return () => empty("Page not found");
     }
 }

@@ -18,11 +18,11 @@ import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
 const TYPES = {
     Topic: "Topic", Group: "Group or queue", TransactionalId: "Transactional id", Cluster: "Cluster",
-    Subject: "Schema subject", Exchange: "Exchange", Role: "Role membership",
+    Subject: "Schema subject", Exchange: "Exchange", VirtualHost: "Virtual host", Role: "Role membership",
 };
 
 /** @type {Record<string, string>} The ACLs of these types are stored as those of a topic with a prefix. */
-const PREFIXES = { Subject: "subject:", Exchange: "exchange:" };
+const PREFIXES = { Subject: "subject:", Exchange: "exchange:", VirtualHost: "vhost:" };
 
 /** @type {Record<string, string[]>} */
 const OPERATIONS = {
@@ -30,6 +30,7 @@ const OPERATIONS = {
     Group: ["Read", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
     Subject: ["Read", "Write", "Describe", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
     Exchange: ["Read", "Write", "Describe", "Create", "Delete", "All"],
+    VirtualHost: ["Read", "Write", "Describe", "Create", "Delete", "DescribeConfigs", "AlterConfigs", "All"],
     TransactionalId: ["Write", "Describe", "All"],
     Cluster: [
         "Describe", "Create", "Delete", "Alter", "DescribeConfigs", "AlterConfigs", "IdempotentWrite", "ClusterAction",
@@ -80,7 +81,7 @@ const addAcls = refresh => openForm({
         type === "Role" && input("Role", "role", { required: true }),
         type !== "Role" && type !== "Cluster" && h("div.pair", {},
             input("Resource name", "name", { required: true, placeholder: "A name, a prefix, or * for all" }),
-            select("Match", "patternType", { Literal: "Exact name", Prefixed: "Prefix" })),
+            type !== "VirtualHost" && select("Match", "patternType", { Literal: "Exact name", Prefixed: "Prefix" })),
         type !== "Role" && h("fieldset", {},
             h("legend", {}, "Operations"), OPERATIONS[type].map(operation => option(operation))),
         type !== "Role" && h("div.pair", {},

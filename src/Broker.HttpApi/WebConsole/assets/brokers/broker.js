@@ -39,7 +39,7 @@ function connectionList(lifetime, route) {
 function openTab(lifetime, route, tab) {
     if (tab === "connections") return connectionList(lifetime, route);
     if (tab !== "configuration") return () => empty("Page not found");
-    const editor = configEditor(lifetime, `${route}/configs`);
+    const editor = configEditor(lifetime, `${route}/configs`, { kind: "broker", name: route.split("/").pop() ?? "" });
     return () => editor({ operations: clusterOperations() });
 }
 

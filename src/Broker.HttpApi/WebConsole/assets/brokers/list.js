@@ -28,7 +28,7 @@ export function brokerListPage(lifetime) {
     /** @type {Poll<Statistics>} */
     const poll = new Poll(lifetime, 3000, signal => get("/stats", signal));
     const defaults = clusterOperations().includes("DescribeConfigs")
-        && configEditor(lifetime, "/brokers/default/configs", { listsOnlyOverrides: true });
+        && configEditor(lifetime, "/brokers/default/configs", { kind: "broker", name: "", listsOnlyOverrides: true });
     return () => [
         heading("Brokers"),
         loaded(poll, brokerTable),

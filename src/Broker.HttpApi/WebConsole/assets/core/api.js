@@ -88,6 +88,14 @@ export async function get(route, signal, parse = JSON.parse) {
     }
 }
 
+/** @type {(text: string) => void} */
+let warn = () => {};
+
+/** @param {(text: string) => void} show Gets the warnings about a change that has succeeded. */
+export function onWarning(show) {
+    warn = show;
+}
+
 /**
  * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route
  * @param {object | string} [body] A string is JSON already.
@@ -95,6 +103,8 @@ export async function get(route, signal, parse = JSON.parse) {
  */
 export async function send(method, route, body) {
     const response = await request(route, { method, body: typeof body === "string" ? body : JSON.stringify(body) });
+    const warning = response.headers.get("X-Warning");
+    if (warning) warn(warning);
     return JSON.parse(await response.text() || "null");
 }
 

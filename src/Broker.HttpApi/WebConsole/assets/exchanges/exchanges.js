@@ -94,7 +94,8 @@ function remove(route, item, refresh) {
     }
     const query = { virtualHost: item.virtualHost, force: route === "vhosts" ? null : true };
     return confirmDeletion(noun, item.name, loss,
-        () => send("DELETE", withQuery(path`/${route}/${item.name}`, query)).then(refresh));
+        () => send("DELETE", withQuery(path`/${route}/${item.name}`, query)).then(refresh),
+        item.topic ? { action: "delete", kind: "queue", name: item.topic } : undefined);
 }
 
 /** @param {AbortSignal} lifetime @param {string} [tab] @param {string} [search] */

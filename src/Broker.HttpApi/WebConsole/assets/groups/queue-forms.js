@@ -53,10 +53,20 @@ export const purgeQueue = (id, current, purged) => openForm({
     ],
     action: "Purge",
     confirmed: values => values.name === id,
+    change: () => ({ action: "purge", kind: "queue", name: id }),
     submit: async () => {
         toast(`Purged ${plural((await send("POST", path`/queues/${id}/purge`, {})).purged, "job")}`);
         purged();
     },
+});
+
+/** @param {string} id */
+export const trimQueue = id => openForm({
+    title: `Trim queue ${id}`,
+    fields: () => h("p", {}, "Deletes the finished jobs, which other groups then cannot read. Unfinished jobs stay."),
+    action: "Trim",
+    confirmed: () => true,
+    submit: async () => toast(`Deleted ${plural((await send("POST", path`/queues/${id}/trim`)).deleted, "job")}`),
 });
 
 /** @param {string} id @param {() => unknown} released */
@@ -96,6 +106,7 @@ export function deleteQueue(id, ownsTopic = false) {
         ],
         action: "Delete",
         confirmed: values => values.name === id,
+        change: () => ({ action: "delete", kind: "queue", name: id }),
         submit,
     });
 }

@@ -4,7 +4,7 @@
 /** @import { Policies } from "./policies.js" */
 import { get, path, statusOf } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { count, duration } from "../core/format.js";
+import { count, duration, plural } from "../core/format.js";
 import { remember } from "../core/history.js";
 import { Poll } from "../core/poll.js";
 import { produce } from "../messages/produce.js";
@@ -18,12 +18,13 @@ import { historyCharts } from "./history-charts.js";
 import { jobList } from "./jobs.js";
 import { memberList, stateBadge } from "./members.js";
 import { policyList } from "./policies.js";
-import { deleteQueue, purgeQueue, releaseJobs } from "./queue-forms.js";
+import { deleteQueue, purgeQueue, releaseJobs, trimQueue } from "./queue-forms.js";
 import { resetOffsets } from "./reset.js";
 
 /**
  * @typedef {{ state: string, backlog: ?number, deadLetterTopic: ?string, operations: string[], members: Member[],
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies,
+ *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
@@ -37,6 +38,11 @@ const TABS = {
     policies: "Policies",
     configuration: "Configuration",
 };
+
+/** @param {Queue} queue */
+const readers = queue => queue.readers.map(({ group, jobs }) => h("div.row", {},
+    `${group ? `Group ${group}` : "Another group"} keeps ${plural(jobs, "finished job")} on disk until it reads them.`,
+    button("Trim", () => trimQueue(queue.id))));
 
 /** @param {Queue} queue */
 const activeConsumer = ({ activeConsumer: active }) => active && h("div.row", {},
@@ -55,6 +61,7 @@ function backlog(lifetime, id, changed) {
         h("div.heading", {},
             h("h2", {}, "Consumers"),
             button("Release stalled jobs", () => releaseJobs(id, changed), needs(queue.operations, "Read"))),
+        readers(queue),
         activeConsumer(queue),
         (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
         queue.consumers.length > 0 && consumers.view(queue.consumers, page =>
@@ -91,7 +98,10 @@ function openTab(lifetime, id, tab, changed) {
         case "dead-letters": return { view: deadLetters(lifetime, path`/queues/${id}`) };
         case "policies": return { view: queue => policyList(id, queue, changed) };
         case "configuration":
-            return { view: configEditor(lifetime, path`/groups/${id}/configs`, { names: /^(share|errors)\./ }) };
+            return {
+                view: configEditor(
+                    lifetime, path`/groups/${id}/configs`, { kind: "group", name: id, names: /^(share|errors)\./ }),
+            };
         default: return { view: () => empty("Page not found") };
     }
 }

@@ -22,6 +22,7 @@ export const purge = (topic, purged, last) => openForm({
     ],
     action: "Purge",
     confirmed: values => values.name === topic,
+    change: () => ({ action: "purge", kind: "topic", name: topic }),
     submit: async ({ partition }) => {
         const range = last
             ? { partition: last.partition, before: last.offset + 1 }

@@ -43,7 +43,7 @@ const deleteTopic = name => confirmDeletion("topic", name, "All its records are 
     await send("DELETE", path`/topics/${name}`);
     toast(`Deleted ${name}`);
     location.hash = "/topics";
-});
+}, { action: "delete", kind: "topic", name });
 
 /** @param {Topic} topic @param {() => Promise<void>} refresh */
 const addPartitions = ({ name, partitionCount }, refresh) => openForm({
@@ -78,7 +78,7 @@ function openTab(lifetime, name, tab) {
         case "partitions": return partitionList(lifetime, name);
         case "consumers": return consumerList(lifetime, name);
         case "raft": return partitionGroups(lifetime, name);
-        case "configuration": return configEditor(lifetime, path`/topics/${name}/configs`);
+        case "configuration": return configEditor(lifetime, path`/topics/${name}/configs`, { kind: "topic", name });
         default: return () => empty("Page not found");
     }
 }

@@ -23,10 +23,10 @@ function readable({ name, value }) {
 
 /**
  * @param {AbortSignal} lifetime @param {string} route
- * @param {{ names?: RegExp, listsOnlyOverrides?: boolean }} options The settings to show, and whether the route omits
- *     those that are not set.
+ * @param {{ kind: string, name: string, names?: RegExp, listsOnlyOverrides?: boolean }} options The resource, the
+ *     settings to show, and whether the route omits those that are not set.
  */
-export function configEditor(lifetime, route, { names = /./, listsOnlyOverrides = false } = {}) {
+export function configEditor(lifetime, route, { kind, name: resource, names = /./, listsOnlyOverrides = false }) {
     /** @type {Poll<{ configs: Config[] }>} */
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
     let search = "";
@@ -38,11 +38,17 @@ export function configEditor(lifetime, route, { names = /./, listsOnlyOverrides 
         await poll.refresh();
     }
 
+    /** @param {string | undefined} name @param {string | null | undefined} value */
+    const changeOf = (name, value) => name && value !== undefined
+        ? { action: "configure", kind, name: resource, configs: { [name]: value } }
+        : undefined;
+
     /** @param {Config} config */
     const edit = ({ name, value }) => openForm({
         title: `Edit ${name}`,
         fields: () => input("Value", "value", { value }),
         action: "Save",
+        change: values => changeOf(name, values.value),
         submit: values => save(name, values.value),
     });
 
@@ -50,6 +56,7 @@ export function configEditor(lifetime, route, { names = /./, listsOnlyOverrides 
         title: "Add setting",
         fields: () => [input("Name", "name", { required: true }), input("Value", "value")],
         action: "Save",
+        change: ({ name, value }) => changeOf(name?.trim(), value),
         submit: ({ name, value }) => save(name.trim(), value),
     });
 
@@ -58,6 +65,7 @@ export function configEditor(lifetime, route, { names = /./, listsOnlyOverrides 
         title: `Reset ${name}`,
         fields: () => h("p", {}, "The default applies immediately."),
         action: "Reset",
+        change: () => changeOf(name, null),
         submit: () => save(name, null),
     });
 

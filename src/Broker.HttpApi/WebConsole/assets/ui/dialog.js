@@ -1,7 +1,9 @@
 /** @import { Content } from "../core/dom.js" */
 /** @import { Values } from "./forms.js" */
+/** @import { Change } from "./review.js" */
 import { h, mount, redraw } from "../core/dom.js";
 import { input, valuesOf } from "./forms.js";
+import { dryRun } from "./review.js";
 import { failure } from "./states.js";
 import { button } from "./widgets.js";
 
@@ -25,10 +27,12 @@ export function openDialog(title, createView, className = "") {
  * @property {string | ((values: Values) => string)} action The label of the submit button.
  * @property {(values: Values) => Promise<"keep open" | void>} submit
  * @property {(values: Values) => boolean} [confirmed] Marks a destructive action, and enables it.
+ * @property {(values: Values) => Change | undefined} [change] Shows the broker's dry run of this change.
  */
 
 /** A form that keeps its input when the request fails. @param {Form} form @param {() => void} [close] */
-export function formView({ fields, action, submit, confirmed }, close) {
+export function formView({ fields, action, submit, confirmed, change }, close) {
+    const review = dryRun();
     /** @type {Values} */
     let values = {};
     /** @type {unknown} */
@@ -57,8 +61,12 @@ export function formView({ fields, action, submit, confirmed }, close) {
         redraw();
     }
 
+    /** @param {Change} [proposed] */
+    const reviewed = proposed => proposed && !error && review(proposed);
+
     return () => h("form.stack", { oninput, onsubmit },
         h("div.stack", {}, fields(values)),
+        reviewed(change?.(values)),
         failure(error),
         h("div.row.end", {},
             close && button("Cancel", close),
@@ -70,11 +78,15 @@ export function formView({ fields, action, submit, confirmed }, close) {
 /** @param {Form} form */
 export const openForm = form => openDialog(form.title, close => formView(form, close));
 
-/** @param {string} kind @param {string} name @param {string} consequence @param {() => Promise<void>} submit */
-export const confirmDeletion = (kind, name, consequence, submit) => openForm({
+/**
+ * @param {string} kind @param {string} name @param {string} consequence @param {() => Promise<void>} submit
+ * @param {Change} [change]
+ */
+export const confirmDeletion = (kind, name, consequence, submit, change) => openForm({
     title: `Delete ${kind} ${name}`,
     fields: () => [h("p", {}, consequence, " This cannot be undone."), input("Type its name to confirm", "name")],
     action: "Delete",
     confirmed: values => values.name === name,
+    change: () => change,
     submit,
 });

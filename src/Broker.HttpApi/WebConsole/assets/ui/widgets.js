@@ -60,8 +60,8 @@ export function download(parts, fileName) {
 }
 
 /** @param {string} text */
-export function toast(text) {
+export function toast(text, className = "", durationMs = 4000) {
     const element = document.body.appendChild(document.createElement("div"));
-    Object.assign(element, { className: "toast", role: "status", textContent: text });
-    setTimeout(() => element.remove(), 4000);
+    Object.assign(element, { className: `toast ${className}`.trim(), role: "status", textContent: text });
+    setTimeout(() => element.remove(), durationMs);
 }

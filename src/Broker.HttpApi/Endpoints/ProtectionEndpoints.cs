@@ -1,0 +1,92 @@
+using System.ComponentModel;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Services;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.HttpApi.Endpoints;
+
+/// <summary>Protections, and the dry run of changes.</summary>
+internal static class ProtectionEndpoints
+{
+    private const int MaxChanges = 1000;
+    private const int MaxWarnings = 5;
+    private const int MaxWarningLength = 600;
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder group = api.MapGroup("").WithTags("Protections");
+        group.MapGet("/protections", ListAsync)
+            .WithName("listProtections").WithSummary("List the protected names and prefixes");
+        group.MapPut("/protections/{name}", AddAsync)
+            .WithName("addProtection").WithSummary("Refuse every change that would discard data of a name or prefix");
+        group.MapDelete("/protections/{name}", RemoveAsync)
+            .WithName("removeProtection").WithSummary("Lift a protection");
+        group.MapPost("/dry-run", ReviewAsync).Accepts<DryRunRequest>(JsonBody.MediaType)
+            .WithName("reviewChanges").WithSummary("Show what changes would discard or affect, without making them");
+    }
+
+    /// <summary>Adds the warnings about new ACLs, virtual hosts or teams to the response's headers.</summary>
+    public static async Task WarnAsync(ApiCall call, IEnumerable<ProposedChange> created)
+    {
+        try
+        {
+            ReviewChangesResponse found = await call.RunAsync(ProtectionOperations.Review, new([.. created]));
+            foreach (string text in found.Reviews.SelectMany(each => each.Warnings).Distinct().Take(MaxWarnings))
+            {
+                string ascii = string.Concat(text.Take(MaxWarningLength).Select(c => c is < ' ' or > '~' ? '?' : c));
+                call.Http.Response.Headers.Append("X-Warning", ascii);
+            }
+        }
+        catch (AdminException)
+        {
+            // The change has succeeded, and may have removed the caller's own access.
+        }
+    }
+
+    internal static async Task<Page<ProtectionInfo>> ListAsync(ApiCall call, string? search, string? after, int? limit)
+    {
+        IEnumerable<ProtectionInfo> all =
+            from each in (await call.RunAsync(ProtectionOperations.List, new())).Protections
+            where Paging.Matches(each.Protection.Name, search)
+            select new ProtectionInfo(each.Protection.Name, each.Protection.IsPrefix, each.Topics);
+        return Paging.Of(all, each => each.Prefixed ? $"{each.Name}*" : each.Name, after, limit);
+    }
+
+    internal static async Task<ProtectionInfo> AddAsync(ApiCall call, string name, bool? prefixed) => new(
+        name, prefixed == true,
+        (await call.RunAsync(ProtectionOperations.Add, new(new Protection(name, prefixed == true)))).Topics);
+
+    internal static async Task<NoContent> RemoveAsync(ApiCall call, string name, bool? prefixed)
+    {
+        var protection = new Protection(name, prefixed == true);
+        return (await call.RunAsync(ProtectionOperations.Remove, new(protection))).Changed
+            ? TypedResults.NoContent()
+            : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"There is no protection of {protection}.");
+    }
+
+    internal static async Task<ReviewChangesResponse> ReviewAsync(ApiCall call)
+    {
+        DryRunRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.DryRunRequest);
+        IEnumerable<ProposedChange> changes = Inputs.Items("changes", request.Changes, MaxChanges)
+            .Select(each => new ProposedChange(each.Action, each.Kind, each.Name, each.Configs, each.Acl?.ToBinding()));
+        return await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
+    }
+}
+
+internal sealed record ProtectionInfo(
+    string Name, bool Prefixed, [property: Description("The topics and queues that it covers.")] int Topics);
+
+internal sealed record DryRunRequest(IReadOnlyList<DryRunChange> Changes);
+
+internal sealed record DryRunChange(
+    [property: Description("delete, purge, configure or create.")] string Action,
+    [property: Description("topic, queue, group, broker, vhost, team or acl.")] string Kind,
+    [property: Description("Empty for the configs of all brokers, and for an ACL.")] string Name = "",
+    [property: Description("For configure. A null value resets a config.")] Dictionary<string, string?>? Configs = null,
+    Acl? Acl = null);
