@@ -2,6 +2,9 @@
 # Two teams on a secured cluster of three brokers. Each manages the topics and queues under its prefix.
 version: 1
 
+# Nothing is applied if the plan discards data, as it may after a mistake or a truncated download.
+noDataLoss: true
+
 cluster:
   configs:
     auto.create.topics.enable: false
@@ -40,6 +43,10 @@ teams:
     allowRestore: true
   - prefix: billing.
     maxPartitions: 50
+
+protections:
+  - { name: orders., prefixed: true }
+  - { name: billing., prefixed: true }
 
 quotas:
   - user: orders.app

@@ -10,6 +10,7 @@ using Broker.Cli.Commands.Groups;
 using Broker.Cli.Commands.Logs;
 using Broker.Cli.Commands.Migration;
 using Broker.Cli.Commands.Perf;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
@@ -118,6 +119,12 @@ internal static class CommandTree
             new ChangeQuotasCommand(sets: false),
         },
         new TeamCommand(),
+        new Command("protection", "Protect topics and queues against commands that would discard their data")
+        {
+            new ListProtectionsCommand(),
+            new ChangeProtectionCommand(adds: true),
+            new ChangeProtectionCommand(adds: false),
+        },
         new Command("debug", "Collect diagnostics") { new DebugBundleCommand() },
         new Command("log", "Inspect the data directories of stopped brokers")
         {

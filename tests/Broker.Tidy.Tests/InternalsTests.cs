@@ -15,6 +15,10 @@ public sealed class InternalsTests
         ("Broker.Client", "Broker.Client.Hosting", "controls consumers; its 1.0.0 package needs the grant"),
         ("Broker.Client", "Broker.Client.SchemaRegistry", "shares TLS and OAuth; its 1.0.0 package needs the grant"),
         ("Broker.Client.Analyzers", "Broker.Client.CodeFixes", "one component, which the compiler needs in two parts"),
+        ("Broker.Metadata", "Broker.Server", "applies the rules of protection, which no other program needs"),
+        ("Broker.Metadata", "broker", "plans with the broker's rules of data loss if a cluster has no dry run"),
+        ("Broker.Protocol", "Broker.Server", "limits the size of configuration files and keys"),
+        ("Broker.Protocol", "broker", "limits the size of configuration files and keys"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];

@@ -43,6 +43,10 @@ setup:
   prune: false
   # Also sets the passwords of existing users.
   rotatePasswords: false
+  # Changes nothing, and fails the release, if the plan discards data. Set it in production.
+  noDataLoss: false
+  # The resources that may lose data even so. Naming one implies noDataLoss.
+  acceptDataLoss: []
 
 # Credentials for the object store that config's remote.storage.url names.
 remoteStorage:

@@ -61,6 +61,8 @@ internal static class ReportFolder
         {
             if (!File.Exists(path))
                 return new RunFacts();
+            if (new FileInfo(path).Length > 4 << 20)
+                throw new JsonException("it exceeds 4 MiB");
             return JsonSerializer.Deserialize(File.ReadAllText(path), ReportJson.Default.RunFacts) is
             { Workload: not null, Client: not null, Faults.IsDefault: false, Promises: not null } facts
                 ? facts

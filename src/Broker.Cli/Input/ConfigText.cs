@@ -1,12 +1,13 @@
 using System.Text;
 using System.Text.Unicode;
+using Broker.Protocol.Security;
 
 namespace Broker.Cli.Input;
 
 /// <summary>Reads a configuration file.</summary>
 internal static class ConfigText
 {
-    public static string Read(string path) => Decode(File.ReadAllBytes(path));
+    public static string Read(string path) => Decode(SmallFile.ReadBytes(path));
 
     // Java writes properties in Latin-1. A byte order mark overrides the guess.
     public static string Decode(byte[] bytes)

@@ -33,14 +33,20 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
 
     public string? RegistryUrls => Get("schema.registry.url");
 
-    /// <summary>Opens a file, or a profile by name if the text has neither a directory nor an extension.</summary>
+    /// <summary>Opens a file, or a profile by name. A text with a dot is a name only if no such file exists.</summary>
     public static ConnectionProfile Open(string nameOrPath)
     {
         string home = Environment.GetEnvironmentVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
-        bool isName = Path.GetFileNameWithoutExtension(nameOrPath) == nameOrPath;
-        return new(isName ? Path.Combine(home, "broker", nameOrPath + ".properties") : nameOrPath);
+        string named = Path.Combine(home, "broker", nameOrPath + ".properties");
+        if (Path.GetFileName(nameOrPath) != nameOrPath)
+            return new(nameOrPath);
+        if (Path.GetFileNameWithoutExtension(nameOrPath) == nameOrPath)
+            return new(named);
+        return File.Exists(nameOrPath) ? new(nameOrPath)
+            : File.Exists(named) ? new(named)
+            : throw new UsageException($"the connection profile {nameOrPath} does not exist, nor does {named}");
     }
 
     /// <summary>The options for servers without a profile.</summary>
@@ -132,7 +138,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
     private TlsOptions WithInlinePem(TlsOptions tls)
     {
         string?[] stores = [tls.CaFile, tls.CertificateFile];
-        if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, File.ReadAllBytes))
+        if (stores.OfType<string>().Select(file => JavaKeystore.ConversionAdvice(file, SmallFile.ReadBytes))
             .OfType<string>().ToArray() is { Length: > 0 } advice)
         {
             throw new UsageException([$"{path}: {advice[0]}", .. advice[1..]]);
@@ -166,7 +172,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
         };
 
         string ReadPem(string? file, string[] keys) => file is not null
-            ? File.ReadAllText(file)
+            ? SmallFile.ReadText(file)
             : throw Error($"a client certificate needs both its chain and its key; set {string.Join(" or ", keys)}");
     }
 
@@ -209,7 +215,7 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
             Audience = Get(OAuth + "audience") ?? Jaas("audience"),
             TokenEndpoint = endpoint is { IsFile: false } ? endpoint : null,
             TokenProvider = endpoint is { IsFile: true }
-                ? async token => (await File.ReadAllTextAsync(endpoint.LocalPath, token)).Trim()
+                ? token => Task.Run(() => SmallFile.ReadText(endpoint.LocalPath).Trim(), token)
                 : null,
         };
     }

@@ -12,7 +12,7 @@ namespace Broker.Cli.Input;
 internal static class LineReader
 {
     /// <summary>No broker accepts a larger request.</summary>
-    private const int MaxBytes = 1 << 30;
+    public const int MaxBytes = 1 << 30;
 
     // The mark of UTF-32LE starts with the mark of UTF-16LE, so it comes first.
     private static readonly Encoding[] Marked =

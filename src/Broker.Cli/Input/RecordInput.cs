@@ -49,8 +49,7 @@ internal sealed class RecordInput(
             TimeSpan delay = input.CanSeek ? TimeSpan.Zero : SignalDelay;
             if (format == InputFormat.Whole)
             {
-                using var whole = new MemoryStream();
-                await input.CopyToAsync(whole, token).WaitAsync(token);
+                using MemoryStream whole = await ReadWholeAsync(input, token).WaitAsync(token);
                 await Task.Delay(delay, token);
                 yield return await FinishAsync(Split(ContentOf(whole)), token);
                 continue;
@@ -66,6 +65,19 @@ internal sealed class RecordInput(
                 Position = Position with { Line = Position.Line + 1 };
             }
         }
+    }
+
+    private static async Task<MemoryStream> ReadWholeAsync(Stream input, CancellationToken token)
+    {
+        var whole = new MemoryStream();
+        byte[] buffer = new byte[64 << 10];
+        for (int length; (length = await input.ReadAsync(buffer, token)) > 0; whole.Write(buffer, 0, length))
+        {
+            if ((input.CanSeek ? input.Length : 0) > LineReader.MaxBytes || whole.Length + length > LineReader.MaxBytes)
+                throw new FormatException($"a record has at most {LineReader.MaxBytes >> 30} GiB; split the input");
+        }
+
+        return whole;
     }
 
     // Also the end-of-file mark of DOS tools, and the byte order mark of a concatenated file.

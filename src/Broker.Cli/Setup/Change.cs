@@ -71,7 +71,8 @@ internal sealed class Change(ResourceKind kind, Resource? current, Resource? wan
 /// <summary>A value before and after a change; null if it is not set.</summary>
 internal sealed record Difference(string Key, string? From, string? To)
 {
-    public string? Loss { get; init; }
+    /// <summary>What it discards, according to the <see cref="PlanReview"/>.</summary>
+    public string? Loss { get; set; }
 }
 
 internal enum ChangeAction
@@ -91,6 +92,9 @@ internal enum Stage
 
     /// <summary>Lowered limits, and shorter default retention, from which topics may have to opt out first.</summary>
     Restrictions,
+
+    /// <summary>They would refuse the earlier changes that discard data.</summary>
+    Protections,
 
     /// <summary>ACLs, which may take away the caller's permission for the earlier stages.</summary>
     Access,

@@ -53,6 +53,8 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
     public async Task<bool> AllowsAsync(AclOperation operation) =>
         Allows((await DescribeAsync()).ClusterAuthorizedOperations, operation);
 
+    public async Task<string> IdAsync() => (await DescribeAsync()).ClusterId;
+
     /// <summary>The running brokers, with the controller first.</summary>
     public async Task<BrokerDescription[]> BrokersAsync()
     {
@@ -73,7 +75,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
     public async Task<IEnumerable<Resource>> ReadAsync(ResourceKind kind)
     {
         IEnumerable<Resource> found = await kind.ReadAsync(this);
-        return kind == ResourceKinds.Queues ? await DeclaredQueueKind.ProtectAsync(this, found) : found;
+        return kind == ResourceKinds.Queues ? await DeclaredQueueKind.ExcludeTopicsAsync(this, found) : found;
     }
 
     public Task<TopologyDefinitions> TopologyAsync() => _topology ??= client.Exchanges.ListAsync(token: token);
@@ -102,7 +104,8 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
             new MetadataRequest { Topics = null, IncludeTopicAuthorizedOperations = true }, token);
         ILookup<(string, int), int> targets = (await ListMovesAsync() ?? []).Concat(before ?? [])
             .ToLookup(move => (move.Topic, move.Partition), move => move.Replicas.Count - move.Removing.Count);
-        var listed = metadata.Topics.Where(topic => !topic.IsInternal && !TopicState.IsOfBroker(topic.Name!)).ToArray();
+        var listed =
+            metadata.Topics.Where(topic => !topic.IsInternal && !GeneratedTopics.IsOfBroker(topic.Name!)).ToArray();
         var configs = await Configs.DescribeAsync(ConfigResourceType.Topic, listed.Select(topic => topic.Name!));
         Dictionary<string, TopicState> topics = [];
         foreach (var topic in listed.Where(each => configs.ContainsKey(each.Name!)))
@@ -115,6 +118,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
                 .Distinct().Order()];
             topics[name] = new(name, topic.Partitions.Count, before is null ? factors[..1] : factors, configs[name])
             {
+                Id = topic.TopicId,
                 Operations = topic.TopicAuthorizedOperations,
                 Brokers = [.. topic.Partitions.SelectMany(each => each.ReplicaNodes).Distinct()],
             };
@@ -143,7 +147,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
             .. Declared(ResourceKinds.Queues).Keys, .. Declared(ResourceKinds.Groups).Keys,
         ];
         IEnumerable<string> listed =
-            (await ListGroupsAsync()).Where(name => name != "" && !TopicState.IsOfBroker(name));
+            (await ListGroupsAsync()).Where(name => name != "" && !GeneratedTopics.IsOfBroker(name));
         try
         {
             return await Configs.DescribeAsync(ConfigResourceType.Group, needed.Union(listed));
@@ -180,7 +184,5 @@ internal sealed record TopicState(string Name, int Partitions, int[] Factors, Co
 
     public BrokerId[] Brokers { get; init; } = [];
 
-    /// <summary>Whether it is an internal topic or a temporary queue.</summary>
-    public static bool IsOfBroker(string name) =>
-        InternalTopics.IsInternal(name) || name.StartsWith("temp-queue.", StringComparison.Ordinal);
+    public TopicId Id { get; init; }
 }

@@ -1,4 +1,3 @@
-using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 
 namespace Broker.Cli.Setup;
@@ -7,9 +6,7 @@ namespace Broker.Cli.Setup;
 internal static class Comparison
 {
     /// <summary>An update has no differences if the two are equal.</summary>
-    /// <param name="newDefault">The inherited value of a config, if the same plan changes that.</param>
-    public static Change Of(
-        ResourceKind kind, Resource? current, Resource? wanted, Func<string, string?>? newDefault = null)
+    public static Change Of(ResourceKind kind, Resource? current, Resource? wanted)
     {
         (Resource before, Resource declared) = (current ?? new(""), wanted ?? new(""));
         Resource after = before.Copy();
@@ -18,14 +15,13 @@ internal static class Comparison
         foreach (string key in keys)
             after[key] = Target(kind.FindField(key)!.Role, key, before, declared[key]);
 
-        DataLoss loss = new(before.Effective, key => after[key] ?? newDefault?.Invoke(key) ?? after.Effective(key));
         return new(kind, current, wanted)
         {
             Differences =
             [
                 .. from key in keys
                    where before[key] != after[key]
-                   select new Difference(key, before[key], after[key]) { Loss = current is null ? null : loss.Of(key) },
+                   select new Difference(key, before[key], after[key]),
             ],
         };
     }

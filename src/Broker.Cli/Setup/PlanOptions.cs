@@ -10,6 +10,12 @@ internal sealed record PlanOptions
     /// <summary>Whether a topic that the file declares as a queue becomes one.</summary>
     public bool ConvertsTopics { get; init; }
 
+    /// <summary>Whether nothing is applied if a change discards data.</summary>
+    public bool RefusesLosses { get; init; }
+
+    /// <summary>The resources whose data may be discarded. Naming any implies <see cref="RefusesLosses"/>.</summary>
+    public string[] AcceptedLosses { get; init; } = [];
+
     /// <summary>The existing users whose passwords to set, or *.</summary>
     public string[] Rotate { get; init; } = [];
 

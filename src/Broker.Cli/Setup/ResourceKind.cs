@@ -1,5 +1,6 @@
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup;
 
@@ -41,9 +42,22 @@ internal abstract class ResourceKind(string section, string noun)
     /// <summary>The cluster's resources of this kind. It may include some outside the scope.</summary>
     public abstract Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster);
 
+    /// <summary>The change as the broker's dry run takes it; null if there is nothing to review.</summary>
+    public virtual Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) =>
+        Task.FromResult(Propose(change));
+
     /// <summary>Adds errors, warnings and stages to this kind's changes, without changing the cluster.</summary>
     public abstract Task ValidateAsync(SetupPlan plan, List<Change> changes);
 
     /// <summary>Makes changes of one stage, and sets <see cref="Change.Error"/> on those that fail.</summary>
     public abstract Task ApplyAsync(SetupPlan plan, Change[] changes);
+
+    protected virtual ProposedChange? Propose(Change change) => null;
+
+    /// <summary>Null unless the resource exists, and one of its configs changes.</summary>
+    protected ProposedChange? ProposeConfigs(string kind, Change change) => change.Current is not null
+        && change.Differences.Where(each => Configs!.Find(each.Key) is not null)
+            .ToDictionary(each => each.Key, each => each.To) is { Count: > 0 } configs
+            ? new(ProposedChange.Configure, kind, change.Name, configs)
+            : null;
 }

@@ -2,22 +2,24 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
+using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Protocol;
 
 namespace Broker.Cli.Setup;
 
 /// <summary>A cluster's resources as a setup file. Equal clusters give equal files.</summary>
-internal sealed class SetupExport
+internal sealed class SetupExport(SetupScope scope)
 {
     private readonly List<(ResourceKind Kind, Resource[] Entries)> _sections = [];
+    private readonly Dictionary<ResourceKind, ILookup<bool, Resource>> _isInScope = [];
 
     /// <summary>What the file does not carry over.</summary>
     public List<string> Notes { get; } = [];
 
     public static async Task<SetupExport> ReadAsync(BrokerClient client, SetupScope scope, CancellationToken token)
     {
-        SetupExport export = new();
+        SetupExport export = new(scope);
         ClusterState cluster = new(client, null, token);
 
         // A cluster that cannot be described at all must not look like an empty one.
@@ -26,7 +28,8 @@ internal sealed class SetupExport
         {
             try
             {
-                export.Add(kind, (await cluster.ReadAsync(kind)).Where(each => scope.Includes(kind.ScopeName(each))));
+                var found = (await cluster.ReadAsync(kind)).ToLookup(each => scope.Includes(kind.ScopeName(each)));
+                export.Add(kind, (export._isInScope[kind] = found)[true]);
             }
             catch (RequestException e) when (ClusterState.IsUnavailable(e) && scope.Only is [])
             {
@@ -36,19 +39,25 @@ internal sealed class SetupExport
                     ErrorCode.SecurityDisabled => "this cluster has no authorizer",
                     _ => "it needs Describe and DescribeConfigs on the cluster",
                 };
-                export.Notes.Add($"section '{kind.Section}' is not exported: {reason}");
+                if (kind != ResourceKinds.Protections)
+                    export.Notes.Add($"section '{kind.Section}' is not exported: {reason}");
             }
         }
 
+        export.NoteRelated();
         export.Notes.AddRange(cluster.Gaps);
         return export;
     }
 
-    public JsonObject ToDocument() => DocumentOf(_sections);
+    public JsonObject ToDocument() => DocumentOf(_sections, scope.Prefixes);
 
-    public static JsonObject DocumentOf(IEnumerable<(ResourceKind Kind, Resource[] Entries)> sections)
+    /// <param name="prefixes">They come first, so that a truncated file still has them.</param>
+    public static JsonObject DocumentOf(
+        IEnumerable<(ResourceKind Kind, Resource[] Entries)> sections, string[]? prefixes = null)
     {
         JsonObject document = new() { ["version"] = SetupFile.Version };
+        if (prefixes is [_, ..])
+            document.Add(FileRules.PrefixesKey, prefixes.ToJson());
         foreach ((ResourceKind kind, Resource[] entries) in sections)
         {
             document.Add(
@@ -79,6 +88,33 @@ internal sealed class SetupExport
         return fields;
     }
 
+    /// <summary>Names the users of the exported ACLs and their roles, if the file lacks them or their quotas.</summary>
+    private void NoteRelated()
+    {
+        Resource[] acls = [.. Found(ResourceKinds.Acls, isInScope: true)];
+        HashSet<string?> principals = [.. acls.Select(acl => acl["principal"])];
+        Resource[] members = [.. Found(ResourceKinds.Acls, isInScope: false)
+            .Where(acl => acl["role"] is { } role && principals.Contains($"Role:{role}"))];
+        HashSet<string> users = [.. acls.Concat(members).Select(AclKind.UserOf).OfType<string>()];
+        Notes.AddRange(
+            from related in (IEnumerable<(ResourceKind Kind, Resource Resource)>)
+            [
+                .. members.Select(acl => (ResourceKinds.Acls, acl)),
+                .. from user in Found(ResourceKinds.Users, isInScope: false)
+                   where users.Contains(user.Name)
+                   select (ResourceKinds.Users, user),
+                .. from quota in Found(ResourceKinds.Quotas, isInScope: false)
+                   where users.Contains(quota["user"] ?? "")
+                   select (ResourceKinds.Quotas, quota),
+            ]
+            select $"{related.Kind.Label(related.Resource.Name)} is not exported: it is related to the exported ACLs, "
+                + "but its name is outside the prefix");
+
+        IEnumerable<Resource> Found(ResourceKind kind, bool isInScope) =>
+            _isInScope.GetValueOrDefault(kind)?[isInScope].OrderBy(each => each.Name, StringComparer.Ordinal).ToArray()
+            ?? [];
+    }
+
     private void Add(ResourceKind kind, IEnumerable<Resource> resources)
     {
         List<Resource> exported = [];
@@ -91,6 +127,8 @@ internal sealed class SetupExport
                 exported.Add(WithoutOperational(resource));
         }
 
-        _sections.Add((kind, [.. kind.ToEntries([.. exported])]));
+        // Releases before 1.3.0 do not know this section, and pruning ignores it.
+        if (exported.Count > 0 || kind != ResourceKinds.Protections || scope.Only is not [])
+            _sections.Add((kind, [.. kind.ToEntries([.. exported])]));
     }
 }

@@ -26,6 +26,12 @@ internal sealed class SetupPlan
     /// <summary>In the order in which they are applied.</summary>
     public Change[] Changes { get; private set; } = [];
 
+    /// <summary>Whether it is not applied if it discards data, except in the resources that are named.</summary>
+    public bool RefusesLosses => Options.RefusesLosses || File.Rules.RefusesLosses
+        || Options.AcceptedLosses.Length + File.Rules.AcceptedLosses.Length > 0;
+
+    public bool HasRefusedLoss { get; private set; }
+
     /// <summary>Changes nothing. Throws with all mistakes and refusals, each with its line.</summary>
     public static async Task<SetupPlan> CreateAsync(
         BrokerClient client, SetupFile file, PlanOptions options, CancellationToken token)
@@ -43,6 +49,7 @@ internal sealed class SetupPlan
         foreach (ResourceKind kind in options.Scope.Kinds.Where(file.Sections.ContainsKey))
             await plan.CompareAsync(kind);
         plan._problems.ThrowIfAny();
+        await PlanReview.AddAsync(plan);
         foreach (ResourceKind kind in ResourceKinds.All)
             await kind.ValidateAsync(plan, plan.ChangesOf(kind));
         plan.Complete();
@@ -55,6 +62,13 @@ internal sealed class SetupPlan
     /// <summary>What the file declares within the scope.</summary>
     public IEnumerable<Resource> Wanted(ResourceKind kind) => !Options.Scope.Kinds.Contains(kind) ? []
         : Cluster.Declared(kind).Values.Where(each => Options.Scope.Includes(kind.ScopeName(each)));
+
+    /// <summary>The inherited value of a topic config that can discard data, if this plan changes that.</summary>
+    public string? NewDefault(string key) => (
+        from change in _changes.GetValueOrDefault(ResourceKinds.Cluster) ?? []
+        from each in change.Differences
+        where each.Key == key || each.Key == $"log.{key}" || each.Key == $"log.cleaner.{key}"
+        select each.To ?? change.Current!.Inherited.GetValueOrDefault(each.Key)).FirstOrDefault();
 
     public string Locate(Change change, string text) => _problems.Locate(change.Line, $"{change}: {text}");
 
@@ -89,9 +103,13 @@ internal sealed class SetupPlan
         int skipped = declared - ResourceKinds.All.Sum(kind => Wanted(kind).Count());
         if (skipped > 0)
             Notes.Add($"skipped {skipped} of the file's {declared} resources, which are outside the selected scope");
-        string absent = string.Join(", ", Options.Scope.Kinds.Except(File.Sections.Keys).Select(kind => kind.Section));
+        string absent = string.Join(
+            ", ",
+            Options.Scope.Kinds.Except([.. File.Sections.Keys, ResourceKinds.Protections]).Select(k => k.Section));
         if (Options.Prune && absent != "")
             Notes.Add($"not pruned, because the file has no such section: {absent}");
+        if (Options.Prune && File.Rules.Prefixes is [_, ..] prefixes)
+            Notes.Add($"the file limits pruning to the names that start with {string.Join(" or ", prefixes)}");
         foreach (string user in Options.Rotate.Except(["*", .. Wanted(ResourceKinds.Users).Select(each => each.Name)]))
             _problems.Add(0, $"cannot rotate the password of '{user}': the selected part of the file has no such user");
     }
@@ -104,7 +122,7 @@ internal sealed class SetupPlan
         foreach (Resource resource in wanted)
         {
             existing.Remove(resource.Name, out Resource? current);
-            Change change = Comparison.Of(kind, current, resource, NewDefault);
+            Change change = Comparison.Of(kind, current, resource);
             if (current?.Denial is { } denial)
                 _problems.Add(resource.Line, $"{kind.Label(resource.Name)} cannot be compared: {denial}");
             else if (current is null || change.Differences.Count > 0)
@@ -119,12 +137,16 @@ internal sealed class SetupPlan
 
         foreach (Resource extra in existing.Values.OrderBy(each => each.Name, StringComparer.Ordinal))
         {
-            if (!Options.Prune || extra.IsImplicit || !Options.Scope.Includes(kind.ScopeName(extra)))
+            if (!Options.Prune || extra.IsImplicit || !Options.Scope.Includes(kind.ScopeName(extra))
+                || !File.Rules.Pruned.Includes(kind.ScopeName(extra)) || !File.Rules.Pruned.Kinds.Contains(kind))
+            {
                 continue;
+            }
+
             if (extra.Denial is { } denial)
                 Notes.Add($"{kind.Label(extra.Name)} is not pruned: {denial}");
             else
-                ChangesOf(kind).Add(Comparison.Of(kind, extra, null, NewDefault));
+                ChangesOf(kind).Add(Comparison.Of(kind, extra, null));
         }
 
         if (File.Sections[kind] is { IsBlank: true, Resources.Count: 0 } blank && ChangesOf(kind).Count > 0)
@@ -149,13 +171,6 @@ internal sealed class SetupPlan
         }
     }
 
-    // The defaults of the topic configs that can discard data are all named in one of these ways.
-    private string? NewDefault(string key) => (
-        from change in ChangesOf(ResourceKinds.Cluster)
-        from each in change.Differences
-        where each.Key == key || each.Key == $"log.{key}" || each.Key == $"log.cleaner.{key}"
-        select each.To ?? change.Current!.Inherited.GetValueOrDefault(each.Key)).FirstOrDefault();
-
     private void Complete()
     {
         // Deletions go against the order of the kinds. So do restrictions: a broker may opt out of a cluster default.
@@ -178,8 +193,36 @@ internal sealed class SetupPlan
         foreach (Change change in Options.Prune ? [] : Changes)
         {
             if (change.Differences.Find(each => each.Loss is not null && change.Subject[each.Key] is null) is { } reset)
-                change.Blocker = $"the file omits {reset.Key}, and resetting it discards data; set it, or add --prune";
+            {
+                change.Blocker ??=
+                    $"the file omits {reset.Key}, and resetting it discards data; set it, or add --prune";
+            }
         }
+
+        BlockLosses();
+    }
+
+    private void BlockLosses()
+    {
+        string[] accepted = [.. Options.AcceptedLosses, .. File.Rules.AcceptedLosses];
+        if (!RefusesLosses)
+            return;
+        Change[] losing = Array.FindAll(Changes, change => change.Losses.Any());
+        foreach (Change change in losing.Where(each => !accepted.Contains(NameOf(each))))
+        {
+            HasRefusedLoss = true;
+            change.Blocker ??= $"it discards data: {change.Losses.First()}. If you intend that, add "
+                + $"`--accept-data-loss {NameOf(change)}`";
+        }
+
+        foreach (string unused in accepted.Except(losing.Select(NameOf)))
+            Notes.Add($"the loss of data in '{unused}' is accepted, but the plan has none; remove that name");
+
+        // Only topics and queues have bare names, so that no name accepts two losses.
+        static string NameOf(Change change) =>
+            change.Kind == ResourceKinds.Topics || change.Kind == ResourceKinds.Queues
+                ? change.Name
+                : $"{change.Kind.Section}/{(change.Kind.IsSingle ? "configs" : change.Kind.ScopeName(change.Subject))}";
     }
 
     private void Refuse(Func<Change, string?> reasonOf)

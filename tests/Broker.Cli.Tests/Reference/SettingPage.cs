@@ -64,7 +64,8 @@ internal static class SettingPage
         ["key", "default", "allowed", "meaning"],
         from setting in settings
         let fallback = setting.Default is null ? "required" : Code(setting.Default)
-        select new[] { Code(setting.Key), fallback, setting.Allowed, setting.Meaning + UpdateMode(setting.Key) });
+        let allowed = setting.Allowed.Replace($" to {long.MaxValue}", " or more", StringComparison.Ordinal)
+        select new[] { Code(setting.Key), fallback, allowed, setting.Meaning + UpdateMode(setting.Key) });
 
     private static string UpdateMode(string key) => DynamicSettings.Find(key) is { HasEffect: true } setting
         ? $"\nDynamic{(setting.IsOfCluster ? ", cluster-wide" : "")}"

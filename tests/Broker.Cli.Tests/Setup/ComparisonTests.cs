@@ -24,6 +24,7 @@ public sealed class ComparisonTests
     [InlineData("groups", "errors.deadletterqueue.topic.name: b", "")]
     [InlineData("groups", "", "errors.deadletterqueue.copy.record.enable: false")]
     [InlineData("groups", "", "share.delivery.count.limit: 2")]
+    [InlineData("groups", "errors.deadletterqueue.loop.action: hold", "")]
     [InlineData("groups", "share.auto.offset.reset: earliest", "")]
     [InlineData("brokers", "log.retention.ms: 30d", "")]
     [InlineData("brokers", "", "log.retention.bytes: 1GiB")]
@@ -31,20 +32,31 @@ public sealed class ComparisonTests
     [InlineData("brokers", "backup.retained.days: 30", "")]
     public void A_change_that_discards_data_is_marked_and_its_reverse_is_not(string section, string from, string to)
     {
-        Assert.Single(Compare(section, from, to).Losses);
-        Assert.Empty(Compare(section, to, from).Losses);
+        Assert.Single(Losses(Compare(section, from, to)));
+        Assert.Empty(Losses(Compare(section, to, from)));
     }
 
     [Theory]
     [InlineData("topics", "", "retention.ms: 7d")]
     [InlineData("topics", "", "local.retention.ms: 1h")]
     [InlineData("queues", "", "broker.backlog.max.records: 9")]
-    public void Other_changes_are_not_marked(string section, string from, string to) =>
-        Assert.Null(Assert.Single(Compare(section, from, to).Differences).Loss);
+    public void Other_changes_are_not_marked(string section, string from, string to)
+    {
+        Assert.Single(Compare(section, from, to).Differences);
+        Assert.Empty(Losses(Compare(section, from, to)));
+    }
 
     [Fact]
     public void Configs_of_operations_are_not_drift() => Assert.Empty(
         Compare("topics", "broker.ordered.partitions: 1, leader.replication.throttled.replicas: '*'", "").Differences);
+
+    private static IEnumerable<string> Losses(Change change)
+    {
+        Resource after = change.Current!.Copy();
+        change.Differences.ForEach(each => after[each.Key] = each.To);
+        DataLoss loss = new(change.Current.Effective, after.Effective);
+        return change.Differences.Select(each => loss.Of(each.Key)).OfType<string>().Distinct();
+    }
 
     private static Change Compare(string section, string from, string to)
     {

@@ -55,6 +55,16 @@ public sealed class SetupPlanTests
         SetupScope beyondQueues = new([], [.. ResourceKinds.All.Except([ResourceKinds.Queues])]);
         Assert.Empty((await second.PlanAsync(Unusual, Defaults with { Scope = beyondQueues })).Changes);
         Assert.Equal(86_400_000, (await second.Queues.DescribeUsageAsync("orders.emails", Token))!.Policies!.TtlMs);
+        await second.ApplyAsync("""
+            users: [{name: shipper, passwordEnv: S}]
+            quotas: [{user: shipper, producer_byte_rate: 1MiB}]
+            acls: [{principal: "User:shipper", topic: orders.placed, operations: Read}]
+            """);
+        Assert.Contains(
+            "warning: the ACL of User:shipper on 'Group:orders.*' denies only",
+            await second.ApplyAsync("acls: [{principal: User:shipper, group: orders.*, operations: Read, deny: on}]"));
+        SetupExport part = await SetupExport.ReadAsync(second, new(["orders."], []), Token);
+        Assert.Equal(2, part.Notes.Count(note => note.Contains("shipper") && note.Contains("outside the prefix")));
         await using BrokerClient billing = LogIn(target, "billing.app", "secret-PASSWORD_BILLING_APP");
         await billing.ApplyAsync(yaml, Pruning with { Scope = new(["billing."], [ResourceKinds.Queues]) });
         Assert.Equal("billing.accounts billing.failed billing.invoices orders.placed", await billing.TopicsAsync());

@@ -18,7 +18,13 @@ internal sealed class AclResources
     private readonly Option<string[]> _exchanges =
         new("--exchange") { Description = "An exchange with the prefix of its virtual host, or '*' (repeatable)" };
 
-    public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _exchanges, _cluster];
+    private readonly Option<string[]> _hosts =
+        new("--vhost") { Description = "Everything in a virtual host, but not in one with a longer name (repeatable)" };
+
+    public Option[] Options => [_topics, _groups, _transactionalIds, _subjects, _exchanges, _hosts, _cluster];
+
+    public static bool IsVirtualHost(AclResourceType type, string name) =>
+        type == AclResourceType.Topic && name.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal);
 
     public List<(AclResourceType Type, string Name)> Read(ParseResult parsed)
     {
@@ -31,6 +37,8 @@ internal sealed class AclResources
                 .Select(name => (AclResourceType.Topic, AclBinding.SubjectPrefix + name)),
             .. (parsed.GetValue(_exchanges) ?? [])
                 .Select(name => (AclResourceType.Topic, AclBinding.ExchangePrefix + name)),
+            .. (parsed.GetValue(_hosts) ?? [])
+                .Select(name => (AclResourceType.Topic, AclBinding.VirtualHostPrefix + name)),
         ];
         if (parsed.GetValue(_cluster))
             resources.Add((AclResourceType.Cluster, AclBinding.ClusterName));

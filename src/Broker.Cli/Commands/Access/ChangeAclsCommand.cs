@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Access;
 
@@ -50,6 +52,10 @@ internal sealed class ChangeAclsCommand : ClientCommand
             ExitCode = 1;
         }
 
+        ProposedChange[] added =
+            [.. acls.Select(acl => new ProposedChange(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: acl))];
+        if (_adds)
+            await DryRun.WarnAsync(client, added, token);
         if (changed.Count > 0)
             await DependencyWarnings.PrintDeniedAsync(client, token);
     }
@@ -66,7 +72,8 @@ internal sealed class ChangeAclsCommand : ClientCommand
             .Select(role => AclBinding.RoleMember(role, "") with { Principal = principal })];
         foreach ((AclResourceType type, string name) in _resources.Read(parsed))
         {
-            bool isPrefix = parsed.GetValue(_prefixed) && type != AclResourceType.Cluster;
+            bool isPrefix = parsed.GetValue(_prefixed) && type != AclResourceType.Cluster
+                && !AclResources.IsVirtualHost(type, name);
             bool isAll = name is "*" or AclBinding.SubjectPrefix + "*" or AclBinding.ExchangePrefix + "*";
             if (_adds && type == AclResourceType.Topic && name.Contains('*') && (isPrefix || !isAll))
                 throw new UsageException($"'{name}' would match no topic. Use '*' alone, or --prefixed without '*'.");
@@ -80,7 +87,7 @@ internal sealed class ChangeAclsCommand : ClientCommand
         if (acls.Count == 0)
         {
             throw new UsageException(
-                "give --topic, --group, --transactional-id, --subject, --exchange, --cluster or --role");
+                "give --topic, --group, --transactional-id, --subject, --exchange, --vhost, --cluster or --role");
         }
 
         return acls.ConvertAll(acl => acl with

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
@@ -49,15 +50,23 @@ internal sealed class ChangeUserCommand : ClientCommand
         DependencyWarnings.Print(dependencies);
     }
 
+    private static string ReadLine()
+    {
+        using var input = new StreamReader(Console.OpenStandardInput());
+        StringBuilder line = new();
+        for (int next; (next = input.Read()) is not (-1 or '\r' or '\n'); line.Append((char)next))
+        {
+            if (line.Length == SmallFile.MaxBytes)
+                throw new UsageException($"the password on standard input exceeds {SmallFile.MaxBytes >> 20} MiB");
+        }
+
+        return line.Length > 0 ? $"{line}" : throw new UsageException("standard input has no password");
+    }
+
     private static async Task<string> ReadPasswordAsync(CancellationToken token)
     {
         if (Console.IsInputRedirected)
-        {
-            using var input = new StreamReader(Console.OpenStandardInput());
-            return await input.ReadLineAsync(token) is { Length: > 0 } line
-                ? line
-                : throw new UsageException("standard input has no password");
-        }
+            return await Task.Run(ReadLine, token).WaitAsync(token);
 
         string password = await Task.Run(() => Prompt("Password: "), token).WaitAsync(token);
         return password == await Task.Run(() => Prompt("Repeat it: "), token).WaitAsync(token)

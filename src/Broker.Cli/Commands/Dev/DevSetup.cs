@@ -10,7 +10,8 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>Applies a production setup file to a local cluster, which is small and has no such users.</summary>
 internal sealed class DevSetup(string path)
 {
-    private static readonly ResourceKind[] Skipped = [ResourceKinds.Brokers, ResourceKinds.Users, ResourceKinds.Acls];
+    private static readonly ResourceKind[] Skipped =
+        [ResourceKinds.Brokers, ResourceKinds.Protections, ResourceKinds.Users, ResourceKinds.Acls];
 
     private static readonly string[] ReplicaCounts =
     [

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Exchanges;
 
@@ -31,5 +33,7 @@ internal sealed class ChangeVirtualHostCommand : ClientCommand
             DeclarationOutput.PrintCreation(parsed.GetValue(_format), $"vhost '{name}'", changed);
         else
             ExitCode = DeclarationOutput.PrintDeletion(parsed.GetValue(_format), $"vhost '{name}'", changed);
+        if (_creates && changed)
+            await DryRun.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.VirtualHost, name)], token);
     }
 }

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Groups;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -16,6 +18,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
 
     private readonly Argument<string> _group = CommonOptions.Group();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly PolicyOptions _policies = new();
     private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
     private readonly Option<string[]> _deleted = new("--delete-config")
@@ -28,7 +31,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     {
         Aliases.Add("alter");
         Arguments.Add(_group);
-        Options.AddAll(_configs, _deleted, _format);
+        Options.AddAll(_configs, _deleted, _dryRun, _format);
         Options.AddAll(_policies.All);
     }
 
@@ -42,7 +45,15 @@ internal sealed class ConfigureQueueCommand : ClientCommand
                 throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
         }
 
-        if (_policies.AddTo(changes, parsed) is { Count: > 0 } all)
+        var all = _policies.AddTo(changes, parsed);
+        if (parsed.GetValue(_dryRun))
+        {
+            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Queue, group, all);
+            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            return;
+        }
+
+        if (all.Count > 0)
             await client.Queues.ConfigureAsync(group, all, token);
         var configs = await client.Queues.DescribeConfigsAsync(group, token);
         QueuePolicies? policies = await DescribePoliciesAsync(client, group, token);

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Commands.Exchanges;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Metadata.Exchanges;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -13,6 +15,7 @@ internal sealed class DeleteQueueCommand : ClientCommand
 {
     private readonly Argument<string> _group = CommonOptions.Group();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = DryRun.Option();
     private readonly Option<string?> _topic = new("--topic", "-t")
     {
         Description = "Delete only the group's delivery state for this topic",
@@ -32,12 +35,21 @@ internal sealed class DeleteQueueCommand : ClientCommand
         : base("delete", "Delete an empty queue with its topics, or another share group's state; stop workers first")
     {
         Arguments.Add(_group);
-        Options.AddAll(_topic, _force, _host, _format);
+        Options.AddAll(_topic, _force, _host, _dryRun, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string group, string? topic) = (parsed.GetRequiredValue(_group), parsed.GetValue(_topic));
+        if (parsed.GetValue(_dryRun))
+        {
+            if ((topic ?? parsed.GetValue(_host)) is not null)
+                throw new UsageException("--dry-run needs the name of a queue's topic, without --topic or --vhost");
+            ProposedChange change = new(ProposedChange.Delete, ProposedChange.Queue, group);
+            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            return;
+        }
+
         if (parsed.GetValue(_host) is { } host)
         {
             if (topic is not null)

@@ -51,6 +51,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             ["consumers"] = (usage?.Consumers ?? []).Select(ToJson).ToJson(),
             ["activeConsumer"] = usage?.ActiveConsumer is { } active ? ToJson(active) : null,
             ["deadLetters"] = usage?.DeadLetters,
+            ["readers"] = (usage?.Readers ?? [])
+                .Select(each => new JsonObject { ["group"] = each.Group, ["jobs"] = each.Jobs }).ToJson(),
             ["partitions"] = queue.Partitions.Select(ToJson).ToJson(),
         }));
     }
@@ -74,6 +76,12 @@ internal sealed class DescribeQueueCommand : WatchableCommand
         {
             string? topic = configs.FirstOrDefault(each => each.Name == "errors.deadletterqueue.topic.name")?.Value;
             Console.WriteLine($"dead letters {count}{(topic is null ? "" : $" in {topic}")}");
+        }
+
+        foreach ((string? group, long jobs) in usage?.Readers ?? [])
+        {
+            Console.WriteLine($"{(group is null ? "another group" : $"group '{group}'")} keeps {jobs} finished job(s) "
+                + $"on disk until it reads them; `broker queue trim {queue.Id}` deletes them");
         }
 
         if (usage is { Consumers.Count: > 0 })

@@ -18,6 +18,7 @@ internal sealed class QueueCommand : Command
         Add(new ConsumeQueueCommand());
         Add(new PeekQueueCommand());
         Add(new PurgeQueueCommand());
+        Add(new TrimQueueCommand());
         Add(new ReleaseJobsCommand());
         Add(new RedriveCommand());
         Add(new ResetGroupCommand(isQueue: true));

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.CommandLine;
 using Broker.Cli.Input;
+using Broker.Protocol.Security;
 using Broker.Server.Configuration;
 
 namespace Broker.Cli.Commands.Serving;
@@ -40,7 +41,7 @@ internal sealed class ConfigOptions
             file is null ? "{}" : Read(file.FullName),
             environment,
             [.. overrides.Select(setting => "--" + setting)],
-            File.ReadAllBytes,
+            SmallFile.ReadBytes,
             out warnings);
         CheckDataDirectory(options.DataDirectory);
         return options;
@@ -54,7 +55,8 @@ internal sealed class ConfigOptions
         return file is null && overrides.Length == 0 && !BrokerOptionsLoader.HasSettings(Variables())
             ? null
             : BrokerOptionsLoader.Summarize(
-                file?.Name ?? "", file is null ? "{}" : Read(file.FullName), Variables(), overrides, File.ReadAllBytes);
+                file?.Name ?? "", file is null ? "{}" : Read(file.FullName), Variables(), overrides,
+                SmallFile.ReadBytes);
     }
 
     private static Dictionary<string, string> Variables() =>

@@ -12,8 +12,14 @@ internal sealed class ApplyCommand : ClientCommand
 {
     private const int Drifted = 3;
 
-    private readonly Argument<string> _file =
-        new("file") { Description = "A YAML or JSON setup file, or RabbitMQ's definitions.json; - for standard input" };
+    private const string LossNote = "this plan discards data. In a pipeline, use --no-data-loss, or review a plan from "
+        + "--save-plan and apply that. `broker protection add` guards a topic against every tool";
+
+    private readonly Argument<string> _file = new("file")
+    {
+        Description = "A YAML or JSON setup file, a saved plan, or RabbitMQ's definitions.json; - for standard input",
+    };
+
     private readonly ScopeOptions _scope = new();
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _yes = new("--yes") { Description = "Make the changes; otherwise only print them" };
@@ -38,24 +44,48 @@ internal sealed class ApplyCommand : ClientCommand
         Description = "Convert topics that the file declares as queues; their records become jobs",
     };
 
+    private readonly Option<bool> _noLoss = new("--no-data-loss")
+    {
+        Description = "Change nothing, and exit with 2, if the plan discards data",
+    };
+
+    private readonly Option<string[]> _acceptLoss = new("--accept-data-loss")
+    {
+        Description = "Like --no-data-loss, but this resource may lose data; may be repeated",
+        HelpName = "name",
+    };
+
+    private readonly Option<string?> _save = new("--save-plan")
+    {
+        Description = "Write the plan to a file. Applying that file changes nothing unless the cluster still matches",
+        HelpName = "file",
+    };
+
     public ApplyCommand()
         : base("apply", "Make the cluster match a setup file, such as one from `broker export`; safe to repeat")
     {
         Arguments.Add(_file);
-        Options.AddAll([_yes, _check, _prune, .. _scope.All, _rotate, _convert, _format]);
+        Options.AddAll([_yes, _check, .. PlanningOptions, _noLoss, _acceptLoss, _save, _format]);
     }
+
+    /// <summary>Those that a saved plan already has.</summary>
+    private Option[] PlanningOptions => [_prune, .. _scope.All, _rotate, _convert];
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (bool applies, bool checks) = (parsed.GetValue(_yes), parsed.GetValue(_check));
         if (applies && checks)
             throw new UsageException("--check changes nothing; use either --check or --yes");
+        if (applies && parsed.GetValue(_save) is not null)
+            throw new UsageException("--save-plan changes nothing; review the plan, then apply its file with --yes");
         PlanOptions options = new()
         {
             Scope = _scope.Read(parsed),
             Prune = parsed.GetValue(_prune),
             ConvertsTopics = parsed.GetValue(_convert),
             Rotate = parsed.GetValue(_rotate) ?? [],
+            RefusesLosses = parsed.GetValue(_noLoss) || parsed.GetResult(_acceptLoss) is { Implicit: false },
+            AcceptedLosses = parsed.GetValue(_acceptLoss) ?? [],
             Caller = Connection switch
             {
                 { Sasl: { Mechanism: not SaslMechanism.OAuthBearer } sasl } => sasl.Username,
@@ -64,10 +94,8 @@ internal sealed class ApplyCommand : ClientCommand
             },
         };
 
-        // A read of standard input cannot be cancelled, so it is abandoned instead.
-        SetupFile file = await Task.Run(() => SetupFile.Load(parsed.GetRequiredValue(_file)), token).WaitAsync(token);
-        SetupPlan plan = await SetupPlan.CreateAsync(client, file, options, token);
-        if (checks && !options.Prune && file.Sections.Values.Any(section => section.Resources.Count > 0)
+        SetupPlan plan = await PlanAsync(client, parsed, options, token);
+        if (checks && !plan.Options.Prune && plan.File.Sections.Values.Any(section => section.Resources.Count > 0)
             && !ResourceKinds.All.SelectMany(plan.Wanted).Any())
         {
             throw new UsageException("--check compared nothing; --prefix and --only select no resource of the file");
@@ -77,13 +105,42 @@ internal sealed class ApplyCommand : ClientCommand
         foreach (string line in isText ? PlanOutput.Lines(plan) : [])
             Console.WriteLine(line);
 
+        string next = parsed.GetValue(_save) is { } saved ? $"`broker apply {saved} --yes`" : "with --yes";
         bool failed = applies && !await plan.ApplyAsync();
         foreach (string line in failed ? PlanOutput.Failures(plan) : [])
             await Console.Error.WriteLineAsync($"broker: {line}");
         if (!isText)
             Json.Print(PlanOutput.ToJson(plan));
-        else if (plan.Changes.Length > 0 && !failed)
-            Console.WriteLine(applies ? "Applied." : "Nothing was changed. To apply the plan, run with --yes.");
+        else if (plan.Changes.Length > 0 && !failed && !plan.HasRefusedLoss)
+            Console.WriteLine(applies ? "Applied." : $"Nothing was changed. To apply the plan, run {next}.");
+        if (plan.HasRefusedLoss && !checks)
+            throw new UsageException("the plan discards data, so it can be neither saved nor applied");
         ExitCode = failed ? 1 : checks && plan.Changes.Length > 0 ? Drifted : 0;
+    }
+
+    private async Task<SetupPlan> PlanAsync(
+        BrokerClient client, ParseResult parsed, PlanOptions options, CancellationToken token)
+    {
+        // A read of standard input cannot be cancelled, so it is abandoned instead.
+        string path = parsed.GetRequiredValue(_file), name = SetupFile.NameOf(path);
+        string text = await Task.Run(() => SetupFile.ReadText(path), token).WaitAsync(token);
+        if (SavedPlan.Parse(name, text) is { } saved)
+        {
+            if (PlanningOptions.Append(_save).FirstOrDefault(IsGiven) is { } extra)
+                throw new UsageException($"{name} is a saved plan, which has its own options; remove {extra.Name}");
+            SetupPlan again = await SetupPlan.CreateAsync(
+                client, SetupFile.Parse(saved.Source, saved.Text), saved.Options.ApplyTo(options), token);
+            await saved.RequireMatchAsync(again, name);
+            return again;
+        }
+
+        SetupPlan plan = await SetupPlan.CreateAsync(client, SetupFile.Parse(name, text), options, token);
+        if (parsed.GetValue(_save) is { } target && !plan.HasRefusedLoss)
+            await SavedPlan.SaveAsync(plan, text, target);
+        else if (!plan.RefusesLosses && plan.Changes.Any(change => change.Losses.Any()))
+            plan.Notes.Add(LossNote);
+        return plan;
+
+        bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
     }
 }

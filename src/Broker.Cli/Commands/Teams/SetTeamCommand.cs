@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Teams;
 
 namespace Broker.Cli.Commands.Teams;
@@ -34,8 +36,9 @@ internal sealed class SetTeamCommand : ClientCommand
         (int? partitions, int? replicas) = (Count(_partitions, minimum: 0), Count(_replicas, minimum: 1));
         long? bytes = HasLimit(_bytes) ? parsed.GetBytes(_bytes, minimum: 0, maxGiB: 1 << 30) : null;
 
-        TeamLimits current = (await client.Teams.ListAsync(token)).Select(each => each.Limits)
-            .FirstOrDefault(each => each.Prefix == prefix, new(prefix));
+        TeamLimits? existing = (await client.Teams.ListAsync(token)).Select(each => each.Limits)
+            .FirstOrDefault(each => each.Prefix == prefix);
+        TeamLimits current = existing ?? new(prefix);
         TeamLimits limits = current with
         {
             MaxPartitions = IsGiven(_partitions) ? partitions : current.MaxPartitions,
@@ -48,6 +51,8 @@ internal sealed class SetTeamCommand : ClientCommand
             Json.Print(ListTeamsCommand.JsonOf(team));
         else
             ListTeamsCommand.PrintTable([team]);
+        if (existing is null)
+            await DryRun.WarnAsync(client, [new(ProposedChange.Create, ProposedChange.Team, prefix)], token);
 
         bool IsGiven(Option<string?> option) => parsed.GetValue(option) is not null;
 
@@ -60,7 +65,8 @@ internal sealed class SetTeamCommand : ClientCommand
                 return null;
             return int.TryParse(text, CultureInfo.InvariantCulture, out int count) && count >= minimum
                 ? count
-                : throw new UsageException($"{option.Name} {text}: use a whole number from {minimum}, or 'none'");
+                : throw new UsageException(
+                    $"{option.Name} {text}: use a whole number from {minimum} to {int.MaxValue}, or 'none'");
         }
     }
 }

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -20,6 +22,7 @@ internal sealed class AlterTopicCommand : ClientCommand
     };
 
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = DryRun.Option();
 
     public AlterTopicCommand()
         : base("alter", "Set or reset individual topic configs")
@@ -27,7 +30,7 @@ internal sealed class AlterTopicCommand : ClientCommand
         Arguments.Add(_topic);
         Options.Add(_configs);
         Options.Add(_deleted);
-        Options.Add(_format);
+        Options.AddAll(_dryRun, _format);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -39,6 +42,14 @@ internal sealed class AlterTopicCommand : ClientCommand
             throw new UsageException("no change given; use --config name=value or --delete-config name");
         if (deleted.FirstOrDefault(configs.ContainsKey) is { } both)
             throw new UsageException($"--delete-config {both}: also set by --config; use only one of them");
+
+        if (parsed.GetValue(_dryRun))
+        {
+            Array.ForEach(deleted, key => configs[key] = null);
+            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Topic, name, configs);
+            ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
+            return;
+        }
 
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -35,10 +38,27 @@ internal sealed class DeleteRecordsCommand : ClientCommand
         Offset? before = position == StartPosition.Latest
             ? null
             : (await client.Partitions.ListOffsetsAsync([partition], position, token: token))[partition];
-        Offset start = await client.Admin.DeleteRecordsAsync(partition, before, token);
+        Offset start = await DeleteAsync(client, partition, before, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["topic"] = topic, ["partition"] = index, ["logStart"] = start.Value });
         else
             Console.WriteLine($"{topic}/{index} now starts at offset {start}");
+    }
+
+    private static async Task<Offset> DeleteAsync(
+        BrokerClient client, TopicPartition partition, Offset? before, CancellationToken token)
+    {
+        try
+        {
+            return await client.Admin.DeleteRecordsAsync(partition, before, token);
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.PolicyViolation)
+        {
+            // The response has no message. Apache Kafka gives this code for a compacted topic.
+            ProposedChange purge = new(ProposedChange.Purge, ProposedChange.Topic, partition.Topic);
+            if (await DryRun.TryReviewAsync(client, [purge], token) is [{ Refusal: { } refusal }])
+                throw new RequestException(e.Code, "cannot delete records", refusal);
+            throw;
+        }
     }
 }

@@ -1,6 +1,9 @@
 using System.CommandLine;
+using Broker.Cli.Commands.Protections;
+using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -9,12 +12,13 @@ internal sealed class DeleteTopicCommand : ClientCommand
 {
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Option<bool> _ifExists = new("--if-exists") { Description = "Succeed if the topic is missing" };
+    private readonly Option<bool> _dryRun = DryRun.Option();
 
     public DeleteTopicCommand()
         : base("delete", "Delete a topic with all its records")
     {
         Arguments.Add(_topic);
-        Options.Add(_ifExists);
+        Options.AddAll(_ifExists, _dryRun);
     }
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
@@ -22,6 +26,13 @@ internal sealed class DeleteTopicCommand : ClientCommand
         string name = parsed.GetRequiredValue(_topic);
         try
         {
+            if (parsed.GetValue(_dryRun))
+            {
+                ProposedChange change = new(ProposedChange.Delete, ProposedChange.Topic, name);
+                ExitCode = await DryRun.PrintAsync(client, change, OutputFormat.Text, token);
+                return;
+            }
+
             await client.Admin.DeleteTopicAsync(name, token);
             Console.WriteLine($"deleted topic '{name}'");
         }

@@ -1,6 +1,7 @@
 using Broker.Cli.Input;
 using Broker.Client;
 using Broker.Client.Security;
+using Broker.Protocol.Security;
 
 namespace Broker.Cli.Migration.Planning;
 
@@ -32,7 +33,7 @@ internal sealed class MirrorLogin(string alias, ClientOptions options, Connectio
 
     private static string Quote(string? value) => $"\"{value?.Replace("\\", "\\\\").Replace("\"", "\\\"")}\"";
 
-    private static bool IsPem(string file) => File.ReadAllBytes(file).AsSpan().IndexOf("-----BEGIN"u8) >= 0;
+    private static bool IsPem(string file) => SmallFile.ReadBytes(file).AsSpan().IndexOf("-----BEGIN"u8) >= 0;
 
     private static string? ContentOf(string? file) => file is null
         ? null

@@ -76,7 +76,7 @@ internal sealed class TargetSetup
 
         static string? TypeOf(Resource acl) => acl.Values.Keys
             .FirstOrDefault(at => at is "topic"
-                or "group" or "transactionalId" or "cluster" or "subject" or "exchange");
+                or "group" or "transactionalId" or "cluster" or "subject" or "exchange" or "vhost");
 
         static bool IsDeny(Resource acl) => acl["deny"] == "true";
 

@@ -3,11 +3,10 @@ using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Client.Exchanges;
-using Broker.Client.Queues;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
-using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Exchanges;
 
@@ -38,13 +37,14 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
     };
 
     /// <summary>Keeps the section 'queues' from exporting, changing or pruning the topics of declared queues.</summary>
-    public static async Task<IEnumerable<Resource>> ProtectAsync(ClusterState cluster, IEnumerable<Resource> queues)
+    public static async Task<IEnumerable<Resource>> ExcludeTopicsAsync(
+        ClusterState cluster, IEnumerable<Resource> queues)
     {
         try
         {
             var declared = (await cluster.TopologyAsync()).Queues.ToLookup(at => at.Topic);
             return queues.Select(queue => declared[queue.Name].FirstOrDefault() is { } definition
-                ? Protect(queue, definition, cluster.Declared(ResourceKinds.Queues).ContainsKey(queue.Name))
+                ? Exclude(queue, definition, cluster.Declared(ResourceKinds.Queues).ContainsKey(queue.Name))
                 : queue);
         }
         catch (RequestException e) when (ClusterState.IsUnavailable(e))
@@ -55,6 +55,11 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
         (await cluster.TopologyAsync()).Queues.Select(Describe);
+
+    public override async Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) => change.Wanted is null
+        ? new(ProposedChange.Delete, ProposedChange.Queue, (await plan.Cluster.TopologyAsync()).Queues
+            .First(each => (each.VirtualHost, each.Name) == (HostOf(change.Subject), change.Subject[Name])).Topic!)
+        : null;
 
     protected override string? MistakeOf(Resource entry) =>
         TopologyNames.IsReserved(entry.Name) ? "names that start with 'amq.' are reserved; choose another"
@@ -77,26 +82,6 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         return change.Error is null && !TeamKind.RaisesLimitOf(planned.Plan, topic);
     }
 
-    protected override async Task ReviewDeletionAsync(PlannedTopology planned, Change change)
-    {
-        change.Loss = "its messages are deleted";
-        string topic = (await planned.Cluster.TopologyAsync()).Queues
-            .First(each => (each.VirtualHost, each.Name) == (HostOf(change.Subject), change.Subject[Name])).Topic!;
-        (QueueClient queues, CancellationToken token) = (planned.Cluster.Client.Queues, planned.Cluster.Token);
-        try
-        {
-            if (await queues.DescribeUsageAsync(topic, token) is { Consumers.Count: > 0 }
-                || (await queues.DescribeAsync(topic, token)).Members.Count > 0)
-            {
-                change.Blocker = "it has consumers; stop them before pruning it";
-            }
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.GroupIdNotFound)
-        {
-            // It has never had a consumer.
-        }
-    }
-
     protected override Task<bool> CreateAsync(
         ExchangeClient client, Resource resource, bool validateOnly, CancellationToken token) =>
         client.DeclareQueueAsync(DefinitionOf(resource), validateOnly, token);
@@ -104,7 +89,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
     protected override Task DeleteAsync(ExchangeClient client, Resource resource, CancellationToken token) =>
         client.DeleteQueueAsync(resource[Name]!, HostOf(resource), force: true, token);
 
-    private static Resource Protect(Resource queue, QueueDefinition definition, bool isListed)
+    private static Resource Exclude(Resource queue, QueueDefinition definition, bool isListed)
     {
         Dictionary<string, string> implied = new(queue.Presets)
         {

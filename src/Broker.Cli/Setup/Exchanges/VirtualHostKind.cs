@@ -2,6 +2,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client.Exchanges;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Exchanges;
 
@@ -27,6 +28,9 @@ internal sealed class VirtualHostKind() : DeclarationKind("vhosts", "vhost")
                 later.Error = $"it would have the prefix '{alike.Key}' of {alike.First()}; choose another name";
         }
     }
+
+    protected override ProposedChange? Propose(Change change) =>
+        change.Current is null ? new(ProposedChange.Create, ProposedChange.VirtualHost, change.Name) : null;
 
     protected override Resource Normalize(Resource entry) => entry;
 

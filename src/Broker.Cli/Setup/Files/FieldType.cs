@@ -65,7 +65,7 @@ internal sealed record FieldType(string Expected, Func<string, string?> Parse, s
     { Write = text => long.Parse(text, CultureInfo.InvariantCulture) };
 
     public static FieldType Size(long min) => new(
-        $"a size such as 1048576, 512MiB or 10GiB, and at least {min}",
+        $"a size such as 1048576, 512MiB or 10GiB, from {min} to {long.MaxValue}",
         text => Units.Bytes.Parse(text) is { } bytes && bytes >= min ? $"{bytes}" : null,
         NumberOrUnits)
     { Write = text => Typed(Units.Bytes.Format(long.Parse(text, CultureInfo.InvariantCulture))) };

@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Broker.Cli.Input;
 using Broker.Cli.Setup.RabbitMq;
+using Broker.Metadata;
+using Broker.Protocol.Security;
 
 namespace Broker.Cli.Setup.Files;
 
@@ -10,12 +12,17 @@ internal sealed partial class SetupFile
     public const int Version = 1;
     public const int MaxBytes = 32 << 20;
 
+    private static readonly string[] Keys =
+        [.. ResourceKinds.All.Select(kind => kind.Section), .. FileRules.Fields.Select(field => field.Name)];
+
     private SetupFile(string path) => Path = path;
 
     public string Path { get; }
 
     /// <summary>Only the sections that the file has.</summary>
     public Dictionary<ResourceKind, Section> Sections { get; } = [];
+
+    public FileRules Rules { get; } = new();
 
     /// <summary>Null unless the file is RabbitMQ's definitions.json.</summary>
     public DefinitionsImport? Import { get; private set; }
@@ -24,25 +31,24 @@ internal sealed partial class SetupFile
         Sections.GetValueOrDefault(kind)?.Resources ?? [];
 
     /// <param name="path">A file, or - for standard input.</param>
-    public static SetupFile Load(string path)
+    public static SetupFile Load(string path) => Parse(NameOf(path), ReadText(path));
+
+    public static string NameOf(string path) => path == "-" ? "standard input" : path;
+
+    /// <inheritdoc cref="Load"/>
+    public static string ReadText(string path)
     {
         if (Directory.Exists(path))
             throw new UsageException($"{path} is a directory; name a setup file in it");
         if (path != "-" && !File.Exists(path))
             throw new UsageException($"{path}: no such file; `broker export` prints one to start from");
         using Stream input = path == "-" ? Console.OpenStandardInput() : File.OpenRead(path);
-        return Parse(
-            path == "-" ? "standard input" : path,
-            ReadText(input, MaxBytes) ?? throw new UsageException($"{path} exceeds {MaxBytes >> 20} MiB; split it"));
+        return ReadText(input, MaxBytes) ?? throw new UsageException($"{path} exceeds {MaxBytes >> 20} MiB; split it");
     }
 
     /// <summary>Null if the input is longer than the limit.</summary>
-    public static string? ReadText(Stream input, int maxBytes)
-    {
-        byte[] buffer = GC.AllocateUninitializedArray<byte>(maxBytes + 1);
-        int length = input.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-        return length > maxBytes ? null : ConfigText.Decode(buffer[..length]);
-    }
+    public static string? ReadText(Stream input, int maxBytes) =>
+        SmallFile.Read(input, maxBytes) is { } bytes ? ConfigText.Decode(bytes) : null;
 
     public static SetupFile Parse(string path, string text)
     {
@@ -105,8 +111,8 @@ internal sealed partial class SetupFile
                 ReadSection(kind, member, reader, problems);
             else if (member.Key == "version" && Units.None.Parse(member.Value.Text ?? "") != Version)
                 problems.Add(member.Line, $"version must be {Version}; a later one needs a newer `broker`");
-            else if (member.Key is not ("version" or "$schema" or ['x', '-', ..]))
-                reader.ReportUnknown(member, "the file", [.. ResourceKinds.All.Select(each => each.Section)]);
+            else if (member.Key is not ("version" or "$schema" or ['x', '-', ..]) && !Rules.TryRead(member, problems))
+                reader.ReportUnknown(member, "the file", Keys);
         }
     }
 

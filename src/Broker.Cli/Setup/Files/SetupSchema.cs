@@ -13,6 +13,8 @@ internal static class SetupSchema
             { "$schema", new JsonObject { { "type", "string" } } },
             { "version", new JsonObject { { "const", SetupFile.Version } } },
         };
+        foreach ((string name, JsonNode? schema) in Mapping(FileRules.Fields)["properties"]!.AsObject())
+            sections.Add(name, schema!.DeepClone());
         foreach (ResourceKind kind in ResourceKinds.All)
         {
             sections.Add(

@@ -14,8 +14,11 @@ internal sealed partial class YamlSyntax
     private const long MaxSize = SetupFile.MaxBytes;
 
     private readonly Parser _parser;
-    private readonly Dictionary<AnchorName, (Node Node, long Size)> _anchors = [];
+    private readonly Dictionary<AnchorName, (Node Node, long Size, int Height)> _anchors = [];
     private long _size;
+
+    /// <summary>The greatest depth within the value that is being read, with every alias expanded.</summary>
+    private int _deepest;
 
     private YamlSyntax(string text) => _parser = new(new StringReader(text));
 
@@ -74,14 +77,15 @@ internal sealed partial class YamlSyntax
         {
             if (!_anchors.TryGetValue(alias.Value, out var anchor))
                 throw Error(alias, "this alias has no anchor above it; quote text that starts with *");
+            Reach(depth + anchor.Height, alias);
             return (_size += anchor.Size) <= MaxSize
                 ? anchor.Node with { Line = (int)alias.Start.Line }
                 : throw Error(alias, $"aliases expand the file to more than {MaxSize >> 20} MiB; use fewer");
         }
 
         NodeEvent start = _parser.Consume<NodeEvent>();
-        if (depth > Node.MaxDepth)
-            throw Error(start, $"values are nested more than {Node.MaxDepth} deep");
+        (int outside, _deepest) = (_deepest, 0);
+        Reach(depth, start);
         if (!start.Tag.IsEmpty && start.Tag.Value.Replace("tag:yaml.org,2002:", "")
             is not ("str" or "int" or "float" or "bool" or "map" or "seq" or "merge"))
         {
@@ -104,8 +108,13 @@ internal sealed partial class YamlSyntax
         };
         _size += 1 + (node.Text?.Length ?? 0);
         if (!start.Anchor.IsEmpty)
-            _anchors[start.Anchor] = (node, _size - before);
+            _anchors[start.Anchor] = (node, _size - before, _deepest - depth);
+        _deepest = Math.Max(_deepest, outside);
         return node;
+
+        void Reach(int level, ParsingEvent at) => _deepest = level <= Node.MaxDepth
+            ? Math.Max(_deepest, level)
+            : throw Error(at, $"values are nested more than {Node.MaxDepth} deep");
 
         static SyntaxException Error(ParsingEvent at, string message) => new(at.Start.Line, message);
     }
@@ -118,13 +127,19 @@ internal sealed partial class YamlSyntax
         return items;
     }
 
+    /// <summary>Only an alias is read at its parent's depth, because anything else must limit the recursion.</summary>
+    private int MergedLevels() => _parser.Accept<AnchorAlias>(out _) ? 1 : 0;
+
     private List<Member> ReadMembers(int depth)
     {
         List<Member> members = [], merged = [];
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
-            (Node key, Node value) = (Read(depth), Read(depth));
-            if (key.Text != "<<" || key.IsQuoted)
+            // A merge adds no level, so a chain of them may be of any length.
+            Node key = Read(depth);
+            bool isMerge = key is { Text: "<<", IsQuoted: false };
+            Node value = Read(isMerge ? depth - MergedLevels() : depth);
+            if (!isMerge)
             {
                 string name = key.Text ?? throw new SyntaxException(key.Line, "a key must be text");
                 members.Add(new(name, key.Line, value));

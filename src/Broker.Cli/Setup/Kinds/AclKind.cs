@@ -1,6 +1,8 @@
 using Broker.Cli.Commands.Access;
 using Broker.Cli.Setup.Files;
+using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Kinds;
 
@@ -14,12 +16,14 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
     private const string Host = "host";
     private const string Cluster = "cluster";
     private const string Role = "role";
+    private const string VirtualHost = "vhost";
 
     /// <summary>The fields that name a resource. A longer prefix comes before a shorter one of the same type.</summary>
     private static readonly (string Key, AclResourceType Type, string Prefix, string Description)[] Targets =
     [
         ("subject", AclResourceType.Topic, AclBinding.SubjectPrefix, "A schema registry subject, or *."),
         ("exchange", AclResourceType.Topic, AclBinding.ExchangePrefix, "An exchange with its vhost's prefix, or *."),
+        (VirtualHost, AclResourceType.Topic, AclBinding.VirtualHostPrefix, "Everything in exactly one virtual host."),
         ("topic", AclResourceType.Topic, "", "A topic or queue, or *."),
         ("group", AclResourceType.Group, "", "A group, or *."),
         ("transactionalId", AclResourceType.TransactionalId, "", "A transactional id, or *."),
@@ -49,8 +53,14 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
     // The broker authorizes a request once, and orders its ACLs so that a partial change grants nothing extra.
     public override int BatchSize => int.MaxValue;
 
-    public override string? ScopeName(Resource resource) =>
-        Targets.Select(target => resource[target.Key]).FirstOrDefault(name => name is not null);
+    /// <summary>The name of the user whom an ACL or role membership is for; null for a role or all users.</summary>
+    public static string? UserOf(Resource acl) => acl[Principal]?.Split(':', 2) is ["User", not "*" and var user]
+        ? user
+        : null;
+
+    public override string? ScopeName(Resource resource) => resource[VirtualHost] is { } host
+        ? TopologyNames.PrefixOf(host)
+        : Targets.Select(target => resource[target.Key]).FirstOrDefault(name => name is not null);
 
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
     {
@@ -102,6 +112,10 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
         await DependencyWarnings.PrintDeniedAsync(plan.Cluster.Client, plan.Cluster.Token);
     }
 
+    protected override ProposedChange? Propose(Change change) => change.Current is null
+        ? new(ProposedChange.Create, ProposedChange.AclEntry, "", Acl: BindingOf(change.Subject))
+        : null;
+
     private static string? MistakeOf(Resource entry)
     {
         if (entry[Role] is not null)
@@ -112,7 +126,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
         }
 
         if (!BindingsOf(entry).Any())
-            return "an ACL needs topic, group, transactionalId, subject, exchange, role or 'cluster: true'";
+            return "an ACL needs topic, group, transactionalId, subject, exchange, vhost, role or 'cluster: true'";
         if (entry["topic"] is { } topic && topic.Contains('*') && (topic != "*" || entry[Prefixed] == "true"))
             return $"'{topic}' matches no topic; use '*' alone, or 'prefixed: true' without '*'";
         return entry[Operations] is null ? "an ACL needs operations, such as [Read, Write]" : null;
@@ -128,6 +142,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
         select new AclBinding(entry[Principal]!, Enum.Parse<AclOperation>(operation), target.Type, target.Name)
         {
             PatternType = entry[Prefixed] == "true" && target.Type != AclResourceType.Cluster
+                && !AclResources.IsVirtualHost(target.Type, target.Name)
                 ? AclPatternType.Prefixed
                 : AclPatternType.Literal,
             Permission = entry[Deny] == "true" ? AclPermission.Deny : AclPermission.Allow,

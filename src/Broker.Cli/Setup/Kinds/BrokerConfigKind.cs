@@ -3,6 +3,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Model;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli.Setup.Kinds;
@@ -35,6 +36,8 @@ internal sealed class BrokerConfigKind(bool ofAllBrokers)
 
     public override Task ApplyAsync(SetupPlan plan, Change[] changes) =>
         plan.Cluster.Configs.AlterAsync(ConfigResourceType.Broker, changes, _ => true, validateOnly: false);
+
+    protected override ProposedChange? Propose(Change change) => ProposeConfigs(ProposedChange.Broker, change);
 
     private async Task<Resource> ReadDefaultsAsync(ClusterState cluster)
     {

@@ -2,6 +2,7 @@ using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Client.Administration;
 using Broker.Metadata;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Kinds;
 
@@ -57,4 +58,6 @@ internal sealed class GroupKind() : ResourceKind("groups", "configs of group")
 
     public override Task ApplyAsync(SetupPlan plan, Change[] changes) =>
         ConfigureAsync(plan, changes, validateOnly: false);
+
+    protected override ProposedChange? Propose(Change change) => ProposeConfigs(ProposedChange.Group, change);
 }

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Broker.Cli.Commands.Protections;
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
-using Broker.Client;
 using Broker.Client.Queues;
 using Broker.Metadata;
-using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Kinds;
 
@@ -73,6 +73,21 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         return found;
     }
 
+    public override async Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change)
+    {
+        if (change.Current is not null)
+        {
+            return change.Wanted is null
+                ? new(ProposedChange.Delete, ProposedChange.Queue, change.Name)
+                : ProposeConfigs(ProposedChange.Queue, change);
+        }
+
+        Dictionary<string, string?> conversion = new() { [QueueConfigs.IsQueue] = "true" };
+        return plan.Options.ConvertsTopics && (await plan.Cluster.TopicsAsync()).ContainsKey(change.Name)
+            ? new(ProposedChange.Configure, ProposedChange.Topic, change.Name, conversion)
+            : null;
+    }
+
     public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
     {
         if (changes is [])
@@ -93,7 +108,7 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
             Resource group = await WithGroupAsync(plan.Cluster, new(change.Name));
             change.Error ??= group.Denial;
             change.Differences.AddRange([.. Comparison.Of(this, group, change.Wanted).Differences
-                .Where(each => !change.Differs(each.Key)).Select(each => each with { Loss = null })]);
+                .Where(each => !change.Differs(each.Key))]);
 
             Resource topic = change.Subject.Copy();
             topic[QueueConfigs.IsQueue] = "true";
@@ -105,7 +120,8 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         }
 
         TopicRequests requests = new(plan, validateOnly: true);
-        await plan.Cluster.ForEachAsync(changes.Where(each => each.Wanted is null), c => ReviewDeletionAsync(plan, c));
+        changes.FindAll(each => each.Wanted is null).ForEach(change => CheckDeletion(plan, change));
+        await CheckRedirectionsAsync(plan, changes, provided);
         await requests.CreateAsync(created);
         await requests.UpdateAsync(changes);
         await requests.DeleteAsync(changes);
@@ -186,21 +202,29 @@ internal sealed class QueueKind() : ResourceKind("queues", "queue")
         return plan.Cluster.Client.Queues.CreateAsync(queue.Name, settings, plan.Cluster.Token);
     }
 
-    private static async Task ReviewDeletionAsync(SetupPlan plan, Change change)
+    private static void CheckDeletion(SetupPlan plan, Change change)
     {
         change.Differences.Clear();
-        change.Loss = "its jobs and its dead letters are deleted";
         string letters = QueueConfigs.DeadLetterTopicOf(change.Name);
         if (plan.Cluster.Declared(ResourceKinds.Topics).TryGetValue(letters, out Resource? kept))
             change.Error = $"pruning it would delete '{letters}', which line {kept.Line} declares; keep or remove both";
-        try
+    }
+
+    /// <summary>A protection would stop such a creation halfway, when its first dead-letter topic is deleted.</summary>
+    private async Task CheckRedirectionsAsync(SetupPlan plan, List<Change> changes, HashSet<string> provided)
+    {
+        Change[] redirected = [.. changes.Where(each =>
+            each.Current is null && FirstDeadLetterTopic(each, provided) != DeadLetters.Of(this, each.Subject))];
+        ProposedChange[] deletions = Array.ConvertAll(redirected, each =>
+            new ProposedChange(ProposedChange.Delete, ProposedChange.Topic, FirstDeadLetterTopic(each, provided)));
+        foreach ((Change change, ChangeReview review) in redirected.Zip(
+            redirected is [] ? [] : await DryRun.TryReviewAsync(plan.Cluster.Client, deletions, plan.Cluster.Token)))
         {
-            if ((await plan.Cluster.Client.Queues.DescribeAsync(change.Name, plan.Cluster.Token)).Members.Count > 0)
-                change.Blocker = "it has consumers; stop them before pruning it";
-        }
-        catch (RequestException e) when (e.Code == ErrorCode.GroupIdNotFound)
-        {
-            // It has never had a consumer.
+            if (review.Refusal is not null)
+            {
+                change.Error ??= "its name is protected, so it cannot be created without a dead-letter topic, or with "
+                    + "another new queue as that; name an existing one, or lift the protection first";
+            }
         }
     }
 }

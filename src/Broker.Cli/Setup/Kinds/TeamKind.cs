@@ -2,6 +2,7 @@ using System.Globalization;
 using Broker.Cli.Setup.Files;
 using Broker.Client;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Teams;
 
 namespace Broker.Cli.Setup.Kinds;
@@ -73,6 +74,9 @@ internal sealed class TeamKind() : ResourceKind("teams", "team")
         change.Wanted is null
             ? plan.Cluster.Client.Teams.RemoveAsync(change.Name, plan.Cluster.Token)
             : plan.Cluster.Client.Teams.SetAsync(After(change), plan.Cluster.Token));
+
+    protected override ProposedChange? Propose(Change change) =>
+        change.Current is null ? new(ProposedChange.Create, ProposedChange.Team, change.Name) : null;
 
     private static bool Owns(string prefix, string topic) => topic.StartsWith(prefix, StringComparison.Ordinal);
 

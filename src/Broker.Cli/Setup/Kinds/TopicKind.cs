@@ -1,6 +1,7 @@
 using Broker.Cli.Setup.Configs;
 using Broker.Cli.Setup.Files;
 using Broker.Metadata;
+using Broker.Protocol.Admin.Protecting;
 
 namespace Broker.Cli.Setup.Kinds;
 
@@ -39,7 +40,7 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
 
     public static IEnumerable<Resource> RefuseReserved(Resource entry, Problems problems)
     {
-        if (TopicState.IsOfBroker(entry.Name))
+        if (GeneratedTopics.IsOfBroker(entry.Name))
             problems.Add(entry.Line, $"'{entry.Name}' is internal or temporary, so the broker manages it; remove it");
         return [entry];
     }
@@ -64,7 +65,7 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
         foreach (TopicState state in topics.Values.Where(topic => !topic.Configs.IsQueue))
         {
             Resource topic = Describe(state, cluster.Declared(this).GetValueOrDefault(state.Name));
-            if (OwnerOf(topic.Name) is { } owner)
+            if (GeneratedTopics.ReservedFor(topic.Name) is { } owner)
             {
                 topic = topic with { IsImplicit = true };
                 topic.Remarks.Clear();
@@ -97,14 +98,9 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
         foreach (Change change in changes)
         {
             if (change.Wanted is null)
-            {
                 change.Differences.Clear();
-                change.Loss = "all its records are deleted";
-            }
             else if ((await plan.Cluster.TopicsAsync()).GetValueOrDefault(change.Name) is { Configs.IsQueue: true })
-            {
                 change.Error = "it is a queue; declare it under 'queues'";
-            }
         }
 
         if (changes.Count > 0)
@@ -113,14 +109,9 @@ internal sealed class TopicKind() : ResourceKind("topics", "topic")
 
     public override Task ApplyAsync(SetupPlan plan, Change[] changes) => SendAsync(plan, changes, validateOnly: false);
 
-    private static string? OwnerOf(string topic) => topic switch
-    {
-        "_schemas" => "a schema registry; copy the schemas with `broker schema import`",
-        _ when topic is ['_', '_', ..] || topic.StartsWith("_confluent", StringComparison.Ordinal) =>
-            "the cluster or its tools",
-        _ when SubscriptionConfigs.IsDurable(topic) && DeadLetterTopics.IsDefaultName(topic) => "an AMQP subscription",
-        _ => null,
-    };
+    protected override ProposedChange? Propose(Change change) => change.Wanted is null
+        ? new(ProposedChange.Delete, ProposedChange.Topic, change.Name)
+        : ProposeConfigs(ProposedChange.Topic, change);
 
     // A dry run compares a name only with the topics that exist.
     private static void RefuseCollisions(IEnumerable<Change> changes)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Broker.Cli.Setup.Files;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 
 namespace Broker.Cli.Setup.RabbitMq;

@@ -1,0 +1,30 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+
+namespace Broker.Cli.Commands.Queues;
+
+/// <summary><c>broker queue trim QUEUE</c></summary>
+internal sealed class TrimQueueCommand : ClientCommand
+{
+    private readonly Argument<string> _queue = new("queue") { Description = "The queue" };
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public TrimQueueCommand()
+        : base("trim", "Delete the finished jobs that other groups have not read yet; unfinished jobs stay")
+    {
+        Arguments.Add(_queue);
+        Options.Add(_format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string queue = parsed.GetRequiredValue(_queue);
+        long deleted = await client.Queues.TrimAsync(queue, token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(new JsonObject { ["deleted"] = deleted });
+        else
+            Console.WriteLine($"deleted {deleted} finished job(s) of '{queue}'");
+    }
+}

@@ -1,0 +1,119 @@
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Setup;
+
+[Trait("Tier", "Default")]
+public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
+{
+    private const string Whole = "topics:\n- name: orders.placed\n  configs:\n    retention.ms: 30d";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private TestCluster _cluster = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await TestCluster.StartAsync(1, TestContext.Current.CancellationToken);
+        (await RunAsync("apply - --yes", $"{Whole}\n- name: billing.paid")).Success();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_truncated_file_changes_nothing_unless_its_loss_is_accepted_by_name()
+    {
+        string truncated = Whole[..^1];
+        Assert.Contains("--no-data-loss", (await RunAsync("apply -", truncated)).Success());
+
+        await RefusedAsync("apply - --yes --no-data-loss", truncated, "--accept-data-loss orders.placed");
+        await RefusedAsync("apply - --no-data-loss", truncated, "the plan discards data");
+        await RefusedAsync("apply - --yes", $"noDataLoss: true\n{truncated}", "it discards data");
+        await RefusedAsync("apply - --yes --accept-data-loss billing.paid", truncated, "it discards data");
+        await RefusedAsync("apply - --yes --prune", $"{Whole}\nprefixes:", "prefixes must be");
+
+        (await RunAsync("apply - --check", Whole)).Success();
+        (await RunAsync("apply - --yes", $"acceptDataLoss: [orders.placed]\n{truncated}")).Success();
+    }
+
+    [Fact]
+    public async Task An_export_prunes_only_its_prefix_and_no_file_lifts_a_protection()
+    {
+        string exported = (await RunAsync("export --prefix orders.")).Success();
+        (await RunAsync("topic create orders.extra")).Success();
+        (await RunAsync("apply - --yes", "protections: [{name: orders., prefixed: true}]")).Success();
+
+        await RefusedAsync("apply - --yes --prune", $"{exported}protections: []", "'orders.extra' is protected");
+        Assert.Contains("refused: 'orders.extra'", (await RunAsync("topic delete orders.extra --dry-run")).Output);
+        Assert.Contains("is protected", (await RunAsync("topic delete-records orders.extra/0 --before latest")).Error);
+        (await RunAsync("protection remove orders. --prefixed")).Success();
+        (await RunAsync("apply - --yes --prune", exported)).Success();
+
+        string topics = (await RunAsync("topic list")).Success();
+        Assert.Contains("billing.paid", topics);
+        Assert.DoesNotContain("orders.extra", topics);
+    }
+
+    [Fact]
+    public async Task A_saved_plan_is_applied_only_while_the_cluster_matches_it()
+    {
+        string plan = Path.Combine(_folder.FullName, "plan.json");
+        (await RunAsync($"apply - --prune --save-plan {plan}", Whole)).Success();
+        await RefusedAsync($"apply {plan} --yes --prune", "", "remove --prune");
+
+        (await RunAsync("topic create billing.new")).Success();
+        await RefusedAsync($"apply {plan} --yes", "", "only in the current plan: delete topic 'billing.new'");
+        (await RunAsync("topic delete billing.new")).Success();
+        (await RunAsync("topic delete billing.paid")).Success();
+        (await RunAsync("topic create billing.paid")).Success();
+        await RefusedAsync($"apply {plan} --yes", "", "the cluster has changed");
+        await RefusedAsync("apply - --yes", File.ReadAllText(plan)[..^9], "incomplete");
+
+        (await RunAsync($"apply - --prune --save-plan {plan}", Whole)).Success();
+        (await RunAsync($"apply {plan} --yes")).Success();
+        Assert.DoesNotContain("billing.", (await RunAsync("topic list")).Success());
+        Assert.Contains("No changes", (await RunAsync($"apply {plan} --yes")).Success());
+    }
+
+    [Fact]
+    public async Task Oversized_and_deeply_nested_files_are_refused()
+    {
+        string large = Path.Combine(_folder.FullName, "large.properties");
+        using (FileStream file = File.Create(large))
+            file.SetLength(100 << 20);
+        string aliases = string.Concat(Enumerable.Range(1, 69).Select(i => $"x-{i}: &a{i} {{k: *a{i - 1}}}\n"));
+        string merges = aliases.Replace("{k:", "{<<:");
+
+        Assert.Contains("exceeds 4 MiB", (await cli.RunAsync(["config", "check", "--config", large])).Error);
+        Assert.Contains("exceeds 4 MiB", (await RunAsync($"topic list --profile {large}")).Error);
+        await RefusedAsync("apply -", $"x-0: &a0 {{k: v}}\n{aliases}topics: []", "nested more than 32 deep");
+        (await RunAsync("apply -", $"x-0: &a0 {{name: t}}\n{merges}topics: [*a69]")).Success();
+    }
+
+    [Fact]
+    public async Task An_error_names_both_bounds_and_no_credentials()
+    {
+        CliResult result = await cli.RunAsync(
+        [
+            "config", "check", "--set", "transactional.id.expiration.ms=9999999999999999999",
+            "--set", "metrics.otlp.endpoint=ftp://user:CANARY@localhost/?key=CANARY",
+        ]);
+
+        Assert.Matches(@"transactional.id.expiration.ms.*expected: 1 to \d+", result.Error);
+        Assert.Contains("ftp://[hidden]@localhost/?[hidden]", result.Error);
+        Assert.DoesNotContain("CANARY", result.Error + result.Output);
+    }
+
+    private Task<CliResult> RunAsync(string line, string input = "") =>
+        cli.PipeAsync(input, [.. line.Split(' '), "-b", _cluster.BootstrapServers]);
+
+    private async Task RefusedAsync(string line, string input, string cause)
+    {
+        CliResult result = await RunAsync(line, input);
+        Assert.Contains(cause, result.Error);
+        Assert.Equal(2, result.Code);
+    }
+}
