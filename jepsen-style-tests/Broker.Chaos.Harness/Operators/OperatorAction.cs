@@ -15,6 +15,7 @@ internal abstract class OperatorAction(string verb, int weight)
         new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(), new Purge(), new Peek(), new ExpireJobs(),
         new DropOldest(), new RejectOverflow(), new ExpireQueue(), new Compete(isExclusive: true),
         new Compete(isExclusive: false), new LimitTeam(), new BindExchange(), new ReleaseStalled(), new RunStreams(),
+        new Protect(), new TrimQueue(),
     ];
 
     public string Verb => verb;
@@ -40,6 +41,6 @@ internal abstract class OperatorAction(string verb, int weight)
 
 internal sealed record Effect(string Description, Func<ClusterView, bool> Holds)
 {
-    /// <summary>For a step that only the two laws constrain.</summary>
+    /// <summary>For a step that only the laws constrain.</summary>
     public static Effect Any { get; } = new("nothing", _ => true);
 }

@@ -6,6 +6,9 @@ internal sealed record OperatorContext(
 {
     /// <summary>The last verified backup of each name.</summary>
     public Dictionary<string, KnownBackup> Backups { get; } = [];
+
+    /// <summary>A name for each request without a response that may still lift its protection.</summary>
+    public List<string> UnknownLifts { get; } = [];
 }
 
 /// <param name="Records">Records that a restore of this point must contain.</param>

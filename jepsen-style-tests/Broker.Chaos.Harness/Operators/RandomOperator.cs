@@ -3,8 +3,9 @@ using Broker.Protocol.Messages;
 namespace Broker.Chaos.Harness.Operators;
 
 /// <summary>
-/// Runs one sequence on the names with a prefix, and checks two laws. <see cref="MessageLedger"/> has the first. The
-/// second: every step has its effect in time, or fails with an error that is true of the cluster.
+/// Runs one sequence on the names with a prefix, and checks three laws. <see cref="MessageLedger"/> has the first.
+/// The second: every step has its effect in time, or fails with an error that is true of the cluster. The third, on
+/// protections and neighbours, is in <see cref="Operations.Protect"/> and <see cref="Operations.LimitTeam"/>.
 /// </summary>
 /// <remarks>Not thread-safe, and its load is concurrent: run it on a scheduler that serializes continuations.</remarks>
 internal sealed class RandomOperator
@@ -54,6 +55,7 @@ internal sealed class RandomOperator
     /// <summary>Deletes all topics, groups, group configs and subjects. Returns the violation, or null.</summary>
     public Task<string?> CleanUpAsync() => CatchAsync(() => RetryAsync("the cleanup", async () =>
     {
+        await Operations.Protect.LiftAsync(_context, _prefix);
         ClusterView view = await _reader.ReadAsync();
         DeleteTopicsRequest topics = new() { TimeoutMs = OperatorCalls.TimeoutMs };
         Array.ForEach(view.Topics, topic => topics.Topics.Add().TopicId = topic.Id);
@@ -141,6 +143,11 @@ internal sealed class RandomOperator
         {
             return (before, await running, null);
         }
+        catch (RefusalException refusal) when (Operations.Protect.IsRefusal(refusal))
+        {
+            // A late request has protected the name again.
+            throw new RetryException($"{refusal.Message}; {Operations.Protect.Remedy}");
+        }
         catch (RefusalException refusal)
         {
             return (before, null, refusal);
@@ -212,7 +219,7 @@ internal sealed class RandomOperator
     {
         IOperatorTransport transport = _context.Transport;
         long start = transport.Time.GetTimestamp();
-        bool isAtTeamLimit = false;
+        (bool isAtTeamLimit, bool isProtected) = (false, false);
         for (int pauseMs = 50; ; pauseMs = Math.Min(2 * pauseMs, 1000))
         {
             _context.Calls.Entry = transport.Brokers[_random.Next(transport.Brokers.Count)];
@@ -220,6 +227,8 @@ internal sealed class RandomOperator
             {
                 if (isAtTeamLimit)
                     await Operations.LimitTeam.LiftAsync(_context.Calls, _prefix);
+                if (isProtected)
+                    await Operations.Protect.LiftAsync(_context, _prefix);
                 return await attempt();
             }
             catch (RefusalException refusal)
@@ -229,6 +238,7 @@ internal sealed class RandomOperator
             catch (RetryException retry)
             {
                 isAtTeamLimit = retry.Message.Contains(Operations.LimitTeam.Remedy, StringComparison.Ordinal);
+                isProtected = retry.Message.Contains(Operations.Protect.Remedy, StringComparison.Ordinal);
                 transport.Log($"{_prefix} retrying {what}: {retry.Message}");
                 if (transport.Time.GetElapsedTime(start) > Timeout)
                     throw new ViolationException("Stuck", $"{what} did not finish in {Timeout}: {retry.Message}");

@@ -12,4 +12,6 @@ internal sealed class RetryException(string message) : Exception(message);
 internal sealed class RefusalException(ErrorCode code, string? message) : Exception($"{code} ({message})")
 {
     public ErrorCode Code => code;
+
+    public string? Detail { get; } = message;
 }

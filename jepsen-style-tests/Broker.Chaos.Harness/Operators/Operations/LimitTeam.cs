@@ -1,10 +1,11 @@
 using Broker.Protocol.Admin.Teams;
+using static System.StringComparison;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
 
 /// <summary>
 /// Limits the bytes of a topic and its dead-letter topic, produces until that is refused, rejects jobs at the limit,
-/// and removes the limit.
+/// and removes the limit. By the third law, the limit refuses no write to another name.
 /// </summary>
 internal sealed class LimitTeam() : OperatorAction("limit-team", weight: 1)
 {
@@ -18,7 +19,7 @@ internal sealed class LimitTeam() : OperatorAction("limit-team", weight: 1)
     {
         foreach (TeamStatus team in (await calls.RunAsync(TeamOperations.List, new())).Teams)
         {
-            if (team.Limits.Prefix.StartsWith(prefix, StringComparison.Ordinal))
+            if (team.Limits.Prefix.StartsWith(prefix, Ordinal))
                 await calls.RunAsync(TeamOperations.Remove, new(team.Limits.Prefix));
         }
     }
@@ -38,14 +39,30 @@ internal sealed class LimitTeam() : OperatorAction("limit-team", weight: 1)
                 await context.Traffic.ProduceAsync(topic, 0, 1);
                 return false;
             }
-            catch (RetryException e) when (e.Message.Contains(Remedy, StringComparison.Ordinal))
+            catch (RetryException e) when (e.Message.Contains(Remedy, Ordinal))
             {
                 return true;
             }
         });
+        foreach (TopicView other in before.Topics.Where(each => !each.Name.StartsWith(topic.Name, Ordinal)))
+            await WriteBesideAsync(context, topic, other);
         if (topic.IsQueue)
             await context.Traffic.WorkAsync(topic, 0, Traffic.Reject);
         await LiftAsync(context.Calls, topic.Name);
         return Effect.Any;
+    }
+
+    private static async Task WriteBesideAsync(OperatorContext context, TopicView full, TopicView other)
+    {
+        try
+        {
+            await context.Traffic.ProduceAsync(other, 0, 1);
+        }
+        catch (Exception e) when (e is RetryException or RefusalException)
+        {
+            // A fault or the topic's own policy may refuse it.
+            if (e.Message.Contains($"Team '{full.Name}' stores", Ordinal))
+                throw new ViolationException("Blocked", $"the limit of {full.Name} refuses a write to {other.Name}");
+        }
     }
 }

@@ -22,7 +22,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync, ExchangeScenarios.ExchangesByCliAsync,
         ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
         ExchangeScenarios.RabbitClientsAsync,
-        SetupScenarios.MigrationAsync,
+        SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

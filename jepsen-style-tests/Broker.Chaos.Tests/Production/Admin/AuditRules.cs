@@ -8,7 +8,7 @@ internal static class AuditRules
     private static readonly string[] Exempt =
     [
         // These only read.
-        @"(API|operation) (Describe|List|Plan|Check|Peek)\w+", "operation CanStop",
+        @"(API|operation) (Describe|List|Plan|Check|Peek|Review)\w+", "operation CanStop", @"POST \S*dry-run",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
         "broker (debug bundle|queue peek|export|migrate plan|migrate verify)",
 

@@ -18,11 +18,11 @@ public sealed class OperatorWorldTests
         select (string)property.PropertyType.GetProperty("Name")!.GetValue(property.GetValue(null))!;
 
     [Fact]
-    public void Random_sequences_keep_both_laws() => RunSequences([1, 2]);
+    public void Random_sequences_keep_all_laws() => RunSequences([1, 2]);
 
     [Fact]
     [Trait("Tier", "Full")]
-    public void Random_sequences_keep_both_laws_and_run_every_admin_operation()
+    public void Random_sequences_keep_all_laws_and_run_every_admin_operation()
     {
         // The fixed seeds alone reach every minimum, and keep the ratios from depending on a few new ones.
         Tally tally = RunSequences(Search.Seeds(30));
