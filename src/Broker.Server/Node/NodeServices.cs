@@ -96,7 +96,8 @@ internal sealed class NodeServices
             Groups = ShareGroupService,
         };
 
-    public PartitionService PartitionService => field ??= new(Cluster, Finder, ProtectionGuard, Authorizer, Audit, Time);
+    public PartitionService PartitionService =>
+        field ??= new(Cluster, Finder, ProtectionGuard, Authorizer, Audit, Time);
 
     public LogDirService LogDirService =>
         field ??= new(Cluster, Partitions, Options.DataDirectory, DiskSpace, Authorizer);

@@ -113,9 +113,8 @@ internal sealed class DeadLetterRouter(
 
             // A dead letter waits for a full team unless another target keeps it.
             MessageOrigin origin = new(DeadLetterOwner.Decode(queue.Creator), queue.VirtualHost, exchange);
-            if (letter.Written.Count > 0)
-                targets = fullTeams.Exclude(Array.FindAll(targets, each => !letter.Written.Contains(each.Id)), origin);
-            return targets.Where(each => !letter.Written.Contains(each.Id))
+            targets = Array.FindAll(targets, each => !letter.Written.Contains(each.Id));
+            return (letter.Written.Count > 0 ? fullTeams.Exclude(targets, origin) : targets)
                 .Where(each => each.Queue is null || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
                 .Select(QueueDirectory.DestinationOf);
         }

@@ -61,7 +61,7 @@ function backlog(lifetime, id, changed) {
         h("div.heading", {},
             h("h2", {}, "Consumers"),
             button("Release stalled jobs", () => releaseJobs(id, changed), needs(queue.operations, "Read"))),
-        readers(queue),
+        ...readers(queue),
         activeConsumer(queue),
         (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
         queue.consumers.length > 0 && consumers.view(queue.consumers, page =>
