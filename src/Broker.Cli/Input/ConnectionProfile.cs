@@ -34,9 +34,9 @@ internal sealed partial class ConnectionProfile(string path, Dictionary<string, 
     public string? RegistryUrls => Get("schema.registry.url");
 
     /// <summary>Opens a file, or a profile by name. A text with a dot is a name only if no such file exists.</summary>
-    public static ConnectionProfile Open(string nameOrPath)
+    public static ConnectionProfile Open(string nameOrPath, string? home = null)
     {
-        string home = Environment.GetEnvironmentVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
+        home ??= Environment.GetEnvironmentVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config");
         string named = Path.Combine(home, "broker", nameOrPath + ".properties");

@@ -20,4 +20,27 @@ public sealed class ConnectionProfileTests
 
         Assert.Equal(TimeSpan.FromSeconds(seconds), profile.Connect("localhost:9092").ConnectTimeout);
     }
+
+    [Theory]
+    [InlineData("prod")]
+    [InlineData("prod.eu")]
+    [InlineData("v1.2.properties")]
+    public void A_profiles_name_may_contain_dots(string name)
+    {
+        DirectoryInfo home = Directory.CreateTempSubdirectory("profiles-");
+        try
+        {
+            string file = Path.Combine(home.CreateSubdirectory("broker").FullName, name + ".properties");
+            UsageException missing = Assert.Throws<UsageException>(() => ConnectionProfile.Open(name, home.FullName));
+            Assert.Contains(file, missing.Message);
+
+            File.WriteAllText(file, "bootstrap.servers=eu:9092");
+
+            Assert.Equal("eu:9092", ConnectionProfile.Open(name, home.FullName).BootstrapServers);
+        }
+        finally
+        {
+            home.Delete(recursive: true);
+        }
+    }
 }

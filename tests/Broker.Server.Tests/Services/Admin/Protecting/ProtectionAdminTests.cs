@@ -163,11 +163,12 @@ public sealed class ProtectionAdminTests
 
     private static Dictionary<string, string?> Set(string key, string value) => new() { [key] = value };
 
+    /// <summary>A team's bytes are counted from the log's index, so each record is larger than its spacing.</summary>
     private static async Task WriteAsync(BrokerClient client, params string[] topics)
     {
         await using var producer = client.CreateProducer<string, string>();
         foreach (string topic in topics)
-            await producer.SendAsync(new(topic, "k", "v"), Token);
+            await producer.SendAsync(new(topic, "k", new string('v', 64 << 10)), Token);
     }
 
     private static Task CommitAsync(BrokerClient client, string group, string topic) =>
