@@ -32,6 +32,10 @@ public sealed record ImageTotals
     public ImmutableSortedSet<string> GroupsWithOtherDeadLetterTopic { get; private init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
+    /// <summary>For each topic, the groups whose configs name it as their dead-letter topic.</summary>
+    internal ImmutableDictionary<string, ImmutableSortedSet<string>> GroupsByDeadLetterTopic { get; private init; } =
+        ImmutableDictionary<string, ImmutableSortedSet<string>>.Empty;
+
     /// <summary>The topic names, compared as metric names are.</summary>
     internal ImmutableHashSet<string> Names { get; private init; } = ImmutableHashSet.Create(TopicNames.AsMetrics);
 
@@ -92,7 +96,18 @@ public sealed record ImageTotals
         {
             GroupsWithOtherDeadLetterTopic =
                 hasOther ? GroupsWithOtherDeadLetterTopic.Add(group) : GroupsWithOtherDeadLetterTopic.Remove(group),
+            GroupsByDeadLetterTopic = Redirect(
+                group, before.GetValueOrDefault(ShareConfigTable.DeadLetterTopic), topic),
         };
+    }
+
+    private ImmutableDictionary<string, ImmutableSortedSet<string>> Redirect(string group, string? from, string? to)
+    {
+        ImmutableDictionary<string, ImmutableSortedSet<string>> all = GroupsByDeadLetterTopic;
+        if (from is not null && all.GetValueOrDefault(from)?.Remove(group) is { } others)
+            all = others.IsEmpty ? all.Remove(from) : all.SetItem(from, others);
+        return string.IsNullOrEmpty(to) ? all : all.SetItem(
+            to, all.GetValueOrDefault(to)?.Add(group) ?? ImmutableSortedSet.Create(StringComparer.Ordinal, group));
     }
 
     private ImageTotals Add(ClusterImage image, TopicImage topic, int sign) =>

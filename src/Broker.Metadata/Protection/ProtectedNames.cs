@@ -8,6 +8,8 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     public const int MaxCount = 10_000;
     public const string Stays = "it cannot be deleted";
 
+    private const int MaxNamed = 3;
+
     /// <summary>Part of every refusal.</summary>
     private const string Remedy = "broker protection remove";
 
@@ -46,8 +48,17 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
         return problem is null ? Plan.Of(change) : Plan.Refuse(RefusalReason.InvalidRequest, problem);
     }
 
-    /// <summary>The protections that cover a topic, which need not exist. The most specific one is first.</summary>
-    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic)
+    /// <summary>The protections of a topic, which need not exist, and of the queues that dead-letter to it.</summary>
+    public static IEnumerable<ProtectionChanged> Covering(ClusterImage image, string topic) =>
+        image.Protections.IsEmpty || IsExempt(image, topic)
+        || image.Totals.GroupsByDeadLetterTopic.GetValueOrDefault(topic) is not { } groups
+            ? CoveringName(image, topic)
+            : CoveringName(image, topic).Union(groups
+                .Where(group => image.FindTopic(group) is { Settings.IsQueue: true })
+                .SelectMany(queue => CoveringName(image, queue)));
+
+    /// <summary>Those that cover a topic whatever the queues' configs are. The most specific one is first.</summary>
+    public static IEnumerable<ProtectionChanged> CoveringName(ClusterImage image, string topic)
     {
         ProtectedNames all = image.Protections;
 
@@ -78,18 +89,21 @@ internal sealed record ProtectedNames(ImmutableSortedSet<string> Names, Immutabl
     /// <summary>Null unless the topic is protected.</summary>
     /// <param name="consequence">Completes "so", as <see cref="Stays"/> does.</param>
     public static Refusal? Refuse(ClusterImage image, string topic, string consequence) =>
-        Covering(image, topic).FirstOrDefault() is { } protection
+        Covering(image, topic).Take(MaxNamed)
+            .Select(each => $"`{Remedy} {each.Name}{(each.IsPrefix ? " --prefixed" : "")}`")
+            .ToArray() is [_, ..] commands
             ? new(
                 RefusalReason.Protected,
                 $"'{topic}' is protected, so {consequence}. If you intend that, first run "
-                + $"`{Remedy} {protection.Name}{(protection.IsPrefix ? " --prefixed" : "")}`.")
+                + $"{string.Join(" and ", commands)}.")
             : null;
 
     public static Refusal? RefuseDeletion(ClusterImage image, string topic) => Refuse(image, topic, Stays);
 
     /// <summary>Whether the state of the share group with this name decides which records a topic keeps.</summary>
-    public static bool HasJobs(ClusterImage image, string name) =>
-        image.FindTopic(name) is { } topic && (topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(name));
+    public static bool HasJobs(ClusterImage image, string name) => image.FindTopic(name) is { } topic
+        && (topic.Settings.IsQueue || DeadLetterTopics.IsDefaultName(name)
+            || image.Totals.GroupsByDeadLetterTopic.ContainsKey(name));
 
     public bool Contains(ProtectionChanged protection) =>
         (protection.IsPrefix ? Prefixes : Names).Contains(protection.Name);

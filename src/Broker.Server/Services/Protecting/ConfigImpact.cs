@@ -39,8 +39,8 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
 
     /// <summary>What the changes of these configs discard in the topic or group with this name.</summary>
     public IEnumerable<DiscardedData> Discards(string name, string[] keys) => _brokers.Values
-        .SelectMany(each => Find(
-            new(each.Before.Of(name), each.After.Of(name, Proposed.GetValueOrDefault(name))), keys))
+        .SelectMany(each => Find(new(each.Before.Of(name), After(each.After, name)), keys)
+            .Concat(FindInDeadLetters(each.Before, each.After, name, keys)))
         .DistinctBy(each => each.Config);
 
     /// <summary>What the changes of a broker's configs, or of those of all brokers, discard.</summary>
@@ -50,7 +50,8 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
         return Find(new(first.OfBroker, last.OfBroker), keys);
     }
 
-    public Refusal? Refuse(string name, string[] keys)
+    /// <param name="remedy">Follows the description of a loss.</param>
+    public Refusal? Refuse(string name, string[] keys, string remedy = "")
     {
         if (before.FindTopic(name) is null || !ProtectedNames.Covering(before, name).Any())
             return null;
@@ -58,8 +59,17 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
         // Another group with the topic's name only reads it.
         bool hasJobs = ProtectedNames.HasJobs(before, name);
         string[] relevant = Array.FindAll(keys, key => hasJobs || TopicConfigTable.Find(key) is not null);
-        return Discards(name, relevant).FirstOrDefault() is { } loss
-            ? ProtectedNames.Refuse(before, name, $"its {loss.Config} cannot change in this way: {loss.Description}")
+        if (Discards(name, relevant).FirstOrDefault() is { } loss)
+        {
+            return ProtectedNames.Refuse(
+                before, name, $"its {loss.Config} cannot change in this way: {loss.Description}{remedy}");
+        }
+
+        (EffectiveConfigs first, EffectiveConfigs last) = _brokers[BrokerId.None];
+        return RedirectionOf(first, last, name, keys) is var (from, _)
+            && !ProtectedNames.CoveringName(before, from).Any()
+            ? ProtectedNames.Refuse(
+                before, name, $"its dead-letter topic cannot be replaced until '{from}' has a protection of its own")
             : null;
     }
 
@@ -75,9 +85,9 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
         if (before.Protections.IsEmpty)
             return null;
         IEnumerable<string> topics = changed is [] ? [] : before.Topics.Keys;
-        return topics.Select(name => Refuse(name, changed)).FirstOrDefault(each => each is not null) is { } refusal
-            ? refusal with { Message = $"{refusal.Message} It inherits this default; to keep its value, set it." }
-            : RefuseShorterExtension();
+        const string Remedy = ". It inherits this default; to keep the old value, set it on the topic or queue";
+        return topics.Select(name => Refuse(name, changed, Remedy)).FirstOrDefault(each => each is not null)
+            ?? RefuseShorterExtension();
     }
 
     private Refusal? RefuseShorterExtension()
@@ -87,10 +97,38 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
             from broker in _brokers
             where Discards(broker.Key, [Extension]).Any()
             from name in before.Topics.Keys
-            let config = broker.Value.After.Of(name, Proposed.GetValueOrDefault(name))
+            let config = After(broker.Value.After, name)
             where config(TopicConfigTable.RetentionMs) != "-1" && config(TopicConfigTable.CleanupPolicy) != "compact"
             select ProtectedNames.Refuse(before, name, $"{Extension}, which keeps its old records, cannot be lowered"))
             .FirstOrDefault(each => each is not null);
+    }
+
+    private Func<string, string?> After(EffectiveConfigs configs, string name) =>
+        configs.Of(name, Proposed.GetValueOrDefault(name));
+
+    /// <summary>A queue's old and new dead-letter topic, if both exist and differ.</summary>
+    private (string From, string To)? RedirectionOf(
+        EffectiveConfigs first, EffectiveConfigs last, string name, string[] keys) =>
+        keys.Contains(ShareConfigTable.DeadLetterTopic) && before.FindTopic(name) is { Settings.IsQueue: true }
+        && first.Of(name)(ShareConfigTable.DeadLetterTopic) is { } from && before.FindTopic(from) is not null
+        && After(last, name)(ShareConfigTable.DeadLetterTopic) is { } to && after.FindTopic(to) is not null
+        && from != to
+            ? (from, to)
+            : null;
+
+    /// <summary>What a queue's new dead-letter topic discards, and the old one did not.</summary>
+    private IEnumerable<DiscardedData> FindInDeadLetters(
+        EffectiveConfigs first, EffectiveConfigs last, string name, string[] keys)
+    {
+        if (RedirectionOf(first, last, name, keys) is not var (from, to))
+            return [];
+
+        // Retention does not delete a queue's unfinished jobs.
+        string[] limits = after.FindTopic(to)!.Settings.IsQueue
+            ? [ShareConfigTable.RecordTtlMs, QueueConfigs.Overflow, QueueConfigs.UnusedExpiryMs]
+            : [TopicConfigTable.RetentionMs, TopicConfigTable.RetentionBytes, TopicConfigTable.CleanupPolicy];
+        return Find(new(first.Of(from), After(last, to)), limits).Select(loss => new DiscardedData(
+            $"dead letters go to '{to}', where {loss.Description}", ShareConfigTable.DeadLetterTopic));
     }
 
     private static IEnumerable<DiscardedData> Find(DataLoss loss, string[] keys) =>

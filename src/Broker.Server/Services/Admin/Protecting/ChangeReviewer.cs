@@ -56,12 +56,25 @@ internal sealed class ChangeReviewer(
                     DiscardedData[] losses = [.. impact.Discards(BrokerOf(change), keys)];
                     return new(losses, [], losses is [] ? null : ofDefaults.Value?.Message);
                 default:
-                    return new([.. impact.Discards(change.Name, keys)], [], impact.Refuse(change.Name, keys)?.Message);
+                    return new(
+                        [.. impact.Discards(change.Name, keys)],
+                        [.. change.Configs!.Select(MistakeOf).OfType<string>().Take(MaxWarnings)],
+                        impact.Refuse(change.Name, keys)?.Message);
             }
         }
     }
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+
+    /// <summary>A value that cannot be read must not look like one that discards nothing.</summary>
+    private static string? MistakeOf(KeyValuePair<string, string?> config) =>
+        (TopicConfigTable.Find(config.Key) ?? GroupConfigTable.Find(config.Key)) switch
+        {
+            null => $"'{config.Key}' is not a config, so it was not reviewed",
+            var known when config.Value is not null && !known.Allows(known.Normalize(config.Value)) =>
+                $"'{config.Key}' must be {known.Allowed}, so its value was not reviewed",
+            _ => null,
+        };
 
     private static BrokerId BrokerOf(ProposedChange change) =>
         BrokerConfigRequest.ReadBroker(change.Name, out BrokerId id) is { } problem ? throw Invalid(problem) : id;
@@ -123,6 +136,8 @@ internal sealed class ChangeReviewer(
     {
         if (change.Name.Length > MaxNameLength || change.Acl?.ResourceName?.Length > MaxNameLength)
             throw Invalid($"A name in a dry run has at most {MaxNameLength} characters.");
+        if (change is { Name: "", Kind: not (ProposedChange.Broker or AclEntry) })
+            throw Invalid($"A change of a {change.Kind} needs its name.");
         (AclOperation operation, IEnumerable<Resource> resources) = change switch
         {
             { Action: Delete or Purge, Kind: Topic or Queue } => (AclOperation.Describe, [Resource.Topic(change.Name)]),

@@ -3,6 +3,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Controller;
 using Broker.Server.Messaging;
 using Broker.Server.Queues;
 using Broker.Server.Routing;
@@ -48,6 +49,8 @@ internal sealed class DeletionReviewer(
                 : isQueue ? [new(isDeclared ? DataLoss.OfDeclaredQueue : DataLoss.OfQueue)]
                 : [];
             string[] warnings = losses is [] ? [$"there is no such {change.Kind}"] : [.. WarningsOf(call, name, used)];
+            if (!isQueue && DeadLetterReferences.FindUser(image, name, except: "") is { } sender)
+                warnings = [.. warnings, $"it has the dead letters of {NameOf(call, sender)}"];
             return new(losses, warnings)
             {
                 Refusal = ProtectedNames.RefuseDeletion(image, name)?.Message,

@@ -75,6 +75,41 @@ public sealed class ProtectionAdminTests
     }
 
     [Fact]
+    public async Task A_protected_queue_keeps_its_dead_letters_in_whichever_topic_they_go_to()
+    {
+        const string Target = "errors.deadletterqueue.topic.name";
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        foreach (string topic in (string[])["failed", "other", "bin"])
+            await cluster.CreateTopicAsync(topic, 1, Token);
+        await client.Admin.AlterTopicConfigsAsync("bin", Set("retention.ms", "1000"), [], Token);
+        await client.Queues.CreateAsync("jobs", new() { Configs = Set(Target, "failed") }, Token);
+        Assert.Equal(2, (await client.Protections.AddAsync(new("jobs"), token: Token)).Topics);
+
+        await RefusedAsync(client.Admin.DeleteTopicAsync("failed", Token), "`broker protection remove jobs`");
+        await RefusedAsync(client.Admin.DeleteRecordsAsync(new("failed", 0), null, Token), "");
+        await RefusedAsync(client.Admin.AlterTopicConfigsAsync("failed", Set("retention.ms", "1"), [], Token), "1ms");
+        await RefusedAsync(RedirectAsync("bin"), "dead letters go to 'bin', where records older than 1s");
+        await RefusedAsync(RedirectAsync("other"), "until 'failed' has a protection");
+
+        await client.Protections.AddAsync(new("failed"), token: Token);
+        await RefusedAsync(client.Admin.DeleteTopicAsync("failed", Token), "remove failed` and `broker protection");
+        await RedirectAsync("other");
+        await RefusedAsync(client.Admin.DeleteTopicAsync("other", Token), "'other' is protected");
+        await client.Protections.RemoveAsync(new("failed"), Token);
+        await client.Admin.DeleteTopicAsync("failed", Token);
+
+        Task RedirectAsync(string topic) => client.Queues.ConfigureAsync("jobs", Set(Target, topic), Token);
+
+        static async Task RefusedAsync(Task change, string cause)
+        {
+            RequestException refusal = await Assert.ThrowsAnyAsync<RequestException>(() => change);
+            Assert.Equal(ErrorCode.PolicyViolation, refusal.Code);
+            Assert.Contains(cause, refusal.Message);
+        }
+    }
+
+    [Fact]
     public async Task An_expiry_that_was_set_before_the_protection_still_deletes_the_queue_but_not_its_dead_letters()
     {
         await using TestCluster cluster = await BudgetCluster.StartAsync(1);
@@ -112,6 +147,11 @@ public sealed class ProtectionAdminTests
         Assert.All(pinned, review => Assert.Null(review.Refusal));
         Assert.Equal("it is read by group 'app'", Assert.Single(deleted[0].Warnings));
         Assert.Equal([null, "the Kafka Streams application of group 'app'", null], deleted.Select(each => each.Owner));
+
+        var mistyped = await client.Protections.ReviewAsync(
+            [new("configure", "topic", "log", new Dictionary<string, string?> { ["retention.ms"] = "1h", ["x"] = "" })],
+            Token);
+        Assert.Equal(2, mistyped[0].Warnings.Count(each => each.EndsWith("not reviewed", StringComparison.Ordinal)));
 
         static ProposedChange Delete(string topic) => new("delete", "topic", topic);
     }
