@@ -44,7 +44,7 @@ public static class ErrorText
         ErrorCode.NotController => "The metadata quorum has no available leader; retry.",
         ErrorCode.InvalidRequest => "The request is invalid.",
         ErrorCode.UnsupportedForMessageFormat => "Only record batches of format 2 are accepted.",
-        ErrorCode.PolicyViolation => "The request exceeds a limit of this cluster.",
+        ErrorCode.PolicyViolation => "A protection or a limit of this cluster does not allow the request.",
         ErrorCode.OutOfOrderSequenceNumber => "The producer's sequence number is out of order.",
         ErrorCode.DuplicateSequenceNumber => "A batch with this sequence number was already written.",
         ErrorCode.InvalidProducerEpoch => "The producer was fenced by a newer epoch.",

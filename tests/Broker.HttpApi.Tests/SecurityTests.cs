@@ -39,6 +39,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["bind"] = "{'source':'amq.direct','destination':'walk'}",
         ["unbind"] = "{'source':'amq.direct','destination':'walk'}",
         ["setTeam"] = "{}",
+        ["reviewChanges"] = "{'changes':[{'action':'delete','kind':'topic','name':'walk'}]}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",
     };
 
@@ -80,6 +81,12 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
 
         foreach ((string line, string? body) in await RoutesAsync())
         {
+            if (line == "POST /api/v1/dry-run")
+            {
+                await viewer.OkAsync(line, body);
+                continue;
+            }
+
             if (!line.StartsWith("GET", StringComparison.Ordinal))
             {
                 (await viewer.SendAsync(line, body)).Problem(403, "AUTHORIZATION_FAILED");

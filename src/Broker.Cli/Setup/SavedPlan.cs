@@ -9,7 +9,7 @@ namespace Broker.Cli.Setup;
 /// A reviewed plan. It holds the setup file and the options, so it is applied by planning again, and only if that
 /// gives the same changes in the same cluster.
 /// </summary>
-/// <param name="Format">First in the file, where it tells a saved plan from a setup file.</param>
+/// <param name="Format">Its key tells a saved plan from a setup file.</param>
 /// <param name="Source">The setup file's path, which password files are relative to.</param>
 /// <param name="Changes">One text for each change, with its values, its losses and the id of its topic.</param>
 internal sealed partial record SavedPlan(
@@ -46,7 +46,7 @@ internal sealed partial record SavedPlan(
     /// <summary>Null if the text is not a saved plan.</summary>
     public static SavedPlan? Parse(string path, string text)
     {
-        if (text.AsSpan().TrimStart() is not ['{', .. var rest] || !rest.TrimStart().StartsWith($"\"{FormatKey}\""))
+        if (!HasFormatKey(text))
             return null;
         try
         {
@@ -76,6 +76,28 @@ internal sealed partial record SavedPlan(
             .. now.Except(Changes).Take(10).Select(change => $"only in the current plan: {change}"),
             $"the cluster has changed since {path} was saved; {Remedy}",
         ]);
+    }
+
+    private static bool HasFormatKey(string text)
+    {
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text));
+        try
+        {
+            while (reader.Read())
+            {
+                if (reader is { CurrentDepth: 1, TokenType: JsonTokenType.PropertyName }
+                    && reader.ValueTextEquals(FormatKey))
+                {
+                    return true;
+                }
+            }
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            // It is YAML, or the setup file's reader reports the mistake.
+        }
+
+        return false;
     }
 
     private static async Task<string[]> DescribeAsync(SetupPlan plan)

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
 using Broker.Protocol;
@@ -6,6 +7,7 @@ using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Routing;
 
@@ -58,9 +60,14 @@ internal static class ProtectionEndpoints
         return Paging.Of(all, each => each.Prefixed ? $"{each.Name}*" : each.Name, after, limit);
     }
 
-    internal static async Task<ProtectionInfo> AddAsync(ApiCall call, string name, bool? prefixed) => new(
-        name, prefixed == true,
-        (await call.RunAsync(ProtectionOperations.Add, new(new Protection(name, prefixed == true)))).Topics);
+    internal static async Task<ProtectionInfo> AddAsync(ApiCall call, string name, bool? prefixed)
+    {
+        // Ignoring {"prefixed": true} would protect much less than the caller expects.
+        if (call.Http.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true })
+            throw ProblemException.Invalid("This route takes no body.", "For a prefix, add ?prefixed=true.");
+        var protection = new Protection(name, prefixed == true);
+        return new(name, protection.IsPrefix, (await call.RunAsync(ProtectionOperations.Add, new(protection))).Topics);
+    }
 
     internal static async Task<NoContent> RemoveAsync(ApiCall call, string name, bool? prefixed)
     {
@@ -74,7 +81,9 @@ internal static class ProtectionEndpoints
     {
         DryRunRequest request = await JsonBody.ReadAsync(call, ApiJson.Default.DryRunRequest);
         IEnumerable<ProposedChange> changes = Inputs.Items("changes", request.Changes, MaxChanges)
-            .Select(each => new ProposedChange(each.Action, each.Kind, each.Name, each.Configs, each.Acl?.ToBinding()));
+            .Select(each => new ProposedChange(
+                each.Action, each.Kind, each.Name, each.Configs is null ? null : ConfigEndpoints.ValuesOf(each.Configs),
+                each.Acl?.ToBinding()));
         return await call.RunAsync(ProtectionOperations.Review, new([.. changes]));
     }
 }
@@ -88,5 +97,6 @@ internal sealed record DryRunChange(
     [property: Description("delete, purge, configure or create.")] string Action,
     [property: Description("topic, queue, group, broker, vhost, team or acl.")] string Kind,
     [property: Description("Empty for the configs of all brokers, and for an ACL.")] string Name = "",
-    [property: Description("For configure. A null value resets a config.")] Dictionary<string, string?>? Configs = null,
+    [property: Description("For configure. A null value resets a config.")]
+    Dictionary<string, JsonElement>? Configs = null,
     Acl? Acl = null);

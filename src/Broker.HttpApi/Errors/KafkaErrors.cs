@@ -44,6 +44,8 @@ internal static class KafkaErrors
             (400, "Correct the record. If the topic validates schemas, use the schema encoding."),
         ErrorCode.OffsetOutOfRange => (400, "Start again with from=earliest, from=latest or an offset in range."),
         ErrorCode.InvalidConfig => (400, "Correct the config. GET on a configs route lists the valid names."),
+        ErrorCode.PolicyViolation =>
+            (400, "Stay within the limit or protection, or change it. GET /api/v1/protections lists the protections."),
         ErrorCode.ThrottlingQuotaExceeded => (429, "Retry later."),
         ErrorCode.RequestTimedOut => (504, UnavailableRemedy),
         ErrorCode.CorruptMessage => (500, "Restore the object in remote storage, or read from a later offset."),

@@ -40,13 +40,17 @@ internal sealed class ChangeProtectionCommand : ClientCommand
         // A typo must look neither like a protection nor like its end.
         if (_adds && topics == 0)
         {
-            string hint = protection.IsPrefix ? "" : "; for all names that start so, use --prefixed";
+            string hint = protection.IsPrefix ? "" : "; for all names that start so, use --prefixed"
+                + ". For a queue in a virtual host, use the topic that 'broker vhost describe' shows";
             await Console.Error.WriteLineAsync($"broker: warning: no topic or queue matches it yet{hint}");
         }
 
         if (!_adds && !changed)
         {
-            await Console.Error.WriteLineAsync($"broker: {protection} has no protection; see 'broker protection list'");
+            string remedy = remaining == protection with { IsPrefix = true }
+                ? "to lift that of the prefix, add --prefixed"
+                : "see 'broker protection list'";
+            await Console.Error.WriteLineAsync($"broker: {protection} has no protection; {remedy}");
             ExitCode = 1;
         }
 

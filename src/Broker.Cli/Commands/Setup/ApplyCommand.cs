@@ -76,6 +76,8 @@ internal sealed class ApplyCommand : ClientCommand
         (bool applies, bool checks) = (parsed.GetValue(_yes), parsed.GetValue(_check));
         if (applies && checks)
             throw new UsageException("--check changes nothing; use either --check or --yes");
+        if (parsed.GetValue(_save) is "" or ['-', ..])
+            throw new UsageException("--save-plan needs the name of the file to write");
         if (applies && parsed.GetValue(_save) is not null)
             throw new UsageException("--save-plan changes nothing; review the plan, then apply its file with --yes");
         PlanOptions options = new()

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Testing;
 using Xunit;
 
@@ -71,8 +72,13 @@ public sealed class SafePipelineTests(CliFixture cli) : IAsyncLifetime
         (await RunAsync("topic create billing.paid")).Success();
         await RefusedAsync($"apply {plan} --yes", "", "the cluster has changed");
         await RefusedAsync("apply - --yes", File.ReadAllText(plan)[..^9], "incomplete");
+        await RefusedAsync("apply - --save-plan --yes", Whole, "needs the name of the file");
 
         (await RunAsync($"apply - --prune --save-plan {plan}", Whole)).Success();
+        JsonObject reordered = JsonNode.Parse(File.ReadAllText(plan))!.AsObject();
+        reordered.Remove("savedPlan");
+        reordered["savedPlan"] = 1;
+        File.WriteAllText(plan, $"{reordered}");
         (await RunAsync($"apply {plan} --yes")).Success();
         Assert.DoesNotContain("billing.", (await RunAsync("topic list")).Success());
         Assert.Contains("No changes", (await RunAsync($"apply {plan} --yes")).Success());

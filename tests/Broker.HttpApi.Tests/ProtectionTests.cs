@@ -1,0 +1,26 @@
+using System.Text.Json.Nodes;
+
+namespace Broker.HttpApi.Tests;
+
+[Collection(nameof(SharedCluster))]
+public sealed class ProtectionTests(ApiCluster cluster)
+{
+    private ApiClient Api => cluster.Api;
+
+    [Fact]
+    public async Task A_protected_topic_is_deleted_only_after_its_protection_is_lifted()
+    {
+        const string Shorter = "{'action':'configure','kind':'topic','name':'kept.a','configs':{'retention.ms':1000}}";
+        await Api.CreateAsync("kept.a", 1);
+        (await Api.SendAsync("PUT protections/kept.", "{'prefixed':true}")).Problem(400, "takes no body");
+        Assert.Equal(1, (int)(await Api.OkAsync("PUT protections/kept.?prefixed=true"))["topics"]!);
+
+        (await Api.SendAsync("DELETE topics/kept.a")).Problem(400, "'kept.a' is protected");
+        JsonNode review = (await Api.OkAsync("POST dry-run", $"{{'changes':[{Shorter}]}}"))["reviews"]![0]!;
+        Assert.Contains("records older than 1s are deleted", $"{review["refusal"]}");
+        (await Api.SendAsync("POST dry-run", "{'changes':[{'action':'delete','kind':'topic'}]}")).Problem(400, "name");
+
+        await Api.OkAsync("DELETE protections/kept.?prefixed=true");
+        await Api.OkAsync("DELETE topics/kept.a");
+    }
+}
