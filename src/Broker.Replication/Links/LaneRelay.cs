@@ -112,7 +112,22 @@ internal sealed class LaneRelay(PeerMesh mesh)
     {
         await using (near)
         await using (far)
-            await Waiting.FirstAsync(near.CopyToAsync(far, stopping), far.CopyToAsync(near, stopping));
+            await Waiting.FirstAsync(CopyAsync(near, far, stopping), CopyAsync(far, near, stopping));
+    }
+
+    // Stream.CopyToAsync continues on the thread pool, where a simulation cannot order its steps.
+    private static async Task CopyAsync(Stream from, Stream to, CancellationToken stopping)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(64 << 10);
+        try
+        {
+            for (int length; (length = await from.ReadAsync(buffer, stopping)) > 0;)
+                await to.WriteAsync(buffer.AsMemory(0, length), stopping);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
     }
 
     // One frame at a time, so that a slow receiver holds back the sender.

@@ -11,6 +11,13 @@ internal sealed class SimulatedContext(EventQueue queue, Life life) : Synchroniz
         if (queue.IsElsewhere && (queue.IsOver || !life.IsAlive))
             return;
 
+        // The stack trace of the exception ends at the continuation, which hides what completed its task.
+        if (queue.IsElsewhere)
+        {
+            throw new InvalidOperationException(
+                $"{life.Name}: another thread continues {(state as Delegate)?.Target}\n{Environment.StackTrace}");
+        }
+
         queue.After(queue.Draw(1, LongestDelay), life, "continues", () => d(state));
     }
 
