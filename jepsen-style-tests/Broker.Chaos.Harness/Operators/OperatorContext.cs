@@ -2,7 +2,8 @@ namespace Broker.Chaos.Harness.Operators;
 
 /// <summary>What the actions of one sequence share.</summary>
 internal sealed record OperatorContext(
-    IOperatorTransport Transport, OperatorCalls Calls, Traffic Traffic, MessageLedger Ledger, Tally Tally)
+    IOperatorTransport Transport, OperatorCalls Calls, ViewReader Reader, Traffic Traffic, MessageLedger Ledger,
+    Tally Tally)
 {
     /// <summary>The last verified backup of each name.</summary>
     public Dictionary<string, KnownBackup> Backups { get; } = [];

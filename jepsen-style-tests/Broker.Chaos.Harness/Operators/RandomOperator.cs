@@ -11,7 +11,6 @@ namespace Broker.Chaos.Harness.Operators;
 internal sealed class RandomOperator
 {
     private readonly OperatorContext _context;
-    private readonly ViewReader _reader;
     private readonly Random _random;
     private readonly string _prefix;
 
@@ -23,8 +22,8 @@ internal sealed class RandomOperator
         (_random, _prefix) = (new Random(seed), prefix);
         MessageLedger ledger = new(tally);
         Traffic traffic = new(transport, new(transport, lane: 1, tally), ledger, _random);
-        _context = new(transport, new(transport, lane: 0, tally), traffic, ledger, tally);
-        _reader = new(_context.Calls, prefix);
+        OperatorCalls calls = new(transport, lane: 0, tally);
+        _context = new(transport, calls, new(calls, prefix), traffic, ledger, tally);
     }
 
     /// <summary>How long anything is retried. It must outlast the faults, a record lock and a transaction.</summary>
@@ -56,7 +55,7 @@ internal sealed class RandomOperator
     public Task<string?> CleanUpAsync() => CatchAsync(() => RetryAsync("the cleanup", async () =>
     {
         await Operations.Protect.LiftAsync(_context, _prefix);
-        ClusterView view = await _reader.ReadAsync();
+        ClusterView view = await _context.Reader.ReadAsync();
         DeleteTopicsRequest topics = new() { TimeoutMs = OperatorCalls.TimeoutMs };
         Array.ForEach(view.Topics, topic => topics.Topics.Add().TopicId = topic.Id);
         foreach (var result in (await _context.Calls.SendAsync(topics, 6)).Responses)
@@ -166,12 +165,12 @@ internal sealed class RandomOperator
         int[] missing = [.. Ledger.Owed];
         for (int pauseMs = 100; ; pauseMs *= 2)
         {
-            ClusterView view = await _reader.ReadAsync();
+            ClusterView view = await _context.Reader.ReadAsync();
             Ledger.Observe(view);
             if (!audits)
                 return view;
 
-            view = await _reader.AddRecordsAsync(view);
+            view = await _context.Reader.AddRecordsAsync(view);
             StoredMessage[] live = Array.FindAll(view.Records, each => each.IsLive);
             missing = [.. missing.Intersect(Ledger.Owed).Except(live.Select(each => each.Id))];
             if (missing.Length == 0)

@@ -86,17 +86,22 @@ internal sealed class Protect() : OperatorAction("protect", weight: 2)
         ProposedChange[] deletions = Array.ConvertAll(
             before.Topics, each => new ProposedChange(ProposedChange.Delete, ProposedChange.Topic, each.Name));
         var reviews = (await context.Calls.RunAsync(ProtectionOperations.Review, new(deletions))).Reviews;
+        ClusterView after = await context.Reader.ReadAsync();
+        string[] named = [topic.Name, $"{topic.Name}.dlq"];
+        string?[] covered = [.. named, .. named.Select(before.DeadLettersOf), .. named.Select(after.DeadLettersOf)];
+        string? letters = before.DeadLettersOf(topic.Name);
+        bool keepsLetters = topic.IsQueue && after[topic.Name]?.Id == topic.Id
+            && after.DeadLettersOf(topic.Name) == letters;
         foreach ((ProposedChange change, ChangeReview review) in deletions.Zip(reviews))
         {
-            if (review.Refusal?.Contains($"{Remedy} {topic.Name}`", StringComparison.Ordinal) == true
-                && change.Name != topic.Name && change.Name != $"{topic.Name}.dlq")
-            {
+            bool isCovered = review.Refusal?.Contains($"{Remedy} {topic.Name}`", StringComparison.Ordinal) == true;
+            if (isCovered && !covered.Contains(change.Name))
                 throw new ViolationException("Blocked", $"the protection of {topic.Name} covers {change.Name}");
-            }
+            if (review.Refusal is null && keepsLetters && change.Name == letters && after[letters] is not null)
+                throw new ViolationException("Unprotected", $"{topic.Name} is protected, but {letters} is not");
         }
 
-        MetadataResponse now = await context.Calls.SendAsync(new MetadataRequest { Topics = null }, 12);
-        return now.Topics.Any(each => each.TopicId == topic.Id);
+        return after[topic.Name]?.Id == topic.Id;
     }
 
     /// <summary>Only validates, because a late request would discard everything.</summary>
