@@ -62,7 +62,8 @@ public sealed class ReadOnlyUserTests(ConsoleFixture fixture) : ConsoleTest(fixt
         await Button(button).EvaluateAsync("button => { button.disabled = false; button.click(); }");
         await Field(field).FillAsync(value);
         IResponse response = await Page.RunAndWaitForResponseAsync(
-            () => Dialog.Locator("button.primary").PressAsync("Enter"), each => each.Request.Method != "GET");
+            () => Dialog.Locator("button.primary").PressAsync("Enter"),
+            each => each.Request.Method != "GET" && !each.Url.EndsWith("/dry-run", StringComparison.Ordinal));
         Assert.Equal(403, response.Status);
         await Expect(Dialog.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
         await Page.Keyboard.PressAsync("Escape");

@@ -55,7 +55,10 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
     {
         string file = Path.Combine(Profile.Folder, $"{Name}.properties");
         (_, ClientOptions user) = await LogInAsync(grants);
-        await File.WriteAllTextAsync(file, ProgramEnvironment.Profile(user), Token);
+
+        // Beside five busy brokers, a new process can need more than the default 5 s for its first TLS connection.
+        const string Timeout = "socket.connection.setup.timeout.ms=60000\n";
+        await File.WriteAllTextAsync(file, Timeout + ProgramEnvironment.Profile(user), Token);
         string printed =
             await Tool.RunAsync("timeout", ["180", Tree.Broker, .. line.Split(' '), "--profile", file], Input);
         Coverage.Add($"broker {line}", user);
