@@ -21,7 +21,7 @@ public sealed class AccessTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Button("Lift guarded")).ToBeVisibleAsync();
 
         await OpenAsync("/topics/guarded");
-        await Button("Delete").ClickAsync();
+        await Button("Delete topic").ClickAsync();
         await Expect(Dialog).ToContainTextAsync("'guarded' is protected");
         await Button("Cancel").ClickAsync();
 
