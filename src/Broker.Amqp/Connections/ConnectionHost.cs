@@ -27,6 +27,8 @@ internal sealed class ConnectionHost
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RouteTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OrderlyLinger = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxLinger = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(2);
 
     private readonly IClientTransport _transport;
@@ -43,6 +45,7 @@ internal sealed class ConnectionHost
     private long _since;
     private TimeSpan _heartbeat;
     private bool _isReadable;
+    private bool _isShuttingDown;
 
     public ConnectionHost(IClientTransport transport, AmqpServices services)
     {
@@ -243,6 +246,7 @@ internal sealed class ConnectionHost
     private async Task ShutDownAsync()
     {
         AmqpFault fault = new(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.");
+        _isShuttingDown = true;
 
         // Other clients get their outcomes first, and send the rest again. This one would not know what to repeat.
         if (!IsClosing && _protocol is RabbitConnection { PublishesUnconfirmed: true })
@@ -304,8 +308,26 @@ internal sealed class ConnectionHost
 
         // An AMQP 0-9-1 client closes the socket itself, and some report an error if the broker is first.
         if (fault is not null || _protocol is RabbitConnection)
-            await _inputEnded.Task.WithinAsync(Linger, Services.Time, CancellationToken.None);
+            await LingerAsync(fault is null ? OrderlyLinger : Linger);
         Abort();
         await stopped;
+    }
+
+    /// <summary>
+    /// Waits until the client closes its socket, or is silent for some time. A slow client may still be writing frames
+    /// that it queued before its close, and would get a reset instead of the close frame.
+    /// </summary>
+    private async Task LingerAsync(TimeSpan silence)
+    {
+        (TimeProvider time, long start) = (Services.Time, Services.Time.GetTimestamp());
+        while (!await _inputEnded.Task.WithinAsync(Linger, time, CancellationToken.None))
+        {
+            bool isSilent = time.GetElapsedTime(Math.Max(Stream.ReceivingSince ?? start, start)) >= silence * 0.9;
+            if (isSilent || _isShuttingDown || _protocol is not { IsOpen: true }
+                || time.GetElapsedTime(start) >= MaxLinger)
+            {
+                return;
+            }
+        }
     }
 }

@@ -6,6 +6,23 @@ namespace Broker.Amqp.Tests.Rabbit;
 public sealed class ForcedCloseTests
 {
     [Fact]
+    public async Task A_slow_client_can_write_its_queued_frames_after_its_close()
+    {
+        await using var cluster = new AmqpCluster { Size = 1 };
+        await cluster.InitializeAsync();
+        using RawClient client = await ConnectAsync(cluster.PortOf(1));
+        await client.WriteAsync(Command(0, Method.ConnectionClose, (short)200, "", Reserved, Reserved));
+        Assert.Equal(Method.ConnectionCloseOk, (await client.ReadAsync()).Method);
+
+        // A closed socket would respond to the first write with a reset, which fails the next.
+        for (int i = 0; i < 3; i++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1.2), TestContext.Current.CancellationToken);
+            Assert.Null(await Record.ExceptionAsync(() => client.PublishAsync("", "nowhere", [0])));
+        }
+    }
+
+    [Fact]
     public async Task An_isolated_broker_sends_negative_confirms_only_to_MassTransit()
     {
         await using var cluster = new AmqpCluster();
