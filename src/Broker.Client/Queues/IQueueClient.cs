@@ -26,6 +26,10 @@ public interface IQueueClient
     Task<QueueUsage?> DescribeUsageAsync(string group, CancellationToken token = default) =>
         Task.FromResult<QueueUsage?>(null);
 
+    /// <inheritdoc cref="QueueClient.ListConsumersAsync"/>
+    Task<IReadOnlyList<QueueReceiver>> ListConsumersAsync(string group, CancellationToken token = default) =>
+        Task.FromResult<IReadOnlyList<QueueReceiver>>([]);
+
     /// <inheritdoc cref="QueueClient.ReleaseAsync"/>
     Task<ReleaseJobsResponse> ReleaseAsync(string group, TimeSpan heldFor, CancellationToken token = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ReleaseAsync)}.");

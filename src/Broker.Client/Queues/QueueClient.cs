@@ -95,6 +95,17 @@ public sealed class QueueClient : IQueueClient
             QueueOperations.DescribeUsage, new(group), $"share group '{group}' can't be described", token);
     }
 
+    /// <summary>Returns a share group's AMQP and HTTP consumers. Its Kafka members are not among them.</summary>
+    /// <returns>An empty list if the cluster cannot report them, as Apache Kafka cannot.</returns>
+    public async Task<IReadOnlyList<QueueReceiver>> ListConsumersAsync(string group, CancellationToken token = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(group);
+        QueueUsage? usage = await Operations.TryRunAsync(
+            QueueOperations.DescribeUsage, new(group) { OnlyConsumers = true },
+            $"the consumers of share group '{group}' can't be listed", token).ConfigureAwait(false);
+        return usage?.Consumers ?? [];
+    }
+
     /// <summary>
     /// Takes the jobs back from consumers that have left one unsettled for <paramref name="heldFor"/>, which is
     /// at least a second. The jobs are delivered again, and the delivery counts. Needs Read on the group.

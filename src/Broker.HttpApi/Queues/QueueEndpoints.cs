@@ -211,6 +211,9 @@ internal sealed record QueueInfo(
     [Description("The AMQP and HTTP consumers, which are not members.")]
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
 
+    [Description("The consumers of all protocols.")]
+    public int ConsumerCount => Members.Count + Consumers.Sum(each => Math.Max(1, each.Receivers));
+
     [Description("Those that were neither redriven nor received. Null if unknown.")]
     public required long? DeadLetters { get; init; }
 

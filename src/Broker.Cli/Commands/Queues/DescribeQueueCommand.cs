@@ -66,7 +66,8 @@ internal sealed class DescribeQueueCommand : WatchableCommand
 
     private static void Print(QueueDescription queue, QueueUsage? usage, IReadOnlyList<ConfigEntry> configs)
     {
-        Console.WriteLine($"share group {queue.Id}  state {queue.State}  coordinator {queue.Coordinator}");
+        string state = new QueueConsumers(queue, usage?.Consumers ?? []).State;
+        Console.WriteLine($"share group {queue.Id}  state {state}  coordinator {queue.Coordinator}");
         foreach (ConfigEntry config in configs.Where(config => !config.IsDefault))
             Console.WriteLine($"  {config.Name}={config.Value}");
         PolicyOptions.Print(usage?.Policies);

@@ -22,12 +22,13 @@ internal sealed class ListQueuesCommand : ClientCommand
         GroupSurvey survey = await client.Queues.ListAsync(token);
         ConcurrentQueue<string> errors =
             new(survey.Silent.Select(each => $"groups of broker {each.Key} may be missing: {each.Value}"));
-        ConcurrentBag<QueueDescription> found = [];
+        ConcurrentBag<QueueConsumers> found = [];
         await Parallel.ForEachAsync(survey.Groups, token, async (group, cancel) =>
         {
             try
             {
-                found.Add(await client.Queues.DescribeAsync(group.Id, cancel));
+                QueueDescription queue = await client.Queues.DescribeAsync(group.Id, cancel);
+                found.Add(new(queue, await client.Queues.ListConsumersAsync(group.Id, cancel)));
             }
             catch (RequestException e)
             {
@@ -36,11 +37,11 @@ internal sealed class ListQueuesCommand : ClientCommand
             }
         });
 
-        var queues = found.OrderBy(queue => queue.Id, StringComparer.Ordinal);
+        var queues = found.OrderBy(each => each.Queue.Id, StringComparer.Ordinal);
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["queues"] = queues.Select(ToJson).ToJson(), ["errors"] = errors.ToJson() });
         else
-            TextTable.Print(["GROUP", "STATE", "MEMBERS", .. QueueFigures.Columns, "TOPICS"], queues.Select(Row));
+            TextTable.Print(["GROUP", "STATE", "CONSUMERS", .. QueueFigures.Columns, "TOPICS"], queues.Select(Row));
         foreach (string error in errors)
             await Console.Error.WriteLineAsync($"broker: {error}");
         ExitCode = errors.IsEmpty ? 0 : 1;
@@ -49,17 +50,18 @@ internal sealed class ListQueuesCommand : ClientCommand
     private static IEnumerable<string> Topics(QueueDescription queue) =>
         queue.Partitions.Select(each => each.Partition.Topic).Distinct();
 
-    private static JsonObject ToJson(QueueDescription queue) => new QueueFigures(queue.Partitions).AddTo(new()
+    private static JsonObject ToJson(QueueConsumers each) => new QueueFigures(each.Queue.Partitions).AddTo(new()
     {
-        ["id"] = queue.Id,
-        ["state"] = queue.State,
-        ["members"] = queue.Members.Count,
-        ["topics"] = Topics(queue).ToJson(),
+        ["id"] = each.Queue.Id,
+        ["state"] = each.Queue.State,
+        ["members"] = each.Queue.Members.Count,
+        ["consumers"] = each.Count,
+        ["topics"] = Topics(each.Queue).ToJson(),
     });
 
-    private static string[] Row(QueueDescription queue) =>
+    private static string[] Row(QueueConsumers each) =>
     [
-        queue.Id, queue.State, QueueFigures.Text(queue.Members.Count), .. new QueueFigures(queue.Partitions).Cells(),
-        string.Join(',', Topics(queue)),
+        each.Queue.Id, each.State, QueueFigures.Text(each.Count), .. new QueueFigures(each.Queue.Partitions).Cells(),
+        string.Join(',', Topics(each.Queue)),
     ];
 }

@@ -30,7 +30,8 @@ function loadSummaries(lifetime, kind, visible) {
 
             // The row shows dashes after a failure, and the group's own page explains it.
             const group = await get(path`/${kind}/${id}`, signal).catch(() => ({}));
-            summaries.set(id, { time: Date.now(), members: group.members?.length, lag: group.lag ?? group.backlog });
+            const members = group.consumerCount ?? group.members?.length;
+            summaries.set(id, { time: Date.now(), members, lag: group.lag ?? group.backlog });
             redraw();
         }
     });
@@ -44,10 +45,10 @@ export function groupList(lifetime, kind, whenEmpty) {
     const summaries = loadSummaries(lifetime, kind, () => list.poll.data?.items ?? []);
     const view = () => list.view(groups => table(groups, group => group.id, [
         ["Name", ({ id }) => link(path`/${kind}/${id}`, id)],
-        ["State", group => stateBadge(group.state)],
+        ["State", group => stateBadge(group.state, summaries.get(group.id)?.members)],
         ["Type", group => group.type],
         ["Coordinator", group => brokerName(group.coordinator)],
-        numeric("Members", ({ id }) => summaries.get(id)?.members),
+        numeric(kind === "groups" ? "Members" : "Consumers", ({ id }) => summaries.get(id)?.members),
         numeric(kind === "groups" ? "Lag" : "Backlog", ({ id }) => summaries.get(id)?.lag),
     ]), whenEmpty);
     return { list, view };

@@ -11,9 +11,14 @@ import { badge, muted } from "../ui/widgets.js";
 
 const ASSIGNMENT_SHOWN = 8;
 
-/** Kafka's "Empty" would suggest a queue without records. @param {string} state */
-export const stateBadge = state =>
-    state === "Empty" ? badge("No members") : badge(state, state === "Stable" ? "good" : "warn");
+/**
+ * Kafka's "Empty" would suggest a queue without records, and knows no AMQP or HTTP consumers.
+ * @param {string} state @param {number} [consumers]
+ */
+export function stateBadge(state, consumers = 0) {
+    const shown = state === "Empty" && consumers > 0 ? "Stable" : state;
+    return shown === "Empty" ? badge("No members") : badge(shown, shown === "Stable" ? "good" : "warn");
+}
 
 /** @param {Member} member */
 const assignmentOf = ({ assignment }) => h("div.row", {},

@@ -26,6 +26,7 @@ import { resetOffsets } from "./reset.js";
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies,
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
+ *     consumerCount: number,
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
@@ -149,9 +150,9 @@ export function queuePage(lifetime, id, tab = "backlog") {
         loaded(poll, queue => [
             failure(queue.partitions.find(each => each.error)?.error),
             figures({
-                State: stateBadge(queue.consumers.length > 0 ? "Stable" : queue.state),
+                State: stateBadge(queue.state, queue.consumerCount),
                 Backlog: count(queue.backlog),
-                Consumers: count(queue.members.length + queue.consumers.length),
+                Consumers: count(queue.consumerCount),
                 "Dead letters": count(queue.deadLetters),
                 "Dead-letter topic": queue.deadLetterTopic
                     ? link(path`/topics/${queue.deadLetterTopic}`, queue.deadLetterTopic)

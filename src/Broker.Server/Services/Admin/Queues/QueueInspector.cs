@@ -22,6 +22,8 @@ internal sealed class QueueInspector(
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(request.Group)));
         Task<QueueReceiver[]> consumers = registry.FindAsync(request.Group);
+        if (request.OnlyConsumers)
+            return new(await consumers, null);
         Task<ActiveConsumer?> active = FindActiveAsync(request.Group);
         Task<QueueReader[]> readers = FindReadersAsync(call, request.Group);
         long? deadLetters = await CountDeadLettersAsync(call, request.Group);
