@@ -49,20 +49,20 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
 
     private AmqpServices CreateServices()
     {
-        int budget = _clients.Options.Resources.Share(24, 256 << 20);
+        ResourceLimits limits = _clients.Options.Resources;
         return new(host.Router, host.Consumers, _clients.Time, host.Context.Loggers.CreateLogger("Broker.Amqp"))
         {
             Security = _clients.Security.GetValueOrDefault(AmqpSettings.Listener),
             Topology = host.Topology,
             Flow = host.Flow,
-            MaxMessageBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxMessageBytes),
-            MaxBodyBytes = _clients.Options.Resources.Share(72, _clients.Options.Amqp.MaxBodyBytes),
+            MaxMessageBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxMessageBytes),
+            MaxBodyBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxBodyBytes),
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             Legacy = _clients.Options.Legacy,
             IsInMinority = () => host.Cluster.IsInMinority,
-            Transit = new MemoryBudget(budget) { MaxDivisor = 4 },
-            State = new MemoryBudget(budget),
+            Transit = HeapShare.AmqpTransit.NewBudget(limits),
+            State = HeapShare.AmqpState.NewBudget(limits),
         };
     }
 

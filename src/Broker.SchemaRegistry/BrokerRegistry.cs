@@ -64,7 +64,7 @@ internal sealed class BrokerRegistry : IBrokerExtension, ISchemaRegistry, ISchem
         };
         if (HeapPressure.OfProcess.Limit > 0)
             host.Run(stop => LoadWhenStateIsLargeAsync(host, view, stop));
-        var parser = new SchemaParser(_options.Resources.Share(24, 128 << 20))
+        var parser = new SchemaParser(HeapShare.ParsedSchemas.Of(_options.Resources))
         {
             RelaxesProtobuf = _options.Legacy.HasRelaxedProtobufRules,
         };

@@ -473,7 +473,8 @@ public sealed class BrokerNode
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
-        MessageFlow flow = NodeFlow.Start(services, parts, control, replicas.Queues, router, consumers, topology);
+        Lazy<MessageFlow> flow =
+            NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)
             .ForClients(services, router, consumers, tunnels, Reports, topology, flow);

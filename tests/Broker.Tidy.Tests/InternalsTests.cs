@@ -19,6 +19,8 @@ public sealed class InternalsTests
         ("Broker.Metadata", "broker", "plans with the broker's rules of data loss if a cluster has no dry run"),
         ("Broker.Protocol", "Broker.Server", "limits the size of configuration files and keys"),
         ("Broker.Protocol", "broker", "limits the size of configuration files and keys"),
+        ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
+        ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];
@@ -44,6 +46,20 @@ public sealed class InternalsTests
         Report.None(
             Grants.Where(each => !found.Contains((each.Owner, each.User))).Select(each => $"{each}"),
             "a listed grant is missing");
+    }
+
+    [Fact]
+    public void The_server_libraries_gain_no_public_types()
+    {
+        string[] libraries =
+        [
+            "Broker.Server", "Broker.Storage", "Broker.Raft", "Broker.Replication", "Broker.Metadata",
+            "Broker.MetadataQuorum", "Broker.Tiering", "Broker.Amqp", "Broker.HttpApi", "Broker.SchemaRegistry",
+        ];
+        int types = Repository.Sources.Where(file => libraries.Contains(file.Project))
+            .SelectMany(file => file.TopLevelTypes.Where(type => type.Modifiers.Any(each => each.Text == "public"))
+                .Select(type => (file.Folder, SourceFile.NameOf(type)))).Distinct().Count();
+        Assert.True(types <= 0, $"There are {types}. Make the new ones internal, and add a grant if that is needed.");
     }
 
     [Fact]

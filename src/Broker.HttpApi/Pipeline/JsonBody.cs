@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
 using Broker.HttpApi.Errors;
+using Broker.Protocol;
 using Broker.Storage;
 using Microsoft.AspNetCore.Http;
 
@@ -108,7 +109,7 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
 
     public void Dispose()
     {
-        ReturnBuffer();
+        PooledArrays.Return(_buffer);
         (_buffer, Bytes) = ([], default);
     }
 
@@ -154,7 +155,7 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
 
         Append(lines);
         Append("]}"u8);
-        ReturnBuffer();
+        PooledArrays.Return(_buffer);
         (_buffer, Bytes) = (joined, joined.AsMemory(0, length));
 
         void Append(ReadOnlySpan<byte> part)
@@ -164,21 +165,13 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
         }
     }
 
-    // The runtime's pool keeps an array of each size for every thread, outside all budgets.
-    private void ReturnBuffer()
-    {
-        const int LargeBytes = 128 << 10;
-        if (_buffer.Length < LargeBytes || HeapPressure.OfProcess.Level == 0)
-            ArrayPool<byte>.Shared.Return(_buffer);
-    }
-
     // In two steps, so that a body that is only announced, or is small and chunked, holds little.
     private async ValueTask GrowAsync(int size)
     {
         await call.ReserveAsync((long)MemoryFactor * size);
         byte[] larger = ArrayPool<byte>.Shared.Rent(size);
         Bytes.CopyTo(larger);
-        ReturnBuffer();
+        PooledArrays.Return(_buffer);
         _buffer = larger;
     }
 }

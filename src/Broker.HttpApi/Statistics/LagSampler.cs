@@ -1,5 +1,6 @@
 using Broker.HttpApi.Pipeline;
 using Broker.Metadata;
+using Broker.Server.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -13,8 +14,6 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
 {
     public const int IntervalMs = 10_000;
 
-    private const long MaxHistoryBytes = 16 << 20;
-    private const int HeapDivisor = 64;
 
     private readonly ILogger _logger = host.Loggers.CreateLogger(ApiPipeline.LogCategory);
 
@@ -44,7 +43,7 @@ internal sealed partial class LagSampler(HttpApiHost host, ClusterActivity activ
     }
 
     private static long HistoryBytes(HttpApiHost host) =>
-        Math.Min(MaxHistoryBytes, host.Node().Options.Resources.HeapBytes / HeapDivisor);
+        HeapShare.HttpHistory.BytesOf(host.Node().Options.Resources);
 
     private async Task SampleAsync(CancellationToken token)
     {

@@ -185,4 +185,7 @@ public static class FeatureLevel
 
     /// <summary>Protected names, ACLs on a virtual host, trimming a queue, and counts of dropped messages.</summary>
     public const int Protections = 12;
+
+    /// <summary>A routed receive carries the priority of its consumer.</summary>
+    internal const int ConsumerPriorities = 12;
 }

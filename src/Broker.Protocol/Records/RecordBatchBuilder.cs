@@ -52,26 +52,10 @@ public sealed class RecordBatchBuilder(CompressionType compression = Compression
         ReadOnlyMemory<byte>? value,
         IReadOnlyList<KeyValuePair<string, byte[]?>>? headers = null)
     {
-        if (RecordCount == 0)
-        {
-            _batch.GetSpan(RecordBatchLayout.HeaderSize)[..RecordBatchLayout.HeaderSize].Clear();
-            _batch.Advance(RecordBatchLayout.HeaderSize);
-            _baseTimestamp = _maxTimestamp = timestamp;
-        }
-
-        long timestampDelta = timestamp - _baseTimestamp;
-        int length = 1 + ZigZag.SizeOf(timestampDelta) + ZigZag.SizeOf(RecordCount)
-            + SizeOf(key) + SizeOf(value) + SizeOf(headers);
-        Write(length);
-        _batch.GetSpan(1)[0] = 0;
-        _batch.Advance(1);
-        Write(timestampDelta);
-        Write(RecordCount);
+        Begin(timestamp, SizeOf(key) + SizeOf(value) + SizeOf(headers));
         Write(key);
         Write(value);
         Write(headers);
-        _maxTimestamp = Math.Max(_maxTimestamp, timestamp);
-        RecordCount++;
     }
 
     /// <summary>The finished batch, valid until <see cref="Reset"/>; built once, after the last record.</summary>
@@ -132,6 +116,39 @@ public sealed class RecordBatchBuilder(CompressionType compression = Compression
     }
 
     public void Dispose() => _batch.Dispose();
+
+    /// <summary>Copies a record of another batch, with a new timestamp.</summary>
+    internal void Append(long timestamp, scoped in RecordView record)
+    {
+        (int key, int value) = (record.HasKey ? record.Key.Length : -1, record.HasValue ? record.Value.Length : -1);
+        Begin(timestamp, ZigZag.SizeOf(key) + record.Key.Length + ZigZag.SizeOf(value) + record.Value.Length
+            + ZigZag.SizeOf(record.HeaderCount) + record.HeaderBytes.Length);
+        Write(key);
+        _batch.Write(record.Key);
+        Write(value);
+        _batch.Write(record.Value);
+        Write(record.HeaderCount);
+        _batch.Write(record.HeaderBytes);
+    }
+
+    /// <summary>Writes the fields that precede a record's key.</summary>
+    private void Begin(long timestamp, int contentBytes)
+    {
+        if (RecordCount == 0)
+        {
+            _batch.GetSpan(RecordBatchLayout.HeaderSize)[..RecordBatchLayout.HeaderSize].Clear();
+            _batch.Advance(RecordBatchLayout.HeaderSize);
+            _baseTimestamp = _maxTimestamp = timestamp;
+        }
+
+        long timestampDelta = timestamp - _baseTimestamp;
+        Write(1 + ZigZag.SizeOf(timestampDelta) + ZigZag.SizeOf(RecordCount) + contentBytes);
+        _batch.GetSpan(1)[0] = 0;
+        _batch.Advance(1);
+        Write(timestampDelta);
+        Write(RecordCount++);
+        _maxTimestamp = Math.Max(_maxTimestamp, timestamp);
+    }
 
     private ReadOnlyMemory<byte> Build(
         RecordBatchAttributes attributes, ProducerId producerId, short producerEpoch, int baseSequence)

@@ -20,7 +20,7 @@ internal sealed partial class RestPipeline(
     private readonly HttpAuthenticator _authenticator = new(security, SchemaRegistrySettings.Listener);
     private readonly SemaphoreSlim _turns = new(MaxConcurrentRequests);
     private readonly MemoryBudget _memory =
-        new(Math.Max(options.Resources.Share(16, 256 << 20), RestCall.MaxBodyBytes * RestCall.BodyCopies));
+        new(Math.Max(HeapShare.RegistryRequests.Of(options.Resources), RestCall.MaxBodyBytes * RestCall.BodyCopies));
 
     private readonly long[] _responses = new long[6];
 

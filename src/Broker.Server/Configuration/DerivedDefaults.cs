@@ -16,36 +16,39 @@ internal static class DerivedDefaults
         long maxConnections = Lower(
             Settings.Connections,
             connections.MaxConnections,
-            Math.Min(descriptors, limits.HeapBytes / 8 / ConnectionBytes));
+            Math.Min(descriptors, HeapShare.Connections.BytesOf(limits) / ConnectionBytes));
         return options with
         {
             Resources = limits,
             Derived = derived,
             Requests = requests with
             {
-                MaxRequestBytes = (int)Share(Settings.RequestBytes, requests.MaxRequestBytes, 4),
-                QueuedRequestBytes = Share(Settings.QueuedRequestBytes, requests.QueuedRequestBytes, 12),
-                QueuedResponseBytes = Share(Settings.QueuedResponseBytes, requests.QueuedResponseBytes, 8),
+                MaxRequestBytes = (int)Share(Settings.RequestBytes, requests.MaxRequestBytes, HeapShare.Request),
+                QueuedRequestBytes =
+                    Share(Settings.QueuedRequestBytes, requests.QueuedRequestBytes, HeapShare.QueuedRequests),
+                QueuedResponseBytes =
+                    Share(Settings.QueuedResponseBytes, requests.QueuedResponseBytes, HeapShare.QueuedResponses),
             },
             Connections = connections with
             {
                 // Caps a configured value too: without free descriptors, storage and the runtime fail.
                 MaxConnections = (int)Math.Min(maxConnections, limits.ClientConnections),
-                MaxResponseBytes = (int)Share(Settings.ConnectionResponseBytes, connections.MaxResponseBytes, 32),
+                MaxResponseBytes = (int)Share(
+                    Settings.ConnectionResponseBytes, connections.MaxResponseBytes, HeapShare.ConnectionResponses),
             },
             Compaction = options.Compaction with
             {
-                TableBytes = Share(Settings.CompactionTableBytes, options.Compaction.TableBytes, 16),
+                TableBytes =
+                    Share(Settings.CompactionTableBytes, options.Compaction.TableBytes, HeapShare.CompactionTable),
                 MaxDecompressedBytes = limits.DecompressionBytes,
             },
-            TailCacheBytes = Share(Settings.TailCacheBytes, options.TailCacheBytes, 16),
+            TailCacheBytes = Share(Settings.TailCacheBytes, options.TailCacheBytes, HeapShare.TailCache),
             RemoteCacheBytes = options.RemoteStorage.IsEnabled
-                ? Share(Settings.RemoteCacheBytes, options.RemoteCacheBytes, 16)
+                ? Share(Settings.RemoteCacheBytes, options.RemoteCacheBytes, HeapShare.RemoteCache)
                 : options.RemoteCacheBytes,
         };
 
-        long Share(SettingDefinition setting, long value, int divisor) =>
-            Lower(setting, value, limits.Share(divisor, int.MaxValue));
+        long Share(SettingDefinition setting, long value, HeapShare share) => Lower(setting, value, share.Of(limits));
 
         long Lower(SettingDefinition setting, long value, long limit)
         {

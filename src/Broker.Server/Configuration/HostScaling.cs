@@ -30,7 +30,8 @@ internal static class HostScaling
         long tableBytes = Raise(Settings.CompactionTableBytes, options.Compaction.TableBytes, cleaners);
         int threads = set > 0 ? set : (int)Math.Clamp(tableBytes / KeyTableBytes, 1, cleaners);
         int caches = Math.Clamp(host.Network / 2, 1, MaxCacheFactor);
-        long heap = options.Resources.HeapBytes;
+        long maxTail = HeapShare.TailCache.BytesOf(options.Resources);
+        long maxResponses = HeapShare.QueuedResponses.BytesOf(options.Resources);
         return options with
         {
             Derived = derived,
@@ -40,11 +41,11 @@ internal static class HostScaling
                 TableBytes = tableBytes,
                 BytesPerSecond = Raise(Settings.CompactionBytes, options.Compaction.BytesPerSecond, cleaners),
             },
-            TailCacheBytes = Raise(Settings.TailCacheBytes, options.TailCacheBytes, caches, heap / 16),
+            TailCacheBytes = Raise(Settings.TailCacheBytes, options.TailCacheBytes, caches, maxTail),
             Requests = options.Requests with
             {
                 QueuedResponseBytes =
-                    Raise(Settings.QueuedResponseBytes, options.Requests.QueuedResponseBytes, caches, heap / 8),
+                    Raise(Settings.QueuedResponseBytes, options.Requests.QueuedResponseBytes, caches, maxResponses),
             },
         };
 

@@ -12,6 +12,8 @@ internal sealed record QueueRules(Guid Id)
     private const long ZeroTtlGraceMs = 1000;
     private const int FullPage = 1000;
 
+    private static readonly TopicSettings PlainQueue = TopicSettings.Default with { IsQueue = true };
+
     public long? TtlMs { get; init; }
 
     public long? ExpiresMs { get; init; }
@@ -38,6 +40,9 @@ internal sealed record QueueRules(Guid Id)
 
     public bool AutoDeletes { get; init; }
 
+    /// <summary>A full queue drops the message that it would deliver next, instead of its oldest.</summary>
+    public bool DropsByPriority { get; init; }
+
     public static QueueRules Of(QueueDeclaration queue) => new(queue.Id.Value)
     {
         TtlMs = queue.Settings.MessageTtlMs,
@@ -51,6 +56,7 @@ internal sealed record QueueRules(Guid Id)
         HasDeadLetterExchange = queue.Settings.DeadLetterExchange is not null,
         HasSingleActiveConsumer = queue.Settings.HasSingleActiveConsumer,
         AutoDeletes = queue.IsAutoDelete,
+        DropsByPriority = queue.IsTransient,
     };
 
     public static QueueRules? OfTopic(string name, ClusterImage image) =>
@@ -66,6 +72,21 @@ internal sealed record QueueRules(Guid Id)
     /// <summary>The credit that a consumer has left after a fetch. One that requests a full page has more.</summary>
     public static int CreditAfter(int requested, int taken) =>
         requested >= FullPage ? 10 * FullPage : requested - taken;
+
+    /// <summary>A transient queue has no group whose configs could hold these rules.</summary>
+    public ShareGroupConfig ToTransientConfig() => new()
+    {
+        Rules = this,
+        DeliveryCountLimit = MaxDeliveries,
+        LocksByMemory = true,
+        RecordTtlMs = Math.Min(TtlMs ?? 0, long.MaxValue / 4),
+        HasPriorities = MaxPriority > 0,
+        HasSingleActiveConsumer = HasSingleActiveConsumer,
+    };
+
+    public TopicSettings ToTransientSettings() => MaxLength is { } limit
+        ? PlainQueue with { MaxBacklogRecords = Math.Min(limit, long.MaxValue / 4), DropsOldest = !Rejects }
+        : PlainQueue;
 
     /// <param name="credit">So many of the messages are as good as delivered.</param>
     public bool IsExceededBy(long messages, long bytes, long credit) =>

@@ -2,10 +2,7 @@ using Broker.Storage;
 
 namespace Broker.Server.Configuration;
 
-/// <summary>
-/// The heap and file descriptors available to a broker, and the share that each use gets. The shares leave headroom:
-/// a pooled buffer can be twice as large as requested, and the garbage collector needs free space.
-/// </summary>
+/// <summary>The heap and file descriptors available to a broker.</summary>
 /// <param name="HeapBytes">The limit of the managed heap, which is 75% of a container's memory limit.</param>
 /// <param name="Descriptors">The limit on open files and sockets.</param>
 public sealed record ResourceLimits(long HeapBytes, int Descriptors)
@@ -18,33 +15,25 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>The runtime keeps two descriptors for each assembly that it loads.</summary>
     private const int RuntimeDescriptors = 320;
 
-    /// <summary>Every broker version accepts peer frames of 64 MiB, and a batch travels in one frame.</summary>
-    private const int MaxReplicatedBatchBytes = (64 * MiB) - (128 << 10);
+    internal int MaxBatchBytes => HeapShare.Batch.Of(this);
 
-    internal int MaxBatchBytes => Share(24, MaxReplicatedBatchBytes);
+    internal int DecompressionBytes => HeapShare.Decompression.Of(this);
 
-    internal int DecompressionBytes => Share(48, 256 * MiB);
+    internal int ForwardingBytes => HeapShare.Forwarding.Of(this);
 
-    /// <summary>For requests forwarded to a new leader. Each is copied several times, on both brokers.</summary>
-    internal int ForwardingBytes => Share(96, MaxReplicatedBatchBytes);
+    internal int LaneBytes => HeapShare.Lane.Of(this);
 
-    /// <summary>For the writes in flight on one routing lane, and as much for its undecoded responses.</summary>
-    internal int LaneBytes => Share(96, 32 * MiB);
+    internal int BufferPoolBytes => HeapShare.BufferPool.Of(this);
 
-    internal int BufferPoolBytes => Share(16, 256 * MiB);
+    internal int MessageBytes => HeapShare.Messages.Of(this);
 
-    /// <summary>For decoded requests and for responses, apart from their records.</summary>
-    internal int MessageBytes => Share(8, int.MaxValue);
+    internal int FetchSessionPartitions => (int)Math.Min(HeapShare.FetchSessions.BytesOf(this) / 256, int.MaxValue);
 
-    /// <summary>Partitions in all fetch sessions: 1/32 of the heap at about 256 bytes each.</summary>
-    internal int FetchSessionPartitions => (int)Math.Min(HeapBytes / 32 / 256, int.MaxValue);
-
-    /// <summary>Token buckets of client quotas: 1/32 of the heap at up to 1,200 bytes each.</summary>
-    internal long QuotaBuckets => HeapBytes / 32 / 1200;
+    internal long QuotaBuckets => HeapShare.QuotaBuckets.BytesOf(this) / 1200;
 
     internal int LogFiles => UsableDescriptors / 4;
 
-    internal int HttpConnections => Math.Min(UsableDescriptors / 16, Share(1, 1024 * MiB) / MiB);
+    internal int HttpConnections => Math.Min(UsableDescriptors / 16, (int)Math.Clamp(HeapBytes / MiB, 2, 1024));
 
     /// <summary>For waiting HTTP requests. With the API on, it lowers the default max.connections.</summary>
     internal int HttpWaitingConnections =>
@@ -65,7 +54,4 @@ public sealed record ResourceLimits(long HeapBytes, int Descriptors)
     /// <summary>A configured max.connections takes precedence over <see cref="HttpWaitingConnections"/>.</summary>
     internal int HttpWaitingConnectionsBeside(int maxConnections) =>
         Math.Clamp(ClientConnections - maxConnections, 0, HttpWaitingConnections);
-
-    /// <summary>A fraction of the heap, but at least 2 MiB and at most <paramref name="max"/>.</summary>
-    internal int Share(int divisor, long max) => (int)Math.Min(Math.Max(HeapBytes / divisor, 2 * MiB), max);
 }

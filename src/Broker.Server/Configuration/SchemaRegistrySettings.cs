@@ -31,7 +31,7 @@ internal static class SchemaRegistrySettings
         new(values.Address(Bind), ParseUrl(values.Get(AdvertisedUrl)), values.Get(MaxBytes));
 
     public static long MaxBytesOf(BrokerOptions options) =>
-        Math.Min(options.SchemaRegistry.MaxBytes, options.Resources.HeapBytes / 3);
+        Math.Min(options.SchemaRegistry.MaxBytes, HeapShare.Schemas.BytesOf(options.Resources));
 
     /// <param name="port">The bound one, which the system may have chosen.</param>
     public static Uri UrlOf(BrokerOptions options, int port)

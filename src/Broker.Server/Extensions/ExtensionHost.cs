@@ -27,7 +27,10 @@ internal sealed class ExtensionHost : ClusterHost
     public required TopologyService Topology { get; init; }
 
     /// <summary>Publishes through exchanges, and consumes on channels.</summary>
-    public required MessageFlow Flow { get; init; }
+    public MessageFlow Flow => LazyFlow.Value;
+
+    /// <summary>The first use starts it.</summary>
+    public required Lazy<MessageFlow> LazyFlow { get; init; }
 
     public required StoredState StoredState { get; init; }
 

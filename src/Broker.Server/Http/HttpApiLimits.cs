@@ -8,10 +8,10 @@ internal sealed class HttpApiLimits(HttpApiOptions options, ResourceLimits resou
 {
     private const int HeapPerAdmin = 16 << 20;
 
-    public int MaxRequestBytes => resources.Share(96, options.MaxRequestBytes);
+    public int MaxRequestBytes => HeapShare.HttpRequest.Of(resources, options.MaxRequestBytes);
 
     /// <summary>For request bodies, their decoded forms, and the records of responses.</summary>
-    public MemoryBudget Memory { get; } = new(resources.Share(16, 256 << 20)) { MaxDivisor = 2 };
+    public MemoryBudget Memory { get; } = HeapShare.HttpBodies.NewBudget(resources);
 
     /// <summary>Not counting those that wait for records.</summary>
     public int MaxConcurrentRequests => options.MaxConcurrentRequests;

@@ -23,6 +23,18 @@ internal enum ConsumerEnd
     Lost,
 }
 
+/// <summary>How a consumer uses credit that it shares with others.</summary>
+internal enum SharedCredit
+{
+    None,
+
+    /// <summary>Even without credit it waits for a message, which it then returns and reports as starved.</summary>
+    Watches,
+
+    /// <summary>It does not wait for messages, and reports that it is drained if there are none.</summary>
+    Yields,
+}
+
 /// <summary>
 /// Delivers a source's messages to a connected client within its credit, and applies the client's outcomes. Open, run,
 /// finish and dispose it, all in the connection's <see cref="Serial"/>.
@@ -61,6 +73,7 @@ internal sealed class Consumer : IDisposable
     /// <summary>The deliveries that are sent or enlisted.</summary>
     private int _outstanding;
     private int _enlisted;
+    private SharedCredit _sharing;
     private bool _skipsMost;
     private bool _isClosing;
     private bool _hasLeft;
@@ -73,9 +86,9 @@ internal sealed class Consumer : IDisposable
         (_session, _source, _unsettled) = (session, source, unsettled);
         (_pageMemory, _tableMemory) = (new(client.Transit), client.State.NewPart());
         _rounds = new(source, client.Guard, OnSettled, OnWorkEnded);
-        if (spec is { TakesLocks: false, Timeout: null })
+        if (!spec.TakesLocks)
             return;
-        if (spec is { TakesLocks: true, IsPassive: false })
+        if (spec is { IsPassive: false, Destination.Owner: null })
             _listing = client.Consumers.List(spec.Group!, client.Protocol, client.Caller, lingers: false);
         _watch = new(
             client, spec, unsettled, () => _outstanding, why => Evict(new(ErrorCode.PolicyViolation, why)));
@@ -92,13 +105,11 @@ internal sealed class Consumer : IDisposable
     private bool IsStopped => _stop.IsCancellationRequested;
 
     /// <param name="stop">Ends the deliveries. Cancel it during a turn of the serial.</param>
-    /// <param name="source">Replaces the topic, for a spec without a group.</param>
     /// <exception cref="MessagingException">
     /// The caller may not use the group, the topic is unavailable, or this or another consumer is exclusive.
     /// </exception>
     public static async Task<Consumer> OpenAsync(
-        ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop,
-        MessageSource? source = null)
+        ClientContext client, ConsumerSpec spec, IDeliverySink sink, CancellationToken stop)
     {
         var unsettled = new UnsettledMessages();
         ICallerSession session = client.Router.Open(client.Caller, unsettled);
@@ -108,12 +119,12 @@ internal sealed class Consumer : IDisposable
             MessagingException.ThrowIf(group is null ? null : session.AuthorizeGroup(group));
             if (spec.TakesLocks)
             {
-                MessagingException.ThrowIf(session.Identify(TraitsOf(spec)));
+                MessagingException.ThrowIf(session.Identify(TraitsOf(spec), priority: spec.Priority));
                 if (!spec.IsPassive)
                     MessagingException.ThrowIf(await Serial.Outside(() => session.AttachAsync(topic, group!)));
             }
 
-            source ??= group is null ? await TailSource.OpenAsync(session, topic, client.Time)
+            MessageSource source = group is null ? await TailSource.OpenAsync(session, topic, client.Time)
                 : spec.Browses ? new BrowseSource(session, topic, group, client.Time)
                 : new QueueSource(session, topic, group, spec.Selector);
             return new(client, spec, sink, session, source, unsettled, stop);
@@ -126,11 +137,13 @@ internal sealed class Consumer : IDisposable
     }
 
     /// <param name="drains">Sends only what is available now, and then voids the rest of the credit.</param>
-    public void SetCredit(long credit, bool drains)
+    public void SetCredit(long credit, bool drains, SharedCredit sharing = SharedCredit.None)
     {
+        bool beginsTurn = sharing == SharedCredit.Yields && _sharing != sharing;
+        _sharing = sharing;
         (Credit, _drainingSince) = (credit, drains ? _drainingSince ?? _client.Time.GetTimestamp() : null);
         _largestCredit = Math.Max(_largestCredit, credit);
-        if (drains || credit == 0)
+        if (drains || beginsTurn || (credit == 0 && sharing != SharedCredit.Watches))
             InterruptFetch();
         _changed.Set();
     }
@@ -147,11 +160,12 @@ internal sealed class Consumer : IDisposable
         {
             _tableMemory.Set(Delivery.Cost * (_outstanding + (long)_source.Postponed));
             long affordable = Math.Max(_tableMemory.FairGrowth / Delivery.Cost, _outstanding == 0 ? 1 : 0);
-            long allowed = _rounds.Backlog < MaxSettling ? WithinWindow(Math.Min(Credit, affordable)) : 0;
+            long wanted = Math.Max(Credit, _sharing == SharedCredit.Watches ? 1 : 0);
+            long allowed = _rounds.Backlog < MaxSettling ? WithinWindow(Math.Min(wanted, affordable)) : 0;
             bool isDraining = _drainingSince is not null;
             if (isDraining && (allowed <= 0 || IsDrainOverdue()))
                 CompleteDrain();
-            else if (affordable == 0 && Credit > 0) // Nothing signals that another client has freed memory.
+            else if (affordable == 0 && wanted > 0) // Nothing signals that another client has freed memory.
                 await _changed.WaitAsync().WithinAsync(Pause, _client.Time, CancellationToken.None);
             else if (allowed <= 0 || (isDraining && !_rounds.IsIdle) || _rounds.HasUnsentReturns)
                 await _changed.WaitAsync();
@@ -334,8 +348,11 @@ internal sealed class Consumer : IDisposable
     /// <returns>Whether the source has nothing more for now.</returns>
     private async Task<bool> DeliverPageAsync(int allowed, bool isDraining)
     {
-        if (await FetchAsync(allowed, isDraining) is not { } page)
+        bool yields = _sharing == SharedCredit.Yields;
+        if (await FetchAsync(allowed, waits: !isDraining && !yields) is not { } page)
             return false;
+        if (yields && page.IsExhausted)
+            _sink.OnDrained(Credit);
         try
         {
             _pageMemory.Set(page.Records.Sum(each => each.Size));
@@ -352,15 +369,15 @@ internal sealed class Consumer : IDisposable
         }
     }
 
-    private async Task<Page?> FetchAsync(int allowed, bool isDraining)
+    private async Task<Page?> FetchAsync(int allowed, bool waits)
     {
         using var polling = CancellationTokenSource.CreateLinkedTokenSource(_stop);
         try
         {
             // A drain does not wait, and must see every partition.
-            _polling = isDraining ? null : polling;
+            _polling = waits ? polling : null;
             await _client.ThrottleAsync(_session, ClientQuota.ConsumerByteRate, polling.Token);
-            var options = new FetchOptions(_skipsMost ? MaxPageRecords : allowed, isDraining ? default : LongPoll)
+            var options = new FetchOptions(_skipsMost ? MaxPageRecords : allowed, waits ? LongPoll : default)
             {
                 MaxBytes = MaxPageBytes,
                 Memory = _client.Transit,
@@ -388,6 +405,8 @@ internal sealed class Consumer : IDisposable
             else if (isBlocked || !(_sink.IsWritable || await WaitUntilWritableAsync(Pause))
                 || Credit == 0 || IsStopped)
             {
+                if (!isBlocked && Credit == 0)
+                    _sink.OnStarved();
                 isBlocked = true;
                 Decide(delivery, Settlement.Return);
             }
@@ -465,7 +484,6 @@ internal sealed class Consumer : IDisposable
         {
             _hasLeft = true;
             _listing?.Dispose();
-            _source.Close();
             Serial.Outside(_session.Dispose);
         }
 

@@ -26,10 +26,27 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
         RequiredLevel = FeatureLevel.ConsumerTimeouts,
     };
 
+    /// <summary>The request names queues, and the response has the milliseconds since the last use of each.</summary>
+    public static readonly PeerCall<string[], long[]> UseCall = new(
+        PeerMethods.QueueUse,
+        PeerCodec.Json(ReceiverJson.Default.StringArray),
+        PeerCodec.Json(ReceiverJson.Default.Int64Array))
+    {
+        RequiredLevel = FeatureLevel.QueuePolicies,
+    };
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public (BrokerId Id, ProcessIncarnation Process)[] Running =>
+    [
+        .. from each in cluster.Image.Brokers.Values
+           where each.Id == cluster.Self || cluster.IsAlive(each.Id) || cluster.MayBeRunning(each)
+           select (each.Id, each.Process),
+    ];
 
     public void Serve(ConsumerRegistry registry)
     {
+        mesh.Serve(UseCall, (_, queues) => registry.IdleMsHere(queues));
         mesh.Serve(ListCall, (_, group) => registry.FindLocal(group));
         mesh.Serve(ClaimCall, (_, group) => registry.Describe(group));
         mesh.Serve(StallCall, (_, query) => registry.Stalls.Query(query));
@@ -37,6 +54,9 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
 
     public async Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query) =>
         (await mesh.SendAsync(broker, StallCall, query, Timeout, CancellationToken.None)).Value;
+
+    public async Task<long[]?> QueryIdleMsAsync(BrokerId broker, string[] queues, CancellationToken stop) =>
+        (await mesh.SendAsync(broker, UseCall, queues, Timeout, stop)).Value;
 
     public async Task<QueueReceiver[]> FindAsync(string group)
     {
@@ -80,6 +100,8 @@ internal sealed partial class ConsumerPeers(PeerMesh mesh, IClusterView cluster)
     ];
 
     [JsonSerializable(typeof(QueueReceiver[]))]
+    [JsonSerializable(typeof(string[]))]
+    [JsonSerializable(typeof(long[]))]
     [JsonSerializable(typeof(StallQuery))]
     [JsonSerializable(typeof(StallReport))]
     private sealed partial class ReceiverJson : JsonSerializerContext;

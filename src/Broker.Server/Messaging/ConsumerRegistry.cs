@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Server.Security;
 using Broker.Server.Services;
+using Broker.Server.Services.Share;
 
 namespace Broker.Server.Messaging;
 
@@ -12,8 +13,8 @@ namespace Broker.Server.Messaging;
 internal readonly record struct Claim(bool IsChanging, long? Definition);
 
 /// <summary>
-/// The consumers of each share group across the cluster, except its Kafka members. They send no heartbeats, so each
-/// broker remembers its own, and they end with it. Thread-safe.
+/// Who consumes a queue, for lists, deletion, expiry and health. Each broker records its own AMQP and HTTP consumers,
+/// which send no heartbeats and end with it, and this class combines the records of all. Thread-safe.
 /// </summary>
 internal sealed class ConsumerRegistry(
     BrokerId self, IConsumerPeers peers, StalledConsumers stalls, TimeProvider time, RandomIds random)
@@ -32,8 +33,11 @@ internal sealed class ConsumerRegistry(
     private readonly Dictionary<string, (int Consumers, long Definition)> _attached = [];
     private long _sweptAt = time.GetTimestamp();
 
-    /// <summary>Raised with the group before a consumer stops counting for <see cref="HasLocal"/>. Be quick.</summary>
-    public event Action<string>? Leaving;
+    /// <summary>When this broker last saw a queue in use, which includes the heartbeats of Kafka members.</summary>
+    public QueueUses Uses { get; init; } = new(time);
+
+    /// <inheritdoc cref="IConsumerPeers.Running"/>
+    public (BrokerId Id, ProcessIncarnation Process)[] Running => peers.Running;
 
     public StalledConsumers Stalls => stalls;
 
@@ -46,6 +50,26 @@ internal sealed class ConsumerRegistry(
         lock (_gate)
             return _local.ContainsKey(group);
     }
+
+    /// <summary>For each expiring queue, the time since any broker saw it in use; 0 while it has a consumer.</summary>
+    /// <returns>Null if a broker that may have consumers did not respond.</returns>
+    public async Task<long[]?> IdleMsAsync(string[] queues, CancellationToken stop)
+    {
+        long[] idle = IdleMsHere(queues);
+        Task<long[]?>[] calls =
+            [.. from each in Running where each.Id != self select peers.QueryIdleMsAsync(each.Id, queues, stop)];
+        foreach (Task<long[]?> call in calls)
+        {
+            if (await call is not { } reported)
+                return null;
+            idle = [.. idle.Zip(reported, Math.Min)];
+        }
+
+        return idle;
+    }
+
+    public long[] IdleMsHere(string[] queues) =>
+        Array.ConvertAll(queues, queue => HasLocal(queue) ? 0 : Uses.IdleMsOf(queue));
 
     /// <returns>Null if the broker did not respond.</returns>
     public async Task<StallReport?> QueryStallsAsync(BrokerId broker, StallQuery query) =>
@@ -157,7 +181,7 @@ internal sealed class ConsumerRegistry(
 
     private void Unlist(Key key, bool isListed)
     {
-        Leaving?.Invoke(key.Group);
+        Uses.Touch(key.Group);
         lock (_gate)
         {
             if (--_local[key.Group] == 0)

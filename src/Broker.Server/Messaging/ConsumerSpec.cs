@@ -24,6 +24,9 @@ internal sealed record ConsumerSpec(Destination Destination, string? Group)
     /// <summary>With locks: it takes messages only on request, and does not count as a consumer.</summary>
     public bool IsPassive { get; init; }
 
+    /// <summary>With locks: it gets messages only while no consumer with a higher priority has credit.</summary>
+    public int Priority { get; init; }
+
     /// <summary>It counts as a consumer after a change of leader or lane, even while it has no credit.</summary>
     public bool StaysAttached { get; init; }
 

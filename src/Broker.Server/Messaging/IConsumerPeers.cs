@@ -6,6 +6,12 @@ namespace Broker.Server.Messaging;
 /// <summary>The consumer registries of the other live brokers. Thread-safe.</summary>
 internal interface IConsumerPeers
 {
+    /// <summary>The brokers that may have consumers, and this one: all that are not known to have stopped.</summary>
+    (BrokerId Id, ProcessIncarnation Process)[] Running { get; }
+
+    /// <returns>For each queue, the time since the broker saw it in use; null if it did not respond.</returns>
+    Task<long[]?> QueryIdleMsAsync(BrokerId broker, string[] queues, CancellationToken stop);
+
     /// <summary>Omits the brokers that do not respond, or that predate this call.</summary>
     Task<QueueReceiver[]> FindAsync(string group);
 

@@ -37,6 +37,11 @@ internal interface IDeliverySink
     {
     }
 
+    /// <summary>A message is ready, and there is no credit for it.</summary>
+    void OnStarved()
+    {
+    }
+
     /// <summary>The client can no longer settle the delivery.</summary>
     void Forget(Delivery delivery)
     {

@@ -37,7 +37,7 @@ internal sealed class StallWatch(
     private async Task<string?> WatchAsync(Delivery oldest)
     {
         StalledConsumers stalls = client.Consumers.Stalls;
-        StalledConsumers.Stall stall = stalls.Begin(spec.Group ?? spec.Destination.Name, client.Caller);
+        StalledConsumers.Stall stall = stalls.Begin(spec.Group!, client.Caller);
         try
         {
             string? reason = null;

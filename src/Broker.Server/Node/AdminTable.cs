@@ -113,11 +113,9 @@ internal static class AdminTable
         NodeWork work)
     {
         parts.Log.Subscribe(services.QueueUses);
-        QueueUsePeers peers = new(services.Cluster, parts.Peers.Mesh, services.QueueUses, consumers);
-        peers.Serve();
         QueueExpiry expiry = new(
-            services.Cluster, control.Watch, services.QueueUses, peers, services.ShareStates!, deleter, services.Audit,
-            services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+            services.Cluster, control.Watch, services.QueueUses, consumers, services.ShareStates!, deleter,
+            services.Audit, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         expiry.Register(parts.Health);
         work.Add(expiry.RunAsync);
         return expiry;
@@ -133,12 +131,10 @@ internal static class AdminTable
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         ReplicatedQueues replicated = new(
             log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
-            new(cluster, parts.Peers.Mesh, services.QueueUses, consumers), services.QueueUses, services.LiveOptions,
-            time);
+            consumers, services.LiveOptions, time);
         QueueRemover cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);
-        parts.Log.Subscribe(cleanup);
         QueueDeclarer queues =
             new(cluster, control.Watch, log, access, replicated, cleanup, parts.Identity.Process, services.Ids, time);
         TopologyService topology = new(log, access, queues, cleanup);

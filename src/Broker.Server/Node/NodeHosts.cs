@@ -35,7 +35,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
 
     public ExtensionHost ForClients(
         NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
-        BrokerReports reports, TopologyService topology, MessageFlow flow) => new()
+        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -47,7 +47,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Router = router,
             Consumers = consumers,
             Topology = topology,
-            Flow = flow,
+            LazyFlow = flow,
             StoredState = control.Budgets.Stored,
             Admin = services.Admin,
             Authorizer = services.Authorizer,

@@ -137,8 +137,8 @@ internal sealed class NodePeers : IAsyncDisposable
     {
         // A forwarded request, or a batch that an older broker appended, can be as large as a client's request.
         MaxFrameBytes = Math.Max(nominal.MaxFrameBytes, options.Requests.MaxRequestBytes + (1 << 20)),
-        ControlQueueBytes = options.Resources.Share(64, nominal.ControlQueueBytes),
-        DataQueueBytes = options.Resources.Share(16, nominal.DataQueueBytes),
+        ControlQueueBytes = HeapShare.PeerControl.Of(options.Resources, nominal.ControlQueueBytes),
+        DataQueueBytes = HeapShare.PeerData.Of(options.Resources, nominal.DataQueueBytes),
         AppendConnections = options.PeerAppendConnections > 0
             ? options.PeerAppendConnections
             : Math.Max(nominal.AppendConnections, AppendConnectionsFor(options.Threads, options.Resources)),

@@ -9,6 +9,7 @@ using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Queues.Transient;
 using Broker.Server.Security;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
@@ -27,6 +28,7 @@ internal sealed class NodeQueues
         ReplicaHost host,
         HostedPartitions partitions,
         GroupCoordinators groups,
+        DiskReads disk,
         DiskReads decompression,
         BrokerOptions options,
         TypedProperties? properties,
@@ -52,7 +54,12 @@ internal sealed class NodeQueues
             Traffic = new QueueTraffic(options.Metrics.MaxSeries, BrokerMeter.Other),
             Logger = loggers.CreateLogger("Broker.Groups"),
         };
-        States = new MeshShareStates(cluster, mesh, Replicas, deadlines.Time);
+        var files = new SpillFiles(
+            parts.Storage.Resources.FileSystem, Path.Combine(parts.Storage.Root, SpillFiles.DirectoryName), disk,
+            HeapShare.TransientQueues.NewBudget(options.Resources), _resources.Logger);
+        files.DeleteLeftovers();
+        Transient = new TransientQueues(parts.Identity.Process, files, _resources);
+        States = new ShareStates(cluster, mesh, Replicas, deadlines.Time);
         States.Serve();
         Readers = new TopicReaderSearch(cluster, mesh, groups);
         Readers.Serve();
@@ -62,11 +69,13 @@ internal sealed class NodeQueues
 
     public ShareReplicas Replicas { get; } = new();
 
+    public TransientQueues Transient { get; }
+
     public QueueCleaner Cleaner { get; }
 
     public TopicReaderSearch Readers { get; }
 
-    public MeshShareStates States { get; }
+    public ShareStates States { get; }
 
     public DeadLetterSender DeadLetters => _resources.DeadLetters;
 

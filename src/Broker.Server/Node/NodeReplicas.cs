@@ -64,7 +64,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         });
         Transactions = NewTransactions(parts, control, options, environment);
         Queues = new NodeQueues(
-            parts, control.View, control.Budgets, _host, Partitions, Groups, _decompression, options,
+            parts, control.View, control.Budgets, _host, Partitions, Groups, _diskReads, _decompression, options,
             environment.TypedProperties, environment.Loggers);
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
@@ -200,6 +200,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             await _host.AbandonAsync();
         else
             await _host.DisposeAsync();
+        Queues.Transient.Close();
         Queues.Replicas.Clear();
         _diskReads.Dispose();
         _decompression.Dispose();
@@ -236,7 +237,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         {
             Proposals = new ProduceProposalPool(
                 parts.Listeners.Deadlines,
-                Math.Max(options.Requests.QueuedRequestBytes, options.Resources.HeapBytes / 8)),
+                Math.Max(options.Requests.QueuedRequestBytes, HeapShare.Proposals.BytesOf(options.Resources))),
             DiskReads = _diskReads,
             Decompression = _decompression,
             Schemas = parts.Extensions.Validator,
@@ -356,7 +357,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         DiskLoops = options.Threads.DiskLoops > 0 ? options.Threads.DiskLoops : unset.DiskLoops,
         Tick = options.Raft.Tick,
         SpareLinger = options.Raft.SpareLinger,
-        PeerMemoryBytes = Math.Min(unset.PeerMemoryBytes, options.Resources.HeapBytes / 8),
+        PeerMemoryBytes = HeapShare.PeerEntries.Of(options.Resources, unset.PeerMemoryBytes),
         LagLimit = options.Raft.ReplicaLag,
         RebuildDelay = options.Rebuilds.Delay,
         CatchUpBytesPerSecond = options.Moves.CatchUpBytesPerSecond,

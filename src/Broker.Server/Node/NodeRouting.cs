@@ -8,7 +8,6 @@ using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 
@@ -20,13 +19,10 @@ internal static class NodeRouting
     public static Router Start(
         NodeServices services, PeerMesh mesh, ClientTunnels tunnels, NodeQueues queues, NodeWork work)
     {
-        TransientQueues transient = NodeFlow.CreateTransient(services, queues, mesh.Self.Process);
         var local = new LocalCalls(
             services.ProduceService,
             new LocalReads(services.Cluster, services.FetchService, services.PartitionService, services.ShareReplicas),
-            new LocalQueues(services.QueueService),
-            new LocalCounts(services.ShareReplicas, services.QueueService.SoleConsumers.Leaders, services.Time),
-            transient,
+            new LocalQueues(services.QueueService, services.ShareReplicas, queues.Transient, services.Time),
             queues.DeadLetters,
             services.TransactionService,
             services.ShareGroupService,
@@ -59,7 +55,7 @@ internal static class NodeRouting
                 new TransactionalIds(leaders, services.CoordinatorTopics.Transactions, services.LiveOptions),
             Lines = new ReceiveLines(services.Time),
             Subscriptions = subscriptions,
-            Transient = transient,
+            Process = mesh.Self.Process,
             TemporaryQueues = new(services.Cluster, services.Admin, services.TopicService, services.Ids),
             ImplicitQueues =
                 new(services.Cluster, services.Admin, services.TopicService, subscriptions, services.LiveOptions),
@@ -84,6 +80,7 @@ internal static class NodeRouting
         stalls.Register(services.Health);
         var consumers = new ConsumerRegistry(services.Cluster.Self, peers, stalls, services.Time, services.Ids)
         {
+            Uses = services.QueueUses,
             LocksByMemory = group => services.Options.Groups.Share.For(group, services.Cluster.Image).LocksByMemory,
         };
         peers.Serve(consumers);

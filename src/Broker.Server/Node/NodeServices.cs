@@ -48,7 +48,7 @@ internal sealed class NodeServices
 
     public required TransactionCoordinators Transactions { get; init; }
 
-    public IShareStates? ShareStates { get; init; }
+    public ShareStates? ShareStates { get; init; }
 
     public ShareReplicas ShareReplicas { get; init; } = new();
 

@@ -60,7 +60,7 @@ internal sealed class NodeStorage : IDisposable
                 environment.Scheduler, environment.Time);
 
             // A replay holds the whole journal in memory.
-            long maxBytes = Math.Min(options.JournalBytes, options.Resources.HeapBytes / 4);
+            long maxBytes = Math.Min(options.JournalBytes, HeapShare.Journal.BytesOf(options.Resources));
             SharedJournal = SharedJournal.Open(Resources, directory, maxBytes);
         }
         catch

@@ -87,7 +87,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         return true;
     }
 
-    protected internal override void Expired() => share.Partition.Guard(static indexer => indexer.OnTimer(), this);
+    protected internal override void Expired() => share.Guard(static indexer => indexer.OnTimer(), this);
 
     private void OnTimer()
     {
@@ -132,7 +132,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         catch (Exception error)
         {
             hasFailed = true;
-            QueueLog.CleanupFailed(resources.Logger, error, share.Partition.Id);
+            QueueLog.CleanupFailed(resources.Logger, error, share.Store.Id);
         }
         finally
         {
@@ -169,7 +169,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             {
                 (index, from) = (machine?.Index, machine?.Index?.End ?? limit);
                 if (index is null || from >= limit || !CanGrow(index)
-                    || (from < share.Partition.Replica.LocalStart.Value && from >= index.Demand && !HasPolicy))
+                    || (from < share.Store.LocalStart && from >= index.Demand && !HasPolicy))
                 {
                     return false;
                 }

@@ -15,11 +15,11 @@ internal static class BacklogTrimmer
         SharePartition share, long? before, Task<ShareStateResult>? earlier)
     {
         // Records that arrive later must stay, even if the caller stops waiting.
-        long end = share.Partition.HighWatermark.Value;
+        long end = share.Store.EndOf(readCommitted: false);
         long purged = earlier is { IsCompleted: false } ? (await earlier).Purged : 0;
         if (before is { } time)
         {
-            OffsetOutcome first = await share.Partition.LookUpAsync(time, share.Term, false);
+            OffsetOutcome first = await share.Store.Partition!.LookUpAsync(time, share.Term, false);
             if (first.Fault != PartitionFault.None)
                 return new(ErrorCode.NotLeaderOrFollower);
             end = first.Offset.Value < 0 ? end : Math.Min(end, first.Offset.Value);
@@ -38,7 +38,7 @@ internal static class BacklogTrimmer
         }
 
         if (!share.ProvideState() && !share.IsQueue && share.Config.OffsetReset == ShareOffsetReset.Earliest)
-            await share.Replace(share.Partition.Replica.LogStart.Value, onlyIfMissing: true);
+            await share.Replace(share.Store.LogStart, onlyIfMissing: true);
 
         // The index distinguishes jobs from transaction markers and aborted records.
         await share.Indexer.CatchUpAsync(null);
@@ -59,7 +59,7 @@ internal static class BacklogTrimmer
         // A declared queue first serves the consumers that have credit. Their fetches schedule another check.
         if (IsDeclared(share) && share.HasFetches)
             return;
-        int credit = share.Reader.Credit;
+        long credit = share.Consumers.Credit;
         if (credit > 0)
             share.Indexer.Schedule();
         using (share.Enter(out DeliveryMachine? machine))
@@ -68,7 +68,7 @@ internal static class BacklogTrimmer
                 return;
 
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
-            if (share.Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
+            if (share.Store.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
                 && machine?.Cuts.DropOldest(maxRecords + credit, share.Limit) == true)
             {
                 share.RefreshSoon();

@@ -13,7 +13,7 @@ internal static class LedgerRestart
     public static ShareLedger? Of(
         SharePartition share, DeliveryMachine? old, long? start, bool isExtended, bool onlyWatches)
     {
-        long logStart = share.Partition.Replica.LogStart.Value;
+        long logStart = share.Store.LogStart;
         if (share.ReceivesDeadLetters)
             return LetterLedger.Restart(old?.Ledger, logStart, start, onlyWatches);
         if (start is { } offset)
@@ -28,7 +28,7 @@ internal static class LedgerRestart
             return null;
 
         // To clients, a provisional state is none. It stays until its dead letters are written.
-        ShareLedger pending = old.Ledger.Restart(share.IsQueue ? logStart : share.Partition.HighWatermark.Value);
+        ShareLedger pending = old.Ledger.Restart(share.IsQueue ? logStart : share.Store.EndOf(readCommitted: false));
         pending.IsProvisional = true;
         return pending;
     }

@@ -47,7 +47,7 @@ internal sealed class MarkerSkipper(SharePartition share)
         {
             return machine is not null && machine.TryFindReady(0, share.Limit, out OffsetRun<bool> ready)
                 && ready.First != Volatile.Read(ref _knownJob)
-                && ready.First >= share.Partition.Replica.LocalStart.Value
+                && ready.First >= share.Store.LocalStart
                 ? ready.First
                 : null;
         }

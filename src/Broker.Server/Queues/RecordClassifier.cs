@@ -47,17 +47,10 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
             : new(config.HasPriorities ? priority - RecordTraits.DefaultPriority : 0, hash, correlation);
     }
 
-    /// <summary>A declared queue's priorities up to 10 are distinct, and higher ones share four levels.</summary>
-    private int LevelOf(long priority)
-    {
-        const int Distinct = 10, Shared = RecordTraits.MaxLevel - Distinct;
-        int max = config.Rules?.MaxPriority is > 0 and int declared ? declared : RecordTraits.MaxPriority;
-        int capped = (int)Math.Min(priority, max);
-        return capped <= Distinct ? capped : Distinct + 1 + ((capped - Distinct - 1) * Shared / (max - Distinct));
-    }
-
+    /// <summary>Only a declared queue has priorities above 9.</summary>
     private int? PriorityOf(ReadOnlySpan<byte> text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? LevelOf(number)
+            ? (int)Math.Min(
+                number, config.Rules?.MaxPriority is > 0 and int declared ? declared : RecordTraits.MaxPriority)
             : null;
 }

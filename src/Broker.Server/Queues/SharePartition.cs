@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
 using Broker.Server.Timing;
@@ -10,8 +11,9 @@ using Broker.Server.Timing;
 namespace Broker.Server.Queues;
 
 /// <summary>
-/// Runs one group's <see cref="DeliveryMachine"/> for one term of a partition's leader: it supplies the lock, the
-/// clock and the config, replicates the changes, and wakes fetches. Thread-safe.
+/// The queue engine. It runs one group's <see cref="DeliveryMachine"/> over a store, for one term of a partition's
+/// leader or the life of a transient queue: it supplies the lock, the clock and the config, replicates the changes,
+/// and wakes fetches. Thread-safe.
 /// </summary>
 internal sealed class SharePartition : Deadline
 {
@@ -49,22 +51,28 @@ internal sealed class SharePartition : Deadline
     private Task<bool> _lastWrite = Task.FromResult(true);
 
     /// <param name="ledger">Null if the group has no state yet.</param>
-    public SharePartition(ShareReplica replica, string group, Term term, ShareLedger? ledger, QueueResources resources)
+    /// <param name="inheritedEnd">No earlier leader can have sent a record from this offset on.</param>
+    public SharePartition(
+        IQueueStore store, string group, Term term, ShareLedger? ledger, DeliveryCounts counts,
+        QueueResources resources, long inheritedEnd = 0)
     {
-        (Partition, Topic, Group, Term, _resources) = (replica.Partition, replica.Topic, group, term, resources);
-        _budget = replica.Budget;
-        _createdAt = resources.Deadlines.Now;
-        Counts = resources.Traffic.Of(group, Topic);
+        (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
+        (_budget, _createdAt) = (store.Budget, resources.Deadlines.Now);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
-        _machine?.Succession.TakeOver(replica.CommittedEnd);
+        _machine?.Succession.TakeOver(inheritedEnd);
+        Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
         Indexer = new BacklogIndexer(this, _budget, resources);
         _deadLetters = new DeadLetterPump(this, resources);
         Reader = new ShareReader(this, resources);
     }
 
-    public Partition Partition { get; }
+    public IQueueStore Store { get; }
 
-    public string Topic { get; }
+    public bool IsReplicated => Store.Partition is not null;
+
+    public PartitionConsumers Consumers { get; }
+
+    public string Topic => Store.Topic;
 
     public string Group { get; }
 
@@ -87,13 +95,13 @@ internal sealed class SharePartition : Deadline
     public bool IsAbandoned => _machine is null && _resources.Deadlines.Since(_createdAt).TotalMinutes >= 1;
 
     /// <summary>Whether the topic is a queue, and this is its own group.</summary>
-    public bool IsQueue => Partition.Settings.IsQueue && Group == Topic;
+    public bool IsQueue => Store.Settings.IsQueue && Group == Topic;
 
     /// <summary>Whether this is a dead-letter topic's own group, whose ledger has the state of each letter.</summary>
     public bool ReceivesDeadLetters => Group == Topic && !IsQueue && DeadLetterTopics.IsDefaultName(Topic)
         && _resources.Cluster.Image.Level >= FeatureLevel.QueuePolicies;
 
-    public bool DropsOldest => IsQueue && (Partition.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 }
+    public bool DropsOldest => IsQueue && (Store.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 }
         || Config.Rules is { Rejects: false, MaxBytes: not null });
 
     /// <summary>Since when it has had a connected consumer, in Unix milliseconds; or the maximum if none.</summary>
@@ -106,6 +114,9 @@ internal sealed class SharePartition : Deadline
     public bool HasFetches => Has(_ => _waiters.Count > 0);
 
     public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
+
+    /// <summary>Whether dead letters are pending, and the last attempt to write them has not failed.</summary>
+    public bool IsWritingDeadLetters => Has(machine => machine.DeadLetters.Count > 0) && _deadLetters.Error is null;
 
     public bool HasDiscardedRecently => Has(machine => Uptime - machine.LastLoss < HealthWindowMs);
 
@@ -137,7 +148,7 @@ internal sealed class SharePartition : Deadline
             lock (_gate)
             {
                 return (_machine is { Ledger.IsProvisional: true } && !IsQueue ? null : _machine?.Ledger.FirstOpen)
-                    ?? (IsQueue && Partition.IsAttached ? Partition.Replica.LogStart.Value : null);
+                    ?? (IsQueue && Store.IsAttached ? Store.LogStart : null);
             }
         }
     }
@@ -150,14 +161,14 @@ internal sealed class SharePartition : Deadline
             {
                 ClusterImage image = _resources.Cluster.Image;
                 if (field is null || !ReferenceEquals(image, _configImage))
-                    (field, _configImage) = (_resources.Options.For(Group, image), image);
+                    (field, _configImage) = (Store.ConfigOf(Group, image), image);
                 return field;
             }
         }
     }
 
     /// <summary>The end of the log at the group's isolation level.</summary>
-    public long Limit => (Config.ReadCommitted ? Partition.LastStable : Partition.HighWatermark).Value;
+    public long Limit => Store.EndOf(Config.ReadCommitted);
 
     /// <summary>Whether an earlier leader may have used a newer group config than this broker has.</summary>
     public bool MayHaveStaleConfig
@@ -203,7 +214,7 @@ internal sealed class SharePartition : Deadline
         Lock.Scope scope = _gate.EnterScope();
         try
         {
-            machine = _isClosed || !Partition.IsAttached ? null : _machine;
+            machine = _isClosed || !Store.IsAttached ? null : _machine;
             if (machine is not null)
                 Advance(machine);
             return scope;
@@ -225,6 +236,8 @@ internal sealed class SharePartition : Deadline
         {
             if (_isClosed)
                 return Task.FromResult(false);
+            if (!IsReplicated)
+                Apply(_machine!);
             bool hasChanged = _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true };
             if (_nextWrite is null && (_isReplaced || _isSoleChanged || hasChanged))
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
@@ -236,7 +249,7 @@ internal sealed class SharePartition : Deadline
             Charge();
         }
 
-        if (write is not null && !Partition.Replica.TryPropose(write))
+        if (write is not null && !Store.Partition!.Replica.TryPropose(write))
         {
             lock (_gate)
                 _isProposed = false;
@@ -250,7 +263,7 @@ internal sealed class SharePartition : Deadline
 
     /// <summary>Whether a quorum still follows this leader, so that no other can have finished its records.</summary>
     public async Task<bool> ConfirmLeadershipAsync() =>
-        await Partition.Replica.ReadBarrierAsync(CancellationToken.None) && !_isClosed;
+        (Store.Partition is not { } partition || await partition.Replica.ReadBarrierAsync(default)) && !_isClosed;
 
     /// <summary>True once acquired records may be sent.</summary>
     /// <param name="confirmed">A confirmation of the leadership that the same request is waiting for, if any.</param>
@@ -261,7 +274,7 @@ internal sealed class SharePartition : Deadline
         lock (_gate)
         {
             Counts.Add(DeliveryEvent.Delivered, fetch.Count);
-            awaitsWrite = _machine is { } machine && (machine.MarksRepeats(fetch) || fetch.MovesLocks)
+            awaitsWrite = IsReplicated && _machine is { } machine && (machine.MarksRepeats(fetch) || fetch.MovesLocks)
                 && machine.Repeats.Add(fetch, Uptime);
             awaitsWrite |= fetch.HasGroups && (_nextWrite is not null || _machine?.Changes.Count > 0);
         }
@@ -315,8 +328,8 @@ internal sealed class SharePartition : Deadline
     {
         lock (_gate)
         {
-            if (ReceivesDeadLetters && _machine is null && !_isClosed && Partition.IsAttached)
-                Install(new(Partition.Replica.LogStart.Value) { IsProvisional = true, TakesDeadLetters = true });
+            if (ReceivesDeadLetters && _machine is null && !_isClosed && Store.IsAttached)
+                Install(new(Store.LogStart) { IsProvisional = true, TakesDeadLetters = true });
         }
     }
 
@@ -349,7 +362,7 @@ internal sealed class SharePartition : Deadline
         }
 
         Indexer.Schedule();
-        if (Partition.IsAttached)
+        if (Store.IsAttached)
             _ = Flush();
     }
 
@@ -386,6 +399,13 @@ internal sealed class SharePartition : Deadline
             WakeIfReady();
             return result;
         }
+    }
+
+    /// <summary>Releases the records of a member whose session has ended. Returns whether it was a consumer.</summary>
+    public bool Release(string member)
+    {
+        Update(machine => machine.ReleaseAll(member));
+        return Consumers.Leave(NamedHolders.ConsumerOf(member));
     }
 
     /// <summary>Applies a transaction's acknowledgements, in the step that appends <paramref name="write"/>.</summary>
@@ -484,11 +504,11 @@ internal sealed class SharePartition : Deadline
     {
         using (Enter(out DeliveryMachine? machine))
         {
-            if (_isClosed || !Partition.IsAttached || Start is not { } start)
+            if (_isClosed || !Store.IsAttached || Start is not { } start)
                 return new(_isClosed ? ErrorCode.NotLeaderOrFollower : ErrorCode.None, LeaderEpoch: Term.Value);
 
             long done = machine?.Ledger is { } ledger ? ledger.Start + ledger.Finished + ledger.Parked : start;
-            long backlog = Math.Max(0, Partition.HighWatermark.Value - done);
+            long backlog = Math.Max(0, Store.EndOf(readCommitted: false) - done);
             long inFlight = machine is null ? 0 : machine.InFlight + machine.Ledger.Held;
             return new ShareStateResult(ErrorCode.None, start, Term.Value, backlog)
             {
@@ -538,7 +558,32 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    protected internal override void Expired() => Partition.Guard(static share => share.OnTimer(), this);
+    /// <summary>For a local store, whose fetches watch no partition.</summary>
+    public void OnAppended()
+    {
+        lock (_gate)
+            WakeAll();
+        Indexer.Schedule();
+    }
+
+    /// <summary>Runs a timer's step. An exception quarantines the replica, if there is one.</summary>
+    public void Guard<T>(Action<T> step, T argument)
+    {
+        if (Store.Partition is { } partition)
+            partition.Guard(step, argument);
+        else
+            step(argument);
+    }
+
+    protected internal override void Expired() => Guard(static share => share.OnTimer(), this);
+
+    /// <summary>A local store commits at once.</summary>
+    private void Apply(DeliveryMachine machine)
+    {
+        Store.Free(machine.Ledger, machine.Changes);
+        machine.Changes.Clear();
+        machine.Repeats.Possible.Remove(0, machine.Ledger.Start);
+    }
 
     private bool Has(Func<DeliveryMachine, bool> condition)
     {
@@ -560,7 +605,7 @@ internal sealed class SharePartition : Deadline
             _timerDue = long.MaxValue;
             Reader.DropLeftover();
             WakeAll();
-            if (!Partition.IsAttached)
+            if (!Store.IsAttached)
             {
                 Arm(0);
                 return;
@@ -573,15 +618,15 @@ internal sealed class SharePartition : Deadline
     private void Advance(DeliveryMachine machine)
     {
         ShareGroupConfig config = Config;
-        if (config != machine.Config)
+        if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
         machine.Configure(config, IsQueue, IsExtended);
         machine.KeepsLetters = machine.Ledger.TakesDeadLetters && ReceivesDeadLetters;
         machine.Ledger.SelectForm(allowsDense: _configImage!.Level >= FeatureLevel.DenseShareState);
         LimitMemory(machine);
         machine.Advance(_resources.Now, Uptime);
-        if (machine.MoveLogStart(Partition.Replica.LogStart.Value) is > 0 and long removed)
-            QueueLog.RecordsRemoved(_resources.Logger, Partition.Id, removed, Group);
+        if (machine.MoveLogStart(Store.LogStart) is > 0 and long removed)
+            QueueLog.RecordsRemoved(_resources.Logger, Store.Id, removed, Group);
         Charge();
         machine.IsOverBudget = _budget.IsFull;
         machine.IsExhausted = _budget.IsExhausted;
@@ -590,7 +635,7 @@ internal sealed class SharePartition : Deadline
         if (machine.IsSaturated && _waiters.Count > 0)
             Arm(BudgetRetryMs);
         if (machine.IsSaturated && !_wasSaturated)
-            QueueLog.Saturated(_resources.Logger, Partition.Id, Group);
+            QueueLog.Saturated(_resources.Logger, Store.Id, Group);
         _wasSaturated = machine.IsSaturated || (_wasSaturated && _budget.IsHalfFull);
     }
 
@@ -613,7 +658,7 @@ internal sealed class SharePartition : Deadline
         _resources.LeaderMemory.Add(optional - _chargedToLeader);
         (_charged, _chargedToLeader) = (entries, optional);
         if (Group == Topic)
-            Partition.NotWaiting = Partition.Settings.MaxBacklogRecords >= 0 ? machine?.Cuts.NotWaiting ?? -1 : -1;
+            Store.Partition?.NotWaiting = Store.Settings.MaxBacklogRecords >= 0 ? machine?.Cuts.NotWaiting ?? -1 : -1;
     }
 
     private byte[] TakeChanges()

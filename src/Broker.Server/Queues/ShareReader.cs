@@ -36,7 +36,6 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     /// <summary>After so many corrupt or missing objects, a fetch continues with the local records.</summary>
     private const int MaxLostObjects = 16;
 
-    private static readonly Term AnyEpoch = new(-1);
     private static readonly TimeSpan ConfigTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DownloadTimeout = TimeSpan.FromMilliseconds(MaxDownloadMs);
@@ -48,28 +47,17 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     private volatile Task _oldestDownload = Task.CompletedTask;
 
     private readonly RecentReads _recent = new();
-    private int _credit;
-    private long _creditUntil;
 
     // Only the fetch that holds _turns uses these.
     private readonly BatchScanner _scanner = new(share, resources);
     private long _bytesPerOffset = 1 << 10;
     private (long Offset, long Since) _downloading = (-1, 0);
 
-    /// <summary>In a declared queue, the unused credit of the consumer that has just fetched.</summary>
-    public int Credit => share.Uptime < Volatile.Read(ref _creditUntil) && share.ConsumedSince < long.MaxValue
-        ? Volatile.Read(ref _credit)
-        : 0;
-
     /// <summary>As of the last <see cref="FindOldestAsync"/>.</summary>
     public long OldestAgeMs => _oldest.Timestamp is >= 0 and long time ? Math.Max(0, resources.Now - time) : 0;
 
     public ValueTask<FetchOutcome> ReadAsync(long offset, long maxBytes, LogSlices into, bool committedOnly = false) =>
-        share.Partition.ReadAsync(
-            new FetchPosition(new Offset(offset), AnyEpoch, AnyEpoch, committedOnly),
-            (int)Math.Clamp(maxBytes, 1, MaxReadBytes),
-            atLeastOne: true,
-            into);
+        share.Store.ReadAsync(offset, (int)Math.Clamp(maxBytes, 1, MaxReadBytes), committedOnly, into);
 
     /// <summary>Waits for remote records. The outcome has a pending download only after a timeout.</summary>
     public async ValueTask<FetchOutcome> ReadOrDownloadAsync(long offset, long maxBytes, LogSlices into)
@@ -116,12 +104,6 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         }
         finally
         {
-            if (fetch is { Count: > 0, NeverExpires: true } && share.Config.Rules is not null)
-            {
-                Volatile.Write(ref _credit, QueueRules.CreditAfter(maxRecords, fetch.Count));
-                Volatile.Write(ref _creditUntil, share.Uptime + QueueRules.CreditGraceMs);
-            }
-
             EndTurn();
         }
     }
@@ -238,7 +220,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     public async Task<bool> InitializeAsync(bool defaultsToEarliest, Func<Task<bool?>> register)
     {
         // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
-        (Offset stable, Offset end) = (share.Partition.LastStable, share.Partition.HighWatermark);
+        (long stable, long end) = (share.Store.EndOf(readCommitted: true), share.Store.EndOf(readCommitted: false));
         if (await register() is not { } isNew
             || !await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
             return false;
@@ -247,18 +229,18 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         bool isSet = resources.Cluster.Image.ConfigsOfGroup(share.Group).ContainsKey(ShareConfigTable.AutoOffsetReset);
         ShareOffsetReset reset =
             isNew || share.IsQueue || (defaultsToEarliest && !isSet) ? ShareOffsetReset.Earliest : config.OffsetReset;
-        long start = reset == ShareOffsetReset.Earliest ? 0 : (config.ReadCommitted ? stable : end).Value;
+        long start = reset == ShareOffsetReset.Earliest ? 0 : config.ReadCommitted ? stable : end;
         if (reset == ShareOffsetReset.ByDuration)
         {
             long time = Math.Max(0, resources.Now - (long)config.OffsetResetDuration.TotalMilliseconds);
-            OffsetOutcome found = await share.Partition.LookUpAsync(time, share.Term, config.ReadCommitted);
+            OffsetOutcome found = await share.Store.Partition!.LookUpAsync(time, share.Term, config.ReadCommitted);
             if (found.Fault != PartitionFault.None)
                 return false;
             start = found.Offset.Value < 0 ? start : found.Offset.Value;
         }
 
         // Records that a new partition has already deleted were meant for the group, so they count as removed.
-        start = isNew ? 0 : Math.Max(start, share.Partition.Replica.LogStart.Value);
+        start = isNew ? 0 : Math.Max(start, share.Store.LogStart);
         Task<bool> stored = share.Replace(start, onlyIfMissing: true);
         return await stored.WithinAsync(CommitTimeout, resources.Deadlines.Time, default) && await stored;
     }
@@ -342,7 +324,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                     // The unread records stay ready, and do not block the later ones.
                     turn.Position = turn.UnreadableEnd = ++lost < MaxLostObjects
                         ? outcome.UnreadableEnd.Value
-                        : Math.Max(outcome.UnreadableEnd.Value, share.Partition.Replica.LocalStart.Value);
+                        : Math.Max(outcome.UnreadableEnd.Value, share.Store.LocalStart);
                     continue;
                 }
 

@@ -1,9 +1,11 @@
 using System.Buffers;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Budgets;
+using Broker.Server.Configuration;
 using Broker.Server.Coordination;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.State;
@@ -15,13 +17,16 @@ namespace Broker.Server.Queues;
 /// Adds share state to a partition's replica. Every replica applies the committed changes, so a new leader has nothing
 /// to load. The state machine methods run on the group's loop; the public ones are thread-safe.
 /// </summary>
-internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources) : IReplicaStateMachine
+internal sealed class ShareReplica(Partition partition, string topic, QueueResources resources)
+    : IReplicaStateMachine, IQueueStore
 {
     /// <summary>Up to 20% more groups are admitted, subject to their <see cref="FairShare"/>.</summary>
     public const int MaxGroups = 1_000;
 
     /// <summary>Distinct from the first byte of every other checkpoint.</summary>
     private const byte CheckpointVersion = 0x51;
+
+    private static readonly Term AnyEpoch = new(-1);
 
     private readonly Lock _gate = new();
 
@@ -45,6 +50,16 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public ShareBudget Budget { get; } = new(resources.MaxEntries, resources.Budgets.ShareState, topic);
 
+    public PartitionId Id => partition.Id;
+
+    public TopicSettings Settings => partition.Settings;
+
+    public bool IsAttached => partition.IsAttached;
+
+    public long LogStart => partition.Replica.LogStart.Value;
+
+    public long LocalStart => partition.Replica.LocalStart.Value;
+
     /// <summary>The high watermark. Use it on the group's loop.</summary>
     public long CommittedEnd { get; private set; }
 
@@ -63,6 +78,13 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
     private IReplicaStateMachine Inner => partition;
 
     private SortedDictionary<string, ShareLedger> Ledgers => _committed ??= new(StringComparer.Ordinal);
+
+    public long EndOf(bool readCommitted) => (readCommitted ? partition.LastStable : partition.HighWatermark).Value;
+
+    public ShareGroupConfig ConfigOf(string group, ClusterImage image) => resources.Options.For(group, image);
+
+    public ValueTask<FetchOutcome> ReadAsync(long offset, int maxBytes, bool readCommitted, LogSlices into) =>
+        partition.ReadAsync(new(new(offset), AnyEpoch, AnyEpoch, readCommitted), maxBytes, atLeastOne: true, into);
 
     /// <param name="found">Null on an error, or if the group is unknown here and is not to be created.</param>
     public ErrorCode Find(string group, bool create, out SharePartition? found) =>
@@ -83,7 +105,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
             if (refusal is not null)
                 return ErrorCode.PolicyViolation;
 
-            (_led ??= [])[group] = found = new SharePartition(this, group, term, null, resources);
+            (_led ??= [])[group] = found = Lead(group, term, null);
             CountGroups();
             return ErrorCode.None;
         }
@@ -222,7 +244,7 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         {
             StepDown();
             Dictionary<string, SharePartition>? led = _committed?.ToDictionary(
-                each => each.Key, each => new SharePartition(this, each.Key, term, WorkingCopy(each.Value), resources));
+                each => each.Key, each => Lead(each.Key, term, WorkingCopy(each.Value)));
             lock (_gate)
                 (_led, _term) = (led, term);
             Refresh();
@@ -263,6 +285,9 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
         && TransactionMarker.Read(entry.Payload) is { } marker
             ? new Marker(header.ProducerId, marker.IsCommit, entry.Offset)
             : null;
+
+    private SharePartition Lead(string group, Term term, ShareLedger? ledger) =>
+        new(this, group, term, ledger, resources.Traffic.Of(group, topic), resources, CommittedEnd);
 
     private string? Admit(string group)
     {

@@ -47,7 +47,7 @@ internal sealed class ShareReplicas
     public void Expire()
     {
         foreach (SharePartition share in Led().Where(share => share.IsAbandoned))
-            share.Partition.Guard(abandoned => Find(abandoned.Partition.Id)?.Forget(abandoned), share);
+            share.Guard(abandoned => Find(abandoned.Store.Id)?.Forget(abandoned), share);
     }
 
     public void Clear()

@@ -25,6 +25,10 @@ internal static class StoredBatches
         }
     }
 
+    /// <summary>The checksum does not cover it.</summary>
+    public static void SetBaseOffset(Span<byte> batch, long offset) =>
+        BinaryPrimitives.WriteInt64BigEndian(batch, offset);
+
     public static long TimestampOf(in RecordBatchHeader header, long delta) =>
         header.Attributes.IsLogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + delta;
 

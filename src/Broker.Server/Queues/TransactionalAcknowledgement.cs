@@ -19,12 +19,12 @@ internal sealed class TransactionalAcknowledgement(
     /// <summary>Completes when the holds are committed. With NOT_LEADER_OR_FOLLOWER, the outcome is unknown.</summary>
     public async Task<(ErrorCode Code, string? Message)> RunAsync()
     {
-        (PartitionFault fault, _token) = await share.Partition.EnterAsync(claim);
+        (PartitionFault fault, _token) = await share.Store.Partition!.EnterAsync(claim);
         if (fault != PartitionFault.None)
             return ErrorOf(fault);
 
         _write = new ShareWrite(share.Term, TakeChanges);
-        if (!share.Partition.Replica.TryPropose(_write))
+        if (!share.Store.Partition!.Replica.TryPropose(_write))
             return ErrorOf(PartitionFault.Busy);
         if (await _write.Committed)
             return default;
@@ -48,7 +48,7 @@ internal sealed class TransactionalAcknowledgement(
     private byte[]? TakeChanges()
     {
         byte[]? changes = null;
-        PartitionFault fault = share.Partition.CheckOpen(claim.Producer, claim.Epoch, _token, share.Term);
+        PartitionFault fault = share.Store.Partition!.CheckOpen(claim.Producer, claim.Epoch, _token, share.Term);
         _refusal = fault != PartitionFault.None
             ? ErrorOf(fault)
             : share.Hold(member, claim.Producer, acknowledgements, _write!, out changes);

@@ -76,6 +76,17 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
             ? null
             : Authorize(AclOperation.Create, Resource.Topic(topic));
 
+    /// <summary>Authorizes, and adds the partitions that a topic has gained.</summary>
+    public Routed<Destination> Refresh(Destination destination, AclOperation operation)
+    {
+        if (destination.Owner is not null)
+            return Authorize(operation, Resource.Topic(destination.Name)) ?? new Routed<Destination>(destination, null);
+        (TopicImage? topic, RouteError? error) = Find(destination, operation);
+        int count = topic?.Partitions.Count ?? 0;
+        return error ?? new Routed<Destination>(
+            count == destination.Partitions ? destination : destination with { Partitions = count }, null);
+    }
+
     /// <summary>Authorizes, and returns the topic's current metadata.</summary>
     public Routed<TopicImage> Find(Destination topic, AclOperation operation) =>
         Authorize(operation, Resource.Topic(topic.Name)) is { } denial ? denial

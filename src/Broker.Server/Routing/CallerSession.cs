@@ -2,11 +2,13 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Partitions;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services.Queues;
@@ -20,7 +22,10 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
     private static readonly RouteError Closed = new(ErrorCode.InvalidRequest, "The session is closed.");
 
-    private readonly RoutedMember _member = new(router.Ids.NewGuid(), held, router.Leaders, access);
+    private readonly RoutedMember _member = new(
+        held is null ? router.Ids.NewGuid() : SessionHolders.Create(router.Process, router.Ids.NewGuid()),
+        held, router.Leaders, access);
+
     private readonly CancellationTokenSource _closing = new();
 
     /// <summary>The calls that must finish before the session's locks, transactions and queues are released.</summary>
@@ -30,6 +35,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     private readonly List<CallerTransaction> _transactions = [];
     private readonly List<string> _temporaryQueues = [];
     private RecordWriter? _writer;
+    private (Destination Topic, string Group)? _attached;
     private int _isDisposed;
 
     private LeaderCalls Leaders => router.Leaders;
@@ -91,7 +97,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         {
             return access.Authorize(AclOperation.Write, Resource.Topic(topic.Name)) is { } denial
                 ? WriteRequest.Failed(records.Count, denial)
-                : await new TransientClient(Leaders, access.Authorized, topic).AppendAsync(records);
+                : await AppendAsync(topic, records);
         }
 
         RecordWriter writer;
@@ -143,7 +149,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             : PollAsync(new TopicPoll(Leaders, access, topic, group, positions, options, NewPage(options)), default);
     }
 
-    public RouteError? Identify(ConsumerTraits traits, string? name = null)
+    public RouteError? Identify(ConsumerTraits traits, string? name = null, int priority = 0)
     {
         traits |= name is null ? ConsumerTraits.None : ConsumerTraits.Named;
         string feature = traits.HasFlag(ConsumerTraits.Exclusive) ? "An exclusive consumer"
@@ -155,7 +161,13 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             return new(ErrorCode.UnsupportedVersion, old.Message);
         }
 
-        _member.Traits = traits;
+        if (priority != 0
+            && FeatureLevelPlanner.Require(Image, FeatureLevel.ConsumerPriorities, "A consumer priority") is { } lower)
+        {
+            return new(ErrorCode.InvalidRequest, lower.Message);
+        }
+
+        (_member.Traits, _member.Priority) = (traits, priority);
         if (name is not null)
             _member.Id = NamedHolders.Create(access.Caller.Principal.Name, name, _member.Id);
         return null;
@@ -165,14 +177,15 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
     {
         if (Image.Level < FeatureLevel.QueuePolicies)
             return null;
-        (TopicImage? found, RouteError? error) = access.Find(topic, AclOperation.Read);
+        (Destination? found, RouteError? error) = access.Refresh(topic, AclOperation.Read);
         if ((error ?? AuthorizeGroup(group)) is { } denial)
             return _member.Traits.HasFlag(ConsumerTraits.Exclusive) ? denial : null;
         if (!_calls.TryEnter())
             return Closed;
         try
         {
-            return await new QueueAttachment(Leaders, access, _member).RunAsync(found!, group);
+            _attached = (found!, group);
+            return await _member.AttachAsync(found!, group);
         }
         finally
         {
@@ -182,9 +195,9 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
 
     public Task DetachAsync(Destination topic, string group)
     {
-        // Needs no retry: neither a new leader nor a new lane knows the consumer.
-        int partitions = Image.FindTopic(topic.Id)?.Partitions.Count ?? 0;
-        DetachCall call = new(access.Authorized, topic.Id, ReadPosition.All(partitions), group, _member.Id);
+        // Needs no retry: a new leader or lane knows only a sole consumer, which detaches again when it ends.
+        int partitions = Image.FindTopic(topic.Id)?.Partitions.Count ?? topic.Partitions;
+        DetachCall call = _member.Detach(topic with { Partitions = partitions }, group);
         return Waiting.AllAsync(Leaders.Split(call).Select(each => Leaders.CallAsync(each.Leader, each.Call)));
     }
 
@@ -197,7 +210,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         options = options with { Selector = selector?.Text };
         var poll = new QueuePoll(Leaders, access, topic, group, _member, router.Lines, options, NewPage(options))
         {
-            HasStandbys = () => router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer,
+            HasStandbys = () => MayBeSole(topic, group),
         };
         return _member.HasSessionLocks && LevelError is { } error
             ? Task.FromResult(new FetchResult([], error))
@@ -308,6 +321,25 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             _ = CloseAsync();
     }
 
+    private bool MayBeSole(Destination topic, string group) => topic.Owner is null
+        && (_member.Traits.HasFlag(ConsumerTraits.Exclusive)
+            || router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer);
+
+    /// <summary>A transient queue cannot recognize a repeated batch, so a lost response can duplicate one.</summary>
+    private async Task<ProduceResult[]> AppendAsync(Destination queue, IReadOnlyList<OutgoingRecord> records)
+    {
+        ProduceBatch batch = TransientWire.Encode(records, isForPeer: queue.Owner != Leaders.Cluster.Self);
+        TransientAppendCall call = new(access.Authorized, queue.Id, [default], batch) { Owner = queue.Owner };
+        var result = (QueueResult)(await Leaders.RetryAsync(call))[0];
+        batch.Buffer.Release();
+        if (result.Failure is { } error)
+            return WriteRequest.Failed(records.Count, error);
+        var results = new ProduceResult[records.Count];
+        foreach (AcquiredRange refused in result.Ranges)
+            results[refused.First] = new(0, -1, RouteError.TooLong);
+        return results;
+    }
+
     private RecordDecoder NewPage(FetchOptions options) =>
         new(options, router.Options.Own.Resources, router.Decompression);
 
@@ -339,6 +371,10 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         _closing.Cancel();
         await idle;
         _member.Close();
+
+        // If the leader has just failed, the next one would wait for this consumer.
+        if (_attached is var (topic, group) && MayBeSole(topic, group))
+            _ = Leaders.RetryAsync(_member.Detach(topic, group));
         _transactions.ForEach(static transaction => _ = transaction.EndAsync(commit: false));
         foreach (string queue in _temporaryQueues)
             await router.TemporaryQueues.DeleteAsync(access.Authorized, queue);

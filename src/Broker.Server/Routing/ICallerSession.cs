@@ -75,7 +75,8 @@ internal interface ICallerSession : IDisposable
 
     /// <summary>Describes the session as a consumer before it receives. Returns why it cannot be, or null.</summary>
     /// <param name="name">With timed locks: a caller's sessions of the same name are one consumer.</param>
-    RouteError? Identify(ConsumerTraits traits, string? name = null);
+    /// <param name="priority">It gets records only while no consumer with a higher one can take them.</param>
+    RouteError? Identify(ConsumerTraits traits, string? name = null, int priority = 0);
 
     /// <summary>
     /// With session locks: makes the session count as a consumer before it receives, until it is disposed.

@@ -45,7 +45,8 @@ internal sealed record IncomingRecord(int Partition, long Offset, long Timestamp
 
 /// <summary>Identifies a locked record, on any broker.</summary>
 /// <param name="Holder">The session that received it.</param>
-internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder)
+/// <param name="Owner">See <see cref="Destination.Owner"/>.</param>
+internal readonly record struct Receipt(TopicId Topic, int Partition, long Offset, Guid Holder, BrokerId? Owner = null)
 {
     /// <summary>The worker's error. If the settlement makes the record a dead letter, that carries the text.</summary>
     public string? Error { get; init; }

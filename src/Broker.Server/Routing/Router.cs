@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Configuration.Live;
@@ -11,7 +12,6 @@ using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -60,7 +60,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
 
     public required ImplicitQueues ImplicitQueues { get; init; }
 
-    public required TransientQueues Transient { get; init; }
+    public required ProcessIncarnation Process { get; init; }
 
     /// <summary>Periodic work of other components, which runs in turn. Set it during startup.</summary>
     public Func<CancellationToken, Task>[] Sweeps { get; set; } = [];
@@ -121,7 +121,6 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
             if (Writes.CloseAsync() is { IsCompleted: false } writing)
                 await writing.WithinAsync(StopTimeout, time, CancellationToken.None);
             lanes.Close();
-            Transient.Close();
             tunnels.CloseIdle();
         }
     }

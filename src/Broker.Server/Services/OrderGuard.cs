@@ -13,7 +13,7 @@ namespace Broker.Server.Services;
 /// Checks changes that would move ordered groups to other partitions against the share state, because the metadata does
 /// not show which groups read a topic. The caller authorizes. Thread-safe.
 /// </summary>
-internal sealed class OrderGuard(IClusterView cluster, IShareStates states)
+internal sealed class OrderGuard(IClusterView cluster, ShareStates states)
 {
     private const int ConcurrentGroups = 64;
 

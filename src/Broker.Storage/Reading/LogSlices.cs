@@ -106,6 +106,23 @@ public sealed class LogSlices : IDisposable
         (FirstOffset, NextOffset, LastIndex) = (other.FirstOffset, other.NextOffset, other.LastIndex);
     }
 
+    /// <summary>Adds whole batches that are not from a log. It takes over the reference to their buffer.</summary>
+    internal void AddBatches(ReadOnlyMemory<byte> batches, SharedBuffer? owner, Offset first, Offset next)
+    {
+        if (owner is not null)
+        {
+            _held.Add(owner);
+            Budget?.Reserve(owner.Capacity);
+            _reserved += Budget is null ? 0 : owner.Capacity;
+        }
+
+        (FirstOffset, NextOffset, _lastEnd) = (Bytes == 0 ? first : FirstOffset, next, -1);
+        _pieces.Add(batches);
+        Bytes += batches.Length;
+    }
+
+    internal void SkipTo(Offset next) => NextOffset = next;
+
     internal void AddFrame(in LogEntry entry)
     {
         Add(entry, entry.Start);

@@ -100,7 +100,7 @@ internal sealed class BackupService : IBackupCluster
     private async Task ServeAsync(CancellationToken stopping)
     {
         using var disk = new DiskReads(_host.Context.Scheduler, 1, "backup");
-        int width = (int)Math.Clamp(_host.Context.Options.Resources.HeapBytes / 32 / ChunkPlan.ChunkBytes, 2, 16);
+        int width = Math.Clamp(HeapShare.Backup.Of(_host.Context.Options.Resources) / ChunkPlan.ChunkBytes, 2, 16);
         var resources = new UploadResources(_archive, disk, width, NewId, _monitor.Uploaded)
         {
             IsLost = _repairs.IsLost,

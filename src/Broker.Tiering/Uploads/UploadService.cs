@@ -24,7 +24,6 @@ namespace Broker.Tiering.Uploads;
 internal sealed class UploadService
 {
     private const int DiskLoops = 2;
-    private const int HeapShare = 8;
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(200);
 
@@ -63,7 +62,8 @@ internal sealed class UploadService
         _random = new Random(host.Context.Random.Next());
         var pages = new ManifestPages(store);
         long concurrency = Math.Clamp(
-            host.Context.Options.Resources.HeapBytes / HeapShare / options.ObjectBytes, 1, options.ConcurrentUploads);
+            HeapShare.Uploads.BytesOf(host.Context.Options.Resources) / options.ObjectBytes,
+            1, options.ConcurrentUploads);
         _shared = new UploadResources
         {
             Store = store,

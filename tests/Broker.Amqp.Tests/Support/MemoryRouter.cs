@@ -126,7 +126,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
         public Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group) =>
             Task.FromResult<RouteError?>(null);
 
-        public RouteError? Identify(ConsumerTraits traits, string? name) => null;
+        public RouteError? Identify(ConsumerTraits traits, string? name, int priority) => null;
 
         public Task DetachAsync(Destination topic, string group) => Task.CompletedTask;
 

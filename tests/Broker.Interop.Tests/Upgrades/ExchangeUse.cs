@@ -8,7 +8,8 @@ namespace Broker.Interop.Tests.Upgrades;
 
 /// <summary>
 /// An AMQP 0-9-1 queue with a dead-letter exchange. Each round adds a binding at the leader, publishes through all
-/// bindings so far at a follower, rejects one message, and leaves one in the queue.
+/// bindings so far at a follower, rejects one message, and leaves one in the queue. It also uses transient queues
+/// across brokers, in both directions.
 /// </summary>
 internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
 {
@@ -47,6 +48,8 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
         await round.UntilAsync($"the dead letters {string.Join(", ", _rejected)}", async () =>
             (await round.PeekAsync(Failed)).Distinct().SequenceEqual(_rejected));
         await PublishAsync(round, [(_keys[^1], round.Own("stored"))]);
+        await UseTransientAsync(round, owner: round.Leader, user: round.Follower);
+        await UseTransientAsync(round, owner: round.Follower, user: round.Leader);
     }
 
     private static Task<QueueDeclareOk> DeclareQueueAsync(Round round, IChannel channel)
@@ -75,6 +78,40 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
         await round.UntilAsync($"the acknowledgements of {Queue}", async () =>
             await round.Client.Queues.ListOffsetsAsync(Queue, round.Token) is [{ Backlog: 0, PendingDeadLetters: 0 }]);
     }
+
+    private static async Task UseTransientAsync(Round round, IChannel channel, string queue)
+    {
+        foreach (byte priority in (byte[])[1, 9, 5, 9])
+        {
+            BasicProperties properties = new() { Priority = priority };
+            await channel.BasicPublishAsync("", queue, true, properties, new[] { priority }, round.Token);
+        }
+
+        var deliveries = Channel.CreateUnbounded<(byte, bool)>();
+        AsyncEventingBasicConsumer consumer = new(channel);
+        consumer.ReceivedAsync += async (_, each) =>
+            await deliveries.Writer.WriteAsync((each.Body.Span[0], each.Redelivered), round.Token);
+        string tag = await channel.BasicConsumeAsync(queue, autoAck: false, consumer, round.Token);
+        foreach (byte priority in (byte[])[9, 9, 5, 1])
+            Assert.Equal((priority, false), await deliveries.Reader.ReadAsync(round.Token));
+        await channel.BasicAckAsync(3, multiple: true, round.Token);
+        await channel.BasicRejectAsync(4, requeue: true, round.Token);
+        Assert.Equal(((byte)1, true), await deliveries.Reader.ReadAsync(round.Token));
+
+        await channel.BasicCancelAsync(tag, cancellationToken: round.Token);
+        await channel.BasicRejectAsync(5, requeue: true, round.Token);
+        QueueDeclareOk counts = await channel.QueueDeclarePassiveAsync(queue, round.Token);
+        Assert.Equal((1u, 0u), (counts.MessageCount, counts.ConsumerCount));
+        Assert.Equal(1u, await channel.QueuePurgeAsync(queue, round.Token));
+        await channel.QueueDeleteAsync(queue, cancellationToken: round.Token);
+    }
+
+    private Task UseTransientAsync(Round round, int owner, int user) => WithChannelAsync(round, owner, async channel =>
+    {
+        Dictionary<string, object?> arguments = new() { ["x-max-priority"] = 9 };
+        string queue = await channel.QueueDeclareAsync("", false, false, false, arguments, false, false, round.Token);
+        await WithChannelAsync(round, user, remote => UseTransientAsync(round, remote, queue));
+    });
 
     // A message that no binding matches is returned, which throws.
     private Task PublishAsync(Round round, (string Key, string Body)[] messages) =>

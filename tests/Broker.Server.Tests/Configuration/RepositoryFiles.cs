@@ -5,6 +5,9 @@ internal static class RepositoryFiles
 {
     public static string Read(params string[] path) => File.ReadAllText(Path.Combine([Root(), .. path]));
 
+    public static void Write(string text, params string[] path) =>
+        File.WriteAllText(Path.Combine([Root(), .. path]), text);
+
     private static string Root()
     {
         DirectoryInfo? directory = new(AppContext.BaseDirectory);

@@ -30,7 +30,7 @@ public sealed class RoutedCallBytesTests : IDisposable
     [Fact]
     public void Every_operation_writes_and_reads_its_golden_bytes()
     {
-        Assert.Equal(Enum.GetValues<CallKind>(), Samples().Select(call => call.Kind));
+        Assert.Equal(Enum.GetValues<CallKind>(), [.. Samples().Select(call => call.Kind), CallKind.Transient]);
         Assert.All(Samples(), call =>
         {
             byte[] golden = Bodies[call.Kind.ToString()].Single();
@@ -38,6 +38,48 @@ public sealed class RoutedCallBytesTests : IDisposable
             Assert.IsType(call.GetType(), Read(golden));
             Assert.Equal(golden, Write(Read(golden)));
         });
+    }
+
+    [Fact]
+    public void A_call_to_a_transient_queue_has_its_operation_in_the_offset()
+    {
+        // The golden call has every field, and an operation that does not exist.
+        byte[] golden = Bodies["Transient"].Single();
+        int at = golden.AsSpan().IndexOf((byte[])[0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 8]) + 11;
+        Assert.IsType<UnsupportedCall>(Read(golden));
+        Assert.Equal(
+            ["Count", "Purge", "Receive Concurrent", "Receive Exclusive, Concurrent", "Receive Concurrent, Passive",
+                "Acknowledge", "Detach"],
+            Enumerable.Range(0, 7).Select(operation =>
+            {
+                golden[at] = (byte)operation;
+                RoutedCall call = Read(golden);
+                byte[] written = Write(call);
+                Assert.Equal((golden[0], operation), (written[0], written[at]));
+                Assert.Equal(written, Write(Read(written)));
+                return $"{call.GetType().Name[..^4]} {(call as ReceiveCall)?.Traits}".TrimEnd();
+            }));
+    }
+
+    [Fact]
+    public void A_transient_queue_sends_a_batch_and_a_range_for_each_message_in_any_order()
+    {
+        OutgoingRecord[] records = [.. "abc".Select(c => new OutgoingRecord(null, new[] { (byte)c }))];
+        ProduceBatch batches = TransientWire.Encode(records, isForPeer: true);
+        _buffers.Add(batches.Buffer);
+        var call = new ReceiveCall(Caller, Topic, At, "", Holder, HoldsLocks: true) { Owner = new(1) };
+        ReceiveResult sent = new(0, ErrorCode.None)
+        {
+            Records = (ReadOnlyMemory<byte>)batches.Buffer.Memory,
+            Ranges = [new(7, 7, 0), new(9, 9, 2), new(3, 3, 0)],
+        };
+
+        ReceiveResult[] runs = [.. TransientWire.Decode(call, new([sent])).Parts.Cast<ReceiveResult>()];
+        ReceiveResult[] again = [.. runs.Select(run => (ReceiveResult)TransientWire.Encode(call, new([run])).Parts[0])];
+
+        Assert.Equal([[new(7, 7, 1), new(9, 9, 3)], [new(3, 3, 1)]], runs.Select(run => run.Ranges.ToArray()));
+        Assert.Equal(sent.Ranges, again.SelectMany(run => run.Ranges));
+        Assert.Equal(batches.Buffer.Memory.ToArray(), again.SelectMany(run => run.Records.Memory.ToArray()));
     }
 
     [Fact]
@@ -148,7 +190,6 @@ public sealed class RoutedCallBytesTests : IDisposable
             new CountCall(Caller, Topic, At, "g", AwaitsPending: true),
             new DetachCall(Caller, Topic, At, "g", Holder),
             new TransientAppendCall(Caller, Topic, At, batch),
-            new TransientCall(Caller, Topic, At, Holder) { Limits = Limits, Acknowledgements = [unread] },
         ];
     }
 }

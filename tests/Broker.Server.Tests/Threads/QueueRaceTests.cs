@@ -5,6 +5,7 @@ using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Services.Queues;
@@ -63,7 +64,7 @@ public sealed class QueueRaceTests
     {
         var bench = new LeaderBench(run);
         (ShareReplica replica, SharePartition share) = await LeadAsync(bench, new StateBudgets());
-        var consumers = new PartitionConsumers(share);
+        PartitionConsumers consumers = share.Consumers;
         ConcurrentQueue<string> acquiring = [];
 
         await bench.CommitUntil(run.Together(() => Fetch("a", true), () => Fetch("b", true), () => Fetch("c", false)));
@@ -109,11 +110,11 @@ public sealed class QueueRaceTests
         share.BeginFetch(delivery.Acquisition, wait);
         while (delivery.Ranges.Count == 0)
         {
-            share.Partition.Watch(wait);
+            share.Store.Partition!.Watch(wait);
             PartitionFault fault = await share.Reader.AcquireAsync(delivery, 1, 1 << 20, completesBatch: false);
             if (delivery.Ranges.Count == 0 && fault != PartitionFault.Busy)
                 await wait.WaitAsync();
-            share.Partition.Unwatch(wait);
+            share.Store.Partition!.Unwatch(wait);
         }
 
         share.EndFetch(delivery.Acquisition, wait);

@@ -1,7 +1,13 @@
 using Broker.Interleaving;
-using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Transient;
+using Broker.Protocol.Records;
+using Broker.Server.Budgets;
+using Broker.Server.Configuration;
+using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
+using Broker.Server.Queues.Transient;
+using Broker.Server.Tests.Handlers;
 using Broker.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Broker.Server.Tests.Threads;
@@ -9,46 +15,68 @@ namespace Broker.Server.Tests.Threads;
 [Collection(nameof(Interleavings))]
 public sealed class TransientRaceTests
 {
-    private static readonly Guid First = new(1, 0, 0, new byte[8]);
-    private static readonly Guid Second = new(2, 0, 0, new byte[8]);
-    private static readonly PollLimits One = new(1, 1000, TimeSpan.Zero);
-
-    private static TransientMessage Message => new(new byte[100], 1, 0, null);
-
-    [Fact]
-    public void A_message_survives_the_end_of_the_consumer_that_waits_for_it() => Interleavings.Explore(async run =>
-    {
-        var queue = new TransientQueue(new(First), new(1 << 20), run.Time, _ => { });
-        TransientQueue.Receive leaving = queue.BeginReceive(First, One), staying = queue.BeginReceive(Second, One);
-        await run.Together(() => queue.Append([Message]), () => queue.End(leaving), () => queue.Release(First));
-        await staying.Done.Task;
-        Assert.Equal(leaving.Ranges.Count, Assert.Single(staying.Ranges).DeliveryCount);
-    });
+    private static readonly Guid Id = new(1, 0, 0, new byte[8]);
+    private static readonly ConsumerIdentity Consumer = new(ConsumerLifetime.Session);
 
     [Fact]
     public void A_queue_either_takes_a_new_consumer_or_deletes_itself() => Interleavings.Explore(async run =>
     {
         (bool isAttached, bool isDeleted) = (false, false);
-        TransientQueue queue = new(new(First) { AutoDeletes = true }, new(1 << 20), run.Time, _ => isDeleted = true);
-        queue.TryAttach(First, isExclusive: false);
-        await run.Together(() => queue.Detach(First), () => isAttached = queue.TryAttach(Second, isExclusive: false));
+        TransientQueue queue = Create(run, new(Id) { AutoDeletes = true }, new(1 << 20), () => isDeleted = true);
+        queue.TryAttach("first", Consumer, default);
+        await run.Together(
+            () =>
+            {
+                queue.Share.Release("first");
+                queue.Touch();
+            },
+            () => isAttached = queue.TryAttach("second", Consumer, default));
         Assert.NotEqual(isAttached, isDeleted);
     });
 
     [Fact]
-    public void A_deleted_queue_keeps_no_memory_and_no_waiter() => Interleavings.Explore(async run =>
+    public void Only_one_of_two_exclusive_consumers_attaches() => Interleavings.Explore(async run =>
+    {
+        (bool first, bool second) = (false, false);
+        TransientQueue queue = Create(run, new(Id), new(1 << 20), () => { });
+        await run.Together(
+            () => first = queue.TryAttach("first", Consumer with { IsExclusive = true }, default),
+            () => second = queue.TryAttach("second", Consumer with { IsExclusive = true }, default));
+        Assert.NotEqual(first, second);
+    });
+
+    [Fact]
+    public void A_deleted_queue_keeps_no_memory() => Interleavings.Explore(async run =>
     {
         var memory = new MemoryBudget(1000);
-        TransientQueue queue = new(new(First) { TtlMs = 1, HasDeadLetterExchange = true }, memory, run.Time, _ => { });
-        Assert.NotNull(queue.Append([Message, Message]));
-        Assert.Null(queue.Append([Message, Message, Message]));
-        Task waiting = run.Start(() => queue.BeginReceive(First, One).Done.Task);
+        TransientQueue queue = Create(run, new(Id), memory, () => { });
+        using var builder = new RecordBatchBuilder();
+        builder.Append(0, null, new byte[100]);
+        byte[] batch = builder.Build().ToArray();
+        await queue.AppendAsync(batch);
+        Assert.NotEqual(0, memory.Used);
         await run.Together(
             queue.Close,
-            () => queue.Append([Message]),
-            () => run.Time.Advance(TimeSpan.FromSeconds(1)),
-            () => queue.FinishLetters(queue.TakeLetters()?.Count ?? 0));
-        await waiting;
+            () => Assert.True(queue.AppendAsync(batch).AsTask().IsCompletedSuccessfully),
+            () => queue.Share.Update(machine => machine.Cuts.Purge(1)));
         Assert.Equal(0, memory.Used);
     });
+
+    private static TransientQueue Create(Run run, QueueRules rules, MemoryBudget memory, Action unused)
+    {
+        var bench = new LeaderBench(run);
+        var resources = new QueueResources
+        {
+            Cluster = new FakeCluster(),
+            Options = LeaderBench.Options.Groups.Share,
+            Limits = ResourceLimits.Unlimited,
+            Deadlines = bench.Deadlines,
+            Decompression = bench.Reads,
+            DeadLetters = null!,
+            Traffic = new QueueTraffic(10, "other"),
+            Logger = NullLogger.Instance,
+            Budgets = new StateBudgets(),
+        };
+        return new("q", rules, new(null!, "", bench.Reads, memory, NullLogger.Instance), resources, _ => unused());
+    }
 }

@@ -99,6 +99,9 @@ public sealed record WorldOptions
     /// <summary>disk.reserve.bytes of whole brokers.</summary>
     public long DiskReserveBytes { get; init; }
 
+    /// <summary>The heap from which the brokers derive their budgets.</summary>
+    public long HeapBytes { get; init; } = long.MaxValue;
+
     /// <summary>Retention and compaction run at their production intervals.</summary>
     public bool HasDefaultCleanup { get; init; }
 

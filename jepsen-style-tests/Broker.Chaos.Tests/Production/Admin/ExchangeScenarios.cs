@@ -5,6 +5,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol.Admin.Exchanges;
 using RabbitMQ.Client;
+using RabbitMQ.Client.Events;
 using RabbitMQ.Client.Exceptions;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
@@ -94,6 +95,13 @@ internal static class ExchangeScenarios
         }
 
         await ExpectAsync(1, () => run.SumOffsetsAsync(host, StartPosition.Latest));
+        var preferred = new TaskCompletionSource();
+        AsyncEventingBasicConsumer consumer = new(worker);
+        consumer.ReceivedAsync += (_, _) => Task.FromResult(preferred.TrySetResult());
+        await worker.BasicConsumeAsync(
+            "q", autoAck: true, "preferred", new Dictionary<string, object?> { ["x-priority"] = 5 }, consumer, Token);
+        await sender.BasicPublishAsync("x", "", mandatory: true, "next"u8.ToArray(), Token);
+        await ExpectAsync(true, () => Task.FromResult(preferred.Task.IsCompleted));
         var denial =
             await Assert.ThrowsAnyAsync<OperationInterruptedException>(() => sender.BasicGetAsync("q", true, Token));
         Assert.Equal(403, denial.ShutdownReason!.ReplyCode);

@@ -102,6 +102,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
             implied[config] = value;
         queue.Remarks.AddRange(
             from each in queue.Values.Except(implied)
+            where (each.Key, each.Value) is not (QueueConfigs.MaxBacklogBytes, "-1")
             where each.Key is not (Name or TopicKind.ReplicationFactor) && !ConfigCatalog.IsOperational(each.Key)
             select $"{each.Key}={each.Value} is not exported, because its declaration does not have it");
         return queue with { IsImplicit = true, Denial = isListed ? "it belongs under 'declaredQueues'" : null };

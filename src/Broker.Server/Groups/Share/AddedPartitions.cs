@@ -13,7 +13,7 @@ namespace Broker.Server.Groups.Share;
 /// would. Retention waits for dead letters only where a group has state. Runs on the coordinator. Not thread-safe.
 /// </summary>
 internal sealed class AddedPartitions(
-    IClusterView cluster, GroupCoordinators groups, IShareStates states, ShareGroupOptions options)
+    IClusterView cluster, GroupCoordinators groups, ShareStates states, ShareGroupOptions options)
 {
     private const int Concurrency = 32;
 

@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Services;
 using Broker.Server.Services.Queues;

@@ -4,10 +4,7 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Messaging.Messages;
-using Broker.Server.Messaging.Sources;
 using Broker.Server.Routing;
-using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Services.Exchanges;
 using Broker.Server.Services.Queues;
 using Broker.Server.Timing;
@@ -50,6 +47,8 @@ internal sealed class ChannelConsumer(
 
     public bool NoAck => noAck;
 
+    public int Unacknowledged => _unacknowledged;
+
     public bool IsActive => !_stop.IsCancellationRequested;
 
     public bool IsForReplies => queue is { IsTransient: true, Topic: TopologyNames.DirectReplyTo };
@@ -60,14 +59,15 @@ internal sealed class ChannelConsumer(
 
     private bool DeletesQueue => tag is not null && queue is { IsAutoDelete: true, IsTransient: false };
 
-    public async Task OpenAsync(bool isExclusive)
+    public async Task OpenAsync(bool isExclusive, int priority = 0)
     {
         if (!_memory.TryTake(Cost))
             throw new ReplyException(ReplyCode.ResourceError, "the broker's memory is full; cancel unused consumers");
-        ConsumerSpec spec = new(_destination, queue.IsTransient ? null : queue.Topic)
+        ConsumerSpec spec = new(_destination, queue.Topic)
         {
             AutoAccepts = noAck,
             IsExclusive = isExclusive,
+            Priority = priority,
             IsSequential = false,
             IsPassive = tag is null,
             StaysAttached = true,
@@ -77,9 +77,12 @@ internal sealed class ChannelConsumer(
         };
         try
         {
-            _consumer = queue.IsTransient
-                ? await Consumer.OpenAsync(connection.Authorized, spec, this, _stop.Token, await AttachAsync(spec))
-                : await Consumer.OpenAsync(connection.Client, spec, this, _stop.Token);
+            if (IsForReplies)
+                Flow.Transient.AddUndeclared(queue.Id, connection.Topology.Charged);
+
+            // A transient queue has no group, so its ACLs are those that the topology has checked.
+            ClientContext client = queue.IsTransient ? connection.Authorized : connection.Client;
+            _consumer = await Consumer.OpenAsync(client, spec, this, _stop.Token);
         }
         catch (MessagingException failure)
         {
@@ -121,8 +124,10 @@ internal sealed class ChannelConsumer(
 
     public void UpdateCredit()
     {
-        if (tag is not null)
-            _consumer.SetCredit(noAck ? long.MaxValue : deliveries.CreditFor(_unacknowledged), drains: false);
+        if (tag is null)
+            return;
+        (long credit, SharedCredit sharing) = noAck ? (long.MaxValue, SharedCredit.None) : deliveries.CreditFor(this);
+        _consumer.SetCredit(credit, drains: false, sharing);
     }
 
     /// <summary>Call <see cref="OnSettled"/> afterwards, or at the end of the transaction.</summary>
@@ -202,24 +207,13 @@ internal sealed class ChannelConsumer(
 
     void IDeliverySink.OnPageEnd() => _encoded = null;
 
+    void IDeliverySink.OnStarved() => deliveries.SetBusy(this, isBusy: true);
+
+    void IDeliverySink.OnDrained(long unusedCredit) => deliveries.SetBusy(this, isBusy: false);
+
     void IDeliverySink.OnEvicted(RouteError reason) => Fail(Translate(reason));
 
     void IDeliverySink.OnClosed() => _memory.Set(0);
-
-    private async Task<MessageSource> AttachAsync(ConsumerSpec spec)
-    {
-        if (IsForReplies)
-            Flow.Transient.AddUndeclared(queue.Id.Value, connection.Topology.Charged);
-        TransientAction action = spec.IsPassive ? TransientAction.Get
-            : spec.IsExclusive ? TransientAction.ConsumeExclusively
-            : TransientAction.Consume;
-        TransientClient owner =
-            new(Flow.Router.Leaders, connection.Authorized.Caller, _destination, Flow.Router.Ids.NewGuid());
-        var source = new TransientSource(owner, action, connection.Client.Time);
-        if (!spec.IsPassive)
-            MessagingException.ThrowIf(await source.AttachAsync(_stop.Token));
-        return source;
-    }
 
     private async Task RunAsync()
     {
@@ -284,6 +278,7 @@ internal sealed class ChannelConsumer(
     {
         Serial.Outside(_stop.Cancel);
         _stopped.TrySetResult();
+        deliveries.SetBusy(this, isBusy: false);
     }
 
     private void Count(int change)
@@ -301,7 +296,7 @@ internal sealed class ChannelConsumer(
         await Waiting.FirstAsync(_running);
         await _consumer.DetachAsync();
         if (IsForReplies)
-            Serial.Outside(() => Flow.Transient.Remove(queue.Id.Value));
+            Serial.Outside(() => Flow.Transient.Remove(queue.Id));
         else if (DeletesQueue && mayDelete && Flow.Queues.Exists(_destination))
             await Serial.Outside(() => Flow.Queues.DeleteIfUnusedAsync(queue));
     }

@@ -9,13 +9,21 @@ internal readonly record struct HeldDelivery(ulong Tag, ChannelConsumer Consumer
 /// A channel's delivery tags and prefetch. A tag stays valid until the client uses it, even if its lock was lost or its
 /// queue deleted. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// The consumers race for a shared prefetch only while it suffices. One that finds it used up is busy, until its queue
+/// is empty. Free places are dealt to the busy ones in turn, so a nearby queue cannot take them all.
+/// </remarks>
 internal sealed class ChannelDeliveries
 {
     private readonly SortedDictionary<ulong, HeldDelivery> _held = [];
+
+    /// <summary>In the order of their next turn, with the places that they have been dealt.</summary>
+    private readonly OrderedDictionary<ChannelConsumer, int> _busy = [];
     private ulong _lastTag;
     private int _prefetch;
     private int _sharedPrefetch;
     private int _shared;
+    private int _undealt;
 
     /// <summary>Including those that are cancelled, until their deliveries are settled.</summary>
     public List<ChannelConsumer> Consumers { get; } = [];
@@ -39,12 +47,15 @@ internal sealed class ChannelDeliveries
     public void SetPrefetch(int count, bool isShared)
     {
         (_prefetch, _sharedPrefetch) = isShared ? (_prefetch, count) : (count, _sharedPrefetch);
-        Consumers.ForEach(static each => each.UpdateCredit());
+        _busy.Clear();
+        Deal();
     }
 
-    public long CreditFor(int unacknowledged) => Math.Max(0, Math.Min(
-        _prefetch == 0 ? long.MaxValue : _prefetch - unacknowledged,
-        _sharedPrefetch == 0 ? long.MaxValue : _sharedPrefetch - _shared));
+    public (long Credit, SharedCredit Sharing) CreditFor(ChannelConsumer consumer) =>
+        _sharedPrefetch == 0 ? (OwnCreditOf(consumer), SharedCredit.None)
+        : _busy.TryGetValue(consumer, out int dealt) ? (dealt, _busy.Count > 1 ? SharedCredit.Yields : default)
+        : OwnCreditOf(consumer) is > 0 and long own ? (Math.Min(own, _undealt), SharedCredit.Watches)
+        : (0, SharedCredit.None);
 
     /// <summary>Notes a change in the number of a consumer's unacknowledged deliveries.</summary>
     public void Count(ChannelConsumer consumer, int change)
@@ -56,9 +67,34 @@ internal sealed class ChannelDeliveries
             return;
         }
 
-        // The consumer that has just had its turn is woken last.
-        if (change > 0 && Consumers.Remove(consumer))
-            Consumers.Add(consumer);
+        if (change > 0 && _busy.TryGetValue(consumer, out int dealt))
+            _busy[consumer] = Math.Max(0, dealt - change);
+        else if (change > 0 && _undealt <= change)
+            _busy.Add(consumer, 0);
+        Deal();
+    }
+
+    public void SetBusy(ChannelConsumer consumer, bool isBusy)
+    {
+        if (isBusy ? _sharedPrefetch > 0 && consumer.IsActive && _busy.TryAdd(consumer, 0) : _busy.Remove(consumer))
+            Deal();
+    }
+
+    private long OwnCreditOf(ChannelConsumer consumer) =>
+        _prefetch == 0 ? long.MaxValue : Math.Max(0, _prefetch - consumer.Unacknowledged);
+
+    private void Deal()
+    {
+        _undealt = Math.Max(0, _sharedPrefetch - _shared - _busy.Values.Sum());
+        for (int full = 0; _undealt > 0 && full < _busy.Count;)
+        {
+            (ChannelConsumer next, int dealt) = _busy.GetAt(0);
+            int more = dealt < OwnCreditOf(next) ? 1 : 0;
+            _busy.RemoveAt(0);
+            _busy.Add(next, dealt + more);
+            (_undealt, full) = (_undealt - more, more > 0 ? 0 : full + 1);
+        }
+
         Consumers.ForEach(static each => each.UpdateCredit());
     }
 }

@@ -1,6 +1,6 @@
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
-using Broker.Server.Routing.Transient;
+using Broker.Server.Queues.Transient;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +26,8 @@ internal enum FlowEvent
 /// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
 internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
 {
+    private const string Backlog = "transient_queue_backlog";
+
     private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
 
     private readonly long[] _counts = new long[(int)FlowEvent.Discarded + 1];
@@ -57,12 +59,19 @@ internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
         health.Add("publishers_blocked", Severity.Warning, () => Volatile.Read(ref _blocked) is > 0 and int count
             ? $"{count} publisher(s) without confirms wait for a full or unavailable queue; drain or restore it"
             : null);
-        health.Add("transient_queues_full", Severity.Warning, () => transient.Describe().IsFull
-            ? "transient queues have used up their memory and refuse messages; consume or purge them, or add memory"
+        health.Add("transient_queues_full", Severity.Warning, () => transient.IsFull
+            ? "transient queues lack memory and disk space, and refuse messages; consume or purge them"
             : null);
-        health.Add("transient_dead_letters_blocked", Severity.Warning, () => transient.Describe().LetterError is null
-            ? null
-            : "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain or restore it");
+        health.Add(Backlog, Severity.Warning, () => Backlogs().Count() is > 0 and int count
+            ? $"{count} transient queue(s) have a backlog that was moved to disk; resume or close their consumers"
+            : null);
+        health.AddDetails(() => Backlogs().OrderByDescending(each => each.DiskBytes).Select(each =>
+            new HealthDetail(Backlog, each.Topic, $"'{each.Topic}' has {(each.DiskBytes >> 20) + 1} MiB there")));
+        health.Add("transient_dead_letters_blocked", Severity.Warning, () =>
+            Array.Exists(transient.All(), each => each.Share.AreDeadLettersBlocked)
+                ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
+                : null);
+        transient.Files.Lost += () => ReportLoss("a file of a transient queue was missing or corrupt; check the disk");
         health.Add("exchange_discards", Severity.Warning, () =>
             _loss is { } loss && time.GetElapsedTime(loss.At) < WarningTime
                 ? $"messages were discarded in the last 10 minutes: {loss.Cause}"
@@ -73,8 +82,14 @@ internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
             Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))));
         meter.Gauge("broker.exchange.blocked", null, "Publishers that wait for a queue.", () => _blocked);
         meter.Gauge("broker.exchange.unwritten", "By", "Published messages not yet written.", () => unwritten.Used);
-        meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.Describe().Queues);
+        meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.All().Length);
         meter.Gauge("broker.transient.memory", "By", "Messages in transient queues.", () => transient.Memory.Used);
+        meter.Gauge("broker.transient.disk", "By", "Files of transient queues.", () => transient.Files.Bytes);
+
+        IEnumerable<LocalStore> Backlogs() =>
+            from queue in transient.All()
+            where queue.Store.DiskBytes > 0 && queue.Share.Describe() is var state && state.Backlog > state.InFlight
+            select queue.Store;
     }
 
     [LoggerMessage(LogLevel.Warning, "Messages were discarded: {Cause}. {Detail}")]

@@ -105,7 +105,8 @@ internal sealed class MessageChannel
             if (isExclusive && found.Settings.HasSingleActiveConsumer)
                 throw new ReplyException(ReplyCode.AccessRefused, $"{found} in exclusive use");
             ChannelConsumer consumer = new(_connection, _deliveries, _sink, found, tag == "" ? NewTag() : tag, noAck);
-            await consumer.OpenAsync(isExclusive);
+            await consumer.OpenAsync(
+                isExclusive, (int)Math.Clamp(arguments["x-priority"].AsInteger ?? 0, int.MinValue, int.MaxValue));
             _replies = consumer.IsForReplies ? consumer : _replies;
             if (_closing is not null)
                 return;
@@ -200,8 +201,8 @@ internal sealed class MessageChannel
     private async Task<QueueDeclaration> PrepareAsync(string name, FieldTable arguments)
     {
         QueueDeclaration queue = await _connection.FindAsync(name, AclOperation.Read);
-        ReplyException.ThrowIfInvalid(arguments["x-priority"] is { IsMissing: false, AsInteger: not 0 }
-            ? $"invalid arg 'x-priority' for {queue}: consumer priorities are unsupported; use x-single-active-consumer"
+        ReplyException.ThrowIfInvalid(arguments["x-priority"] is { IsMissing: false, AsInteger: null }
+            ? $"invalid arg 'x-priority' for {queue}: it must be an integer"
             : arguments["x-stream-offset"].IsMissing ? null
             : $"invalid arg 'x-stream-offset' for {queue}: streams are unsupported; read a topic with a Kafka client");
 

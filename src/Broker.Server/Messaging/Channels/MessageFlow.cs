@@ -1,5 +1,5 @@
+using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Services.Exchanges;
 using Broker.Storage;
 
@@ -24,8 +24,7 @@ internal sealed record MessageFlow(
     /// Admits large messages, and counts them until they are written. A window lets each connection publish one message
     /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
     /// </summary>
-    /// <remarks>A third of it still holds the largest message.</remarks>
-    public MemoryBudget LargeMessages { get; init; } = new(Unwritten.Capacity * 3 / 2) { MaxDivisor = 3 };
+    public required MemoryBudget LargeMessages { get; init; }
 
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
     public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>

@@ -5,12 +5,14 @@ using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Services.Exchanges;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Messaging.Channels;
 
 /// <summary>
-/// Writes one channel's messages to one queue or topic in order, and ends when none are left. With confirms, batches
-/// overlap and a failure is reported. Without them, one batch is repeated until it is written. Not thread-safe.
+/// One channel's unwritten messages for one queue or topic, in order. The writer retries through changes of leader;
+/// this class decides what a refusal means. With confirms it is reported. Without them the connection is blocked, and
+/// the refused messages are offered again until they are written. Not thread-safe.
 /// </summary>
 /// <param name="queue">Null unless the target is a declared queue.</param>
 internal sealed class Outbox(
@@ -24,7 +26,6 @@ internal sealed class Outbox(
     private readonly Signal _changed = new();
     private long _added;
     private long _completed;
-    private long? _failingSince;
     private bool _isRunning;
     private bool _isBlocked;
 
@@ -81,7 +82,7 @@ internal sealed class Outbox(
     /// <summary>The batch has entered the connection's <see cref="CopyGate"/>.</summary>
     private async Task WriteAsync(List<PendingMessage> batch)
     {
-        for (int pauseMs = 25; ; pauseMs = Math.Min(2 * pauseMs, MaxPauseMs))
+        for (int refusals = 4; ; refusals++)
         {
             List<OutgoingRecord> records = batch.ConvertAll(each => each.RecordFor(target));
             ProduceResult[] results =
@@ -98,14 +99,13 @@ internal sealed class Outbox(
                 reason ??= repeats ? $"cannot write to '{target.Name}': {results[i].Error!.Message}" : null;
             }
 
-            (batch, _isBlocked, _completed) = (left, left is [{ Confirm: null }, ..], _completed + done.Count);
-            connection.Window.SetBlocked(this, _isBlocked ? reason : null);
-            _failingSince = results[0].Error is null ? null : _failingSince;
+            (batch, _isBlocked, _completed) = (left, left.Count > 0, _completed + done.Count);
+            connection.Window.SetBlocked(this, reason);
             owner.Complete(this, done);
             _changed.Set();
             if (reason is null)
                 return;
-            await Task.Delay(TimeSpan.FromMilliseconds(pauseMs), connection.Client.Time);
+            await Task.Delay(Retries.PauseAfter(refusals, MaxPauseMs), connection.Client.Time);
             await connection.Copies.EnterAsync(SizeOf(batch));
         }
     }
@@ -125,19 +125,13 @@ internal sealed class Outbox(
 
         bool isExpected = error.IsLengthLimit && queue is { Settings.DropsHead: false };
         bool isConfirmed = message.Confirm is not null;
-        if (!isExpected && (isConfirmed ? AwaitsOwner(error) : !IsPermanent(error)) && owner.MayRetry)
+        if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
             return true;
         message.IsRefused = true;
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
             owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"));
         return false;
     }
-
-    /// <summary>An unreachable owner returns or loses its queue soon, and neither needs a negative confirm.</summary>
-    private bool AwaitsOwner(RouteError error) =>
-        target.Owner is not null && error.Code is ErrorCode.LeaderNotAvailable or ErrorCode.NetworkException
-        && connection.Client is var client
-        && client.Time.GetElapsedTime(_failingSince ??= client.Time.GetTimestamp()) < client.Caller.Timeout;
 
     private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long free)
     {

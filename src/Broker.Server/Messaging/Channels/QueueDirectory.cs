@@ -2,23 +2,22 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin;
 using Broker.Replication;
-using Broker.Server.Queues;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Security;
+using Broker.Server.Services;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Exchanges;
-using Broker.Server.Services.Protecting;
 
 namespace Broker.Server.Messaging.Channels;
 
 /// <summary>Counts, purges and auto-deletes queues of either kind, for authorized callers. Thread-safe.</summary>
 internal sealed class QueueDirectory(
-    LeaderCalls leaders, IShareStates states, ConsumerRegistry consumers, TopologyService topology,
-    ConfigAlteration configs, ProtectionGuard protection, AuditLog audit)
+    LeaderCalls leaders, ConsumerRegistry consumers, TopologyService topology, ConfigAlteration configs,
+    AdminService admin, AuditLog audit)
 {
     private const string AbandonedExpiryMs = "60000";
 
@@ -50,10 +49,11 @@ internal sealed class QueueDirectory(
     /// <exception cref="ReplyException">The queue is unavailable.</exception>
     public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false)
     {
-        PartResult[] parts = queue.Owner is null
-            ? await leaders.RetryAsync(
-                new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsPending))
-            : [(await new TransientClient(leaders, call, queue).CallAsync(TransientAction.Count)).Result];
+        PartResult[] parts = await leaders.RetryAsync(
+            new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsPending)
+            {
+                Owner = queue.Owner,
+            });
         QueueCounts sum = default;
         foreach (QueueResult part in parts.Cast<QueueResult>())
         {
@@ -69,23 +69,23 @@ internal sealed class QueueDirectory(
     /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
     public async Task<long> PurgeAsync(CallContext call, Destination queue)
     {
-        (ErrorCode code, long purged) = (ErrorCode.None, 0);
-        if (queue.Owner is null)
+        if (queue.Owner is not null)
         {
-            if (await protection.CheckJobsAsync(call, "PurgeJobs", queue.Name) is { } refusal)
-                throw ReplyException.Of(refusal.Code, refusal.Message);
-            PartitionId[] all = [.. Enumerable.Range(0, queue.Partitions).Select(at => new PartitionId(queue.Id, at))];
-            foreach (ShareStateResult each in await states.PurgeAsync(queue.Name, all, null, call.Timeout, default))
-                (code, purged) = (each.Error == ErrorCode.None ? code : each.Error, purged + each.Purged);
-        }
-        else
-        {
-            (QueueResult result, _) = await new TransientClient(leaders, call, queue).CallAsync(TransientAction.Purge);
-            (code, purged) = (result.Error, Math.Max(0, result.Counts.Messages));
+            var purge = new PurgeCall(call, queue.Id, ReadPosition.All(1)) { Owner = queue.Owner };
+            var result = (QueueResult)(await leaders.RetryAsync(purge))[0];
+            long purged = Math.Max(0, result.Counts.Messages);
+            audit.Changed(call, "PurgeJobs", Resource.Group(queue.Name), result.Error, $"jobs={purged}");
+            return result.Error == ErrorCode.None ? purged : throw ReplyException.Of(result.Error, null);
         }
 
-        audit.Changed(call, "PurgeJobs", Resource.Group(queue.Name), code, $"jobs={purged}");
-        return code == ErrorCode.None ? purged : throw ReplyException.Of(code, null);
+        try
+        {
+            return (await admin.RunAsync(call, QueueOperations.Purge, new(queue.Name))).Purged;
+        }
+        catch (AdminException failure)
+        {
+            throw ReplyException.Of(failure.Code, failure.Message);
+        }
     }
 
     /// <summary>

@@ -1,13 +1,15 @@
 using Broker.Server.Controller;
+using Broker.Server.Queues.Transient;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Messaging.Channels;
 
 /// <summary>
-/// Notifies consumers when their queue is deleted or the ACLs change, since one without credit makes no call that could
-/// fail. A burst of metadata changes shares one pass. Thread-safe.
+/// Frees deleted transient queues, and notifies consumers when their queue is deleted or the ACLs change, since one
+/// without credit makes no call that could fail. A burst of metadata changes shares one pass. Thread-safe.
 /// </summary>
-internal sealed class QueueWatch(IClusterView cluster, Func<Destination, bool> exists, TimeProvider time)
+internal sealed class QueueWatch(
+    IClusterView cluster, Func<Destination, bool> exists, TransientQueues transient, TimeProvider time)
 {
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(20);
 
@@ -32,7 +34,7 @@ internal sealed class QueueWatch(IClusterView cluster, Func<Destination, bool> e
     {
         lock (_watchers)
         {
-            if (_isScheduled || _watchers.Count == 0)
+            if (_isScheduled || (_watchers.Count == 0 && transient.IsEmpty))
                 return;
             _isScheduled = true;
         }
@@ -51,6 +53,7 @@ internal sealed class QueueWatch(IClusterView cluster, Func<Destination, bool> e
             (all, hasNewAcls, _acls, _isScheduled) = ([.. _watchers], !ReferenceEquals(acls, _acls), acls, false);
         }
 
+        transient.RemoveDeleted();
         foreach ((Action changed, _) in all.Where(each => hasNewAcls || !exists(each.Value)))
             changed();
     }

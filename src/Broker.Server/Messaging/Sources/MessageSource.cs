@@ -29,11 +29,6 @@ internal abstract class MessageSource
     /// <summary>The consumer fetches no more, but may still settle.</summary>
     public virtual Task DetachAsync() => Task.CompletedTask;
 
-    /// <summary>Gives back what the consumer holds, unless the end of its session does that.</summary>
-    public virtual void Close()
-    {
-    }
-
     public virtual int FailuresOf(IncomingRecord record) => record.DeliveryCount;
 
     /// <summary>A consumer outlasts a cluster without leaders, full memory and an outage of remote storage.</summary>

@@ -39,8 +39,8 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// <summary>Does nothing if the pump is already running. Thread-safe.</summary>
     public void Start()
     {
-        if (Interlocked.Exchange(ref _isRunning, 1) == 0)
-            _ = share.Partition.GuardAsync(RunAsync());
+        if (Interlocked.Exchange(ref _isRunning, 1) == 0 && RunAsync() is var running)
+            _ = share.Store.Partition?.GuardAsync(running);
     }
 
     private async Task RunAsync()
@@ -59,7 +59,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             catch (Exception failure)
             {
                 if (failure.Message != Error && !share.IsClosed)
-                    QueueLog.DeadLettersFailed(resources.Logger, failure, share.Partition.Id, share.Group);
+                    QueueLog.DeadLettersFailed(resources.Logger, failure, share.Store.Id, share.Group);
                 error = failure.Message;
             }
 
@@ -71,7 +71,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             failures = Error is null ? 0 : failures + 1;
             IsBlocked = failures >= FailuresBeforeWarning;
             if (failures == FailuresBeforeWarning)
-                QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, Error!);
+                QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, Error!);
             if (failures > 0 && !(_skipped.Below > from && HasPendingFrom(_skipped.Below)))
                 await Task.Delay(TimeSpan.FromMilliseconds(50 << Math.Min(failures, 5)), resources.Deadlines.Time);
         }
@@ -115,7 +115,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private async Task<string?> CopyAsync(DeliveryMachine machine, RangeMap<RecordState> pending)
     {
         ClusterImage image = resources.Cluster.Image;
-        ShareGroupConfig config = resources.Options.For(share.Group, image);
+        ShareGroupConfig config = share.Store.ConfigOf(share.Group, image);
         if (config is { DeadLetterTopic: null, Rules: { HasDeadLetterExchange: true } rules })
             return await SendAsync(machine, pending, config, null, bytes => RepublishAsync(rules.Id, bytes));
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
@@ -132,7 +132,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             if (topic is null)
                 return await resources.DeadLetters.ProvideTopicAsync(share.Group, name) ?? Repeat;
-            int target = (int)((share.Partition.Id.Index + _failedSends) % topic.Partitions.Count);
+            int target = (int)((share.Store.Id.Index + _failedSends) % topic.Partitions.Count);
             string? error = await resources.DeadLetters.SendAsync(topic, target, bytes);
             _failedSends += error is null ? 0u : 1u;
             return error;
@@ -147,7 +147,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             (Error, IsBlocked) = (error, ++failures >= FailuresBeforeWarning);
             if (failures == FailuresBeforeWarning)
-                QueueLog.DeadLettersPending(resources.Logger, share.Partition.Id, share.Group, error);
+                QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, error);
             return !share.IsClosed;
         }));
     }
@@ -160,7 +160,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         RecordClassifier? selection,
         Func<byte[], Task<string?>> send)
     {
-        int source = share.Partition.Id.Index;
+        int source = share.Store.Id.Index;
         long now = resources.Deadlines.Time.GetUtcNow().ToUnixTimeMilliseconds();
         RangeMap<WorkerError> errors;
         using (share.Enter(out _))
@@ -231,7 +231,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private void Finish(RangeMap<RecordState> pending, long end, long looping, RangeMap<bool> lost)
     {
         if (looping > 0 && !_hasLoggedLoop)
-            QueueLog.DeadLetterLoop(resources.Logger, share.Partition.Id, share.Group, looping);
+            QueueLog.DeadLetterLoop(resources.Logger, share.Store.Id, share.Group, looping);
         _hasLoggedLoop |= looping > 0;
 
         // An offset reset carries the pending records over to a new machine.

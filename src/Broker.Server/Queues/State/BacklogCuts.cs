@@ -12,6 +12,8 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
 
     private ShareLedger Ledger => machine.Ledger;
 
+    private bool DropsByPriority => machine.Config is { HasPriorities: true, Rules.DropsByPriority: true };
+
     /// <summary>Finishes the waiting records below an offset, and returns their number.</summary>
     public long Purge(long limit)
     {
@@ -35,6 +37,8 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         long end = Math.Min(limit, machine.Index?.End ?? 0), excess = end - NotWaiting - maxWaiting;
         if (excess <= 0)
             return false;
+        if (DropsByPriority)
+            return DropHighest(excess, static _ => 1);
 
         // Dead letters that cannot be written would otherwise be walked again at each call.
         _givenUpEnd = Math.Max(_givenUpEnd, Ledger.Start);
@@ -78,6 +82,8 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         long excess = WaitingBytes() - maxBytes, records = 0;
         if (excess <= 0 || machine.Index is not { Sizes: { } sizes, End: var end } index)
             return false;
+        if (DropsByPriority)
+            return DropHighest(excess, offset => sizes.Sum(offset, offset + 1));
         foreach (OffsetRun<bool> run in WaitingBelow(end).Within(0, end))
         {
             for (long at = run.First; at < run.End && excess > 0; at++)
@@ -85,6 +91,27 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
         }
 
         return DropOldest(end - NotWaiting - records, end);
+    }
+
+    /// <summary>Gives up waiting records in the order of delivery, until their weights add up to the excess.</summary>
+    private bool DropHighest(long excess, Func<long, long> weightOf)
+    {
+        BacklogIndex index = machine.Index!;
+        for (int priority = index.MaxPriority; priority >= 0; priority--)
+        {
+            for (long at = Ledger.Start; excess > 0 && index.MayHave(priority);)
+            {
+                (at, long end, _) = index.FindUnblocked(at, index.End, priority, includesGroups: true);
+                if (!ready.Runs.TryFind(at, out OffsetRun<bool> run) || (at = run.First) >= index.End)
+                    break;
+                if (at >= end)
+                    continue;
+                excess -= weightOf(at);
+                machine.Withdraw(at, at + 1, new(RecordStatus.Dropped, Ledger.At(at).Value.Deliveries));
+            }
+        }
+
+        return true;
     }
 
     /// <summary>The indexed markers and aborted records that a purge up to this offset leaves.</summary>
@@ -104,8 +131,9 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
 
     private OffsetSet WaitingBelow(long limit)
     {
-        var waiting = new OffsetSet();
-        waiting.Add(Ledger.Start, limit);
+        OffsetSet waiting = Ledger.FinishedOffsets.Complement();
+        waiting.Remove(0, Ledger.Start);
+        waiting.Remove(limit, long.MaxValue);
         foreach (OffsetRun<RecordLock> run in machine.Locks.Runs)
             waiting.Remove(run.First, run.End);
         foreach (OffsetRun<RecordState> run in Ledger.Runs)

@@ -16,10 +16,10 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
 
     // The last record of each group. Those of finished groups are removed in bulk.
     private readonly Dictionary<ulong, long> _tails = [];
-    private readonly long[] _unfinished = new long[RecordTraits.MaxLevel + 1];
+    private long[] _unfinished = new long[Default + 1];
 
     // By priority, the numbers of blocks in which a search has found no record that is both ready and unblocked.
-    private readonly OffsetSet?[] _searched = new OffsetSet?[RecordTraits.MaxLevel + 1];
+    private OffsetSet?[] _searched = new OffsetSet?[Default + 1];
 
     /// <summary>The first unfinished offset that is not indexed.</summary>
     public long End
@@ -53,12 +53,17 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
     /// <summary>Whether fetches may pass over available records.</summary>
     public bool Reorders => Groups > 0 || _unfinished.AsSpan().ContainsAnyExcept(0);
 
+    /// <summary>No record has a higher priority.</summary>
+    public int MaxPriority => _unfinished.Length - 1;
+
     /// <summary>Packs the groups' links beyond this many entries.</summary>
     public void LimitUnpacked(long entries) => _blocks.MaxUnpacked = (int)Math.Min(entries / GroupedEntries, 1 << 20);
 
     public bool MayHave(int priority) => priority == Default || _unfinished[priority] > 0;
 
     public int MarkOf(long offset) => _blocks.Find(offset)?.Marks?[offset % Size] ?? Default;
+
+    public int PriorityOf(long offset) => _blocks.Find(offset)?.PriorityAt(offset, MarkOf(offset)) ?? Default;
 
     /// <summary>The next record of the same group, finished or not; 0 if there is none.</summary>
     public long SuccessorOf(long offset) => _blocks.Find(offset)?.Successors?[offset % Size] ?? 0;
@@ -71,7 +76,13 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
         if (run.Traits == default && run.Window == DeliveryWindow.Always)
             return;
         NextExpiry = Math.Min(NextExpiry, run.Window.ExpiresAt);
-        int priority = Default + run.Traits.Urgency;
+        int priority = Default + run.Traits.Urgency, level = Math.Min(priority, High);
+        if (priority > MaxPriority)
+        {
+            Array.Resize(ref _unfinished, priority + 1);
+            Array.Resize(ref _searched, priority + 1);
+        }
+
         for (long offset = run.First; offset < run.End; offset++)
         {
             int links = Link(offset, run.Traits.Group);
@@ -79,8 +90,10 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
             block.HasSchedule |= run.Window != DeliveryWindow.Always;
             block.Expiry = Math.Min(block.Expiry, run.Window.ExpiresAt);
             block.Correlations?[offset % Size] = run.Traits.Correlation;
-            block.Marks?[offset % Size] = (byte)(priority | links);
-            block.Priorities |= (ushort)(1 << priority);
+            block.Marks?[offset % Size] = (byte)(level | links);
+            block.Priorities |= (ushort)(1 << level);
+            if (level == High)
+                _blocks.SetHighPriority(block, offset, priority);
             _unfinished[priority] += priority == Default ? 0 : 1;
             if ((links & Blocked) == 0)
                 SearchAgain(priority, offset, offset + 1);
@@ -200,7 +213,7 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
     {
         run = new(from, end, Default);
         bool isBefore = from < block.First;
-        if (isBefore ? priority != Default : (block.Priorities & (1 << priority)) == 0)
+        if (isBefore ? priority != Default : (block.Priorities & (1 << Math.Min(priority, High))) == 0)
             return false;
         while (from < end && (isBefore || _blocks.Open(block).TryFind(from, priority, includesGroups, out run)))
         {
@@ -241,7 +254,7 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
         if (mark == Gap)
             Gaps--;
         else if ((mark & Finished) == 0 && (mark & Priority) != Default)
-            _unfinished[mark & Priority]--;
+            _unfinished[block.PriorityAt(offset, mark)]--;
         if ((mark & (Grouped | Blocked | Finished)) != Grouped)
             return;
 
@@ -252,7 +265,7 @@ internal sealed class BacklogIndex(ShareLedger ledger, LockTable locks, ReadySet
             mark = later.Marks![next % Size] ^= Blocked;
             if ((mark & Finished) == 0)
             {
-                SearchAgain(mark & Priority, next, next + 1);
+                SearchAgain(later.PriorityAt(next, mark), next, next + 1);
                 return;
             }
 

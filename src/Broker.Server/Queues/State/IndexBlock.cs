@@ -11,6 +11,9 @@ internal sealed class IndexBlock(long first)
     /// <summary>The bits of a mark that hold the priority, or <see cref="Gap"/>.</summary>
     public const byte Priority = 0x0f;
 
+    /// <summary>The record has this priority or a higher one, which is in <see cref="HighPriorities"/>.</summary>
+    public const byte High = 0x0e;
+
     /// <summary>The offset has no deliverable record.</summary>
     public const byte Gap = 0x0f;
 
@@ -43,7 +46,10 @@ internal sealed class IndexBlock(long first)
 
     public uint[]? Correlations { get; set; }
 
-    /// <summary>A bit for each priority that a record may have.</summary>
+    /// <summary>Never packed.</summary>
+    public byte[]? HighPriorities { get; set; }
+
+    /// <summary>A bit for each priority that a mark may have.</summary>
     public ushort Priorities { get; set; } = 1 << RecordTraits.DefaultPriority;
 
     /// <summary>Whether a record has a delay or an expiry.</summary>
@@ -59,10 +65,14 @@ internal sealed class IndexBlock(long first)
 
     /// <summary>The size in the units of <see cref="ShareBudget"/>.</summary>
     public int Entries => 2 + (Marks is null ? 0 : MarkEntries) + (Successors is null ? 0 : SuccessorEntries)
-        + (Correlations is null ? 0 : 22) + (((_packed?.Length ?? 0) + 40) / ShareBudget.EntryBytes);
+        + (Correlations is null ? 0 : 22) + (HighPriorities is null ? 0 : MarkEntries)
+        + (((_packed?.Length ?? 0) + 40) / ShareBudget.EntryBytes);
 
     /// <summary>Whether a record still needs its mark: it is unfinished, or a link of a waiting group.</summary>
     public static bool IsLive(byte mark) => (mark & (Finished | Blocked)) != Finished;
+
+    public int PriorityAt(long offset, int mark) =>
+        (mark & Priority) == High ? HighPriorities![offset % Size] : mark & Priority;
 
     /// <summary>Compresses a block that has successors.</summary>
     public void Pack()
@@ -86,14 +96,25 @@ internal sealed class IndexBlock(long first)
         if (Marks is null)
             return priority == RecordTraits.DefaultPriority;
 
-        byte plain = (byte)priority, head = (byte)(priority | Grouped), pipelined = (byte)(head | Pipelined);
-        ReadOnlySpan<byte> rest = Marks.AsSpan((int)(from - first));
-        int at = includesGroups ? rest.IndexOfAny(plain, head, pipelined) : rest.IndexOf(plain);
-        if (at < 0)
-            return false;
+        byte plain = (byte)Math.Min(priority, High), head = (byte)(plain | Grouped);
+        for (int start = (int)(from - first), end; start < Size; start = end)
+        {
+            ReadOnlySpan<byte> rest = Marks.AsSpan(start);
+            int at = includesGroups ? rest.IndexOfAny(plain, head, (byte)(head | Pipelined)) : rest.IndexOf(plain);
+            if (at < 0)
+                break;
+            start += at;
+            end = start + LengthOfRun(rest[at..]);
+            if (plain == High)
+                end = start + LengthOfRun(HighPriorities.AsSpan(start..end));
+            run = new(first + start, first + end, rest[at]);
+            if (plain != High || HighPriorities![start] == priority)
+                return true;
+        }
 
-        int length = rest[at..].IndexOfAnyExcept(rest[at]);
-        run = new(from + at, length < 0 ? End : from + at + length, rest[at]);
-        return true;
+        return false;
     }
+
+    private static int LengthOfRun(ReadOnlySpan<byte> values) =>
+        values.IndexOfAnyExcept(values[0]) is >= 0 and int length ? length : values.Length;
 }

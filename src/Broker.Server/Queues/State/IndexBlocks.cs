@@ -75,6 +75,13 @@ internal sealed class IndexBlocks
             Track(block);
     }
 
+    public void SetHighPriority(IndexBlock block, long offset, int priority)
+    {
+        Entries -= block.Entries;
+        (block.HighPriorities ??= new byte[Size])[offset % Size] = (byte)priority;
+        Entries += block.Entries;
+    }
+
     public void Remove(IndexBlock block)
     {
         _blocks.RemoveAt(PositionOf(block.First));

@@ -20,7 +20,7 @@ internal sealed class RecordPicker(
     private (SelectorSearches Searches, RangeMap<bool> Candidates)? _search;
     private uint _correlation;
     private long _newGroups = int.MaxValue;
-    private int _priority = index is null ? 0 : RecordTraits.MaxLevel + 1;
+    private int _priority = index is null ? 0 : index.MaxPriority + 1;
     private long _passEnd;
 
     /// <summary>The member is the only consumer, and later records must not overtake one that backs off.</summary>
@@ -109,8 +109,8 @@ internal sealed class RecordPicker(
         int left = MaxBackoffsChecked;
         foreach (OffsetRun<bool> run in ready.BackingOff.Within(0, KeepsOrder ? long.MaxValue : 0))
         {
-            int mark = index?.MarkOf(run.First) ?? RecordTraits.DefaultPriority;
-            if ((mark & Grouped) == 0 && (mark & Priority) >= priority)
+            bool isGrouped = (index?.MarkOf(run.First) & Grouped) > 0;
+            if (!isGrouped && (index?.PriorityOf(run.First) ?? RecordTraits.DefaultPriority) >= priority)
                 return run.First;
             if (--left == 0)
                 break;
@@ -213,6 +213,6 @@ internal sealed class RecordPicker(
     private void AddSuccessor(long offset)
     {
         if (offset != 0)
-            _successors.Set(offset, offset + 1, index!.MarkOf(offset) & Priority);
+            _successors.Set(offset, offset + 1, index!.PriorityOf(offset));
     }
 }

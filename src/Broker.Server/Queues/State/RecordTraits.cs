@@ -9,9 +9,6 @@ internal readonly record struct RecordTraits(int Urgency, ulong Group, uint Corr
     public const int DefaultPriority = 4;
     public const int MaxPriority = 9;
 
-    /// <summary>The highest priority in an index. Only a declared queue exceeds <see cref="MaxPriority"/>.</summary>
-    public const int MaxLevel = 14;
-
     /// <summary>FNV-1a, but never 0 in its lower half. It is not stored.</summary>
     public static ulong Hash(ReadOnlySpan<byte> id)
     {

@@ -24,17 +24,19 @@ internal static class CallCodec
     /// <summary>The result retains the buffer of the call's batch.</summary>
     public static ProtocolWriter Write(RoutedCall call, EntryChecks checks)
     {
-        var fields = CallFields.Of(call);
+        bool isTransient = TransientWire.Carries(call);
+        (ReadPosition[] partitions, CallFields fields) =
+            isTransient ? TransientWire.Encode(call) : (call.Partitions, CallFields.Of(call));
         var writer = new ProtocolWriter();
         CallContext caller = call.Caller;
-        writer.WriteInt8((sbyte)call.Kind);
+        writer.WriteInt8((sbyte)(isTransient ? CallKind.Transient : call.Kind));
         writer.WriteBoolean(checks.Authenticates);
         writer.WriteBoolean(checks.Authorizes);
         WriteTexts(writer, [caller.Address, caller.ClientId, caller.Principal.Name, .. caller.Principal.Roles]);
         writer.WriteInt64(caller.Timeout.Ticks);
         writer.WriteUuid(call.Topic.Value);
-        writer.WriteInt32(call.Partitions.Length);
-        foreach (ReadPosition each in call.Partitions)
+        writer.WriteInt32(partitions.Length);
+        foreach (ReadPosition each in partitions)
         {
             writer.WriteInt32(each.Partition);
             writer.WriteInt64(each.Offset);
@@ -60,10 +62,13 @@ internal static class CallCodec
         WriteTransaction(writer, fields.Transaction);
 
         // From feature level 10, the calls that have no batch may end with texts.
-        if (fields.Selector is not null || fields.Traits != ConsumerTraits.None)
+        bool hasTraits = fields.Traits != ConsumerTraits.None || fields.Priority != 0;
+        if (fields.Selector is not null || hasTraits)
             writer.WriteString(fields.Selector ?? "", flexible: true);
-        if (fields.Traits != ConsumerTraits.None)
+        if (hasTraits)
             writer.WriteInt8((sbyte)fields.Traits);
+        if (fields.Priority != 0)
+            writer.WriteInt32(fields.Priority);
         if (fields.Acknowledgements.Any(static each => each.Error is not null))
         {
             foreach (Acknowledgement each in fields.Acknowledgements)
@@ -100,6 +105,7 @@ internal static class CallCodec
             partitions[i] = new ReadPosition(reader.ReadInt32(), reader.ReadInt64());
 
         Acknowledgement[] acknowledgements;
+        bool receives = kind is CallKind.Receive or CallKind.Transient;
         var fields = new CallFields(
             Group: reader.ReadString(flexible: true),
             Holder: reader.ReadUuid(),
@@ -109,8 +115,9 @@ internal static class CallCodec
             Limits: new(reader.ReadInt32(), reader.ReadInt32(), TimeSpan.FromTicks(reader.ReadInt64())),
             Acknowledgements: acknowledgements = ReadAcknowledgements(ref reader),
             Transaction: ReadTransaction(ref reader),
-            Selector: kind == CallKind.Receive && reader.Remaining > 0 ? reader.ReadString(flexible: true) : null,
-            Traits: kind == CallKind.Receive && reader.Remaining > 0 ? (ConsumerTraits)reader.ReadInt8() : default);
+            Selector: receives && reader.Remaining > 0 ? reader.ReadString(flexible: true) : null,
+            Traits: receives && reader.Remaining > 0 ? (ConsumerTraits)reader.ReadInt8() : default,
+            Priority: receives && reader.Remaining > 0 ? reader.ReadInt32() : 0);
         for (int i = 0; i < acknowledgements.Length && reader.Remaining > 0; i++)
             acknowledgements[i] = acknowledgements[i] with { Error = reader.ReadNullableString(flexible: true) };
         if (reader.Remaining > 0)

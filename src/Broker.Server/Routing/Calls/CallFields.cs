@@ -22,7 +22,8 @@ internal readonly record struct CallFields(
     TransactionClaim? Transaction = null,
     ProduceBatch? Batch = null,
     string? Selector = null,
-    ConsumerTraits Traits = ConsumerTraits.None)
+    ConsumerTraits Traits = ConsumerTraits.None,
+    int Priority = 0)
 {
     public IReadOnlyList<Acknowledgement> Acknowledgements { get; } = Acknowledgements ?? [];
 
@@ -36,6 +37,7 @@ internal readonly record struct CallFields(
         ReceiveCall call => new(call.Group, call.Holder, call.HoldsLocks, Limits: call.Limits, Selector: call.Selector)
         {
             Traits = call.Traits,
+            Priority = call.Priority,
         },
         SubscribeCall call => Of(call.AsReceive()),
         AcknowledgeCall call =>
@@ -48,7 +50,6 @@ internal readonly record struct CallFields(
         DeleteGroupCall call => new(call.Group),
         CountCall call => new(call.Group, ReadCommitted: call.AwaitsPending),
         DetachCall call => new(call.Group, call.Holder),
-        TransientCall call => new(Holder: call.Holder, Limits: call.Limits, Acknowledgements: call.Acknowledgements),
         _ => throw new ArgumentException($"A {routed.Kind} call has no wire format.", nameof(routed)),
     };
 
@@ -65,6 +66,7 @@ internal readonly record struct CallFields(
             Limits = Limits,
             Selector = Selector is "" ? null : Selector,
             Traits = Traits,
+            Priority = Priority,
         },
         CallKind.Subscribe => new SubscribeCall(caller, topic, partitions, Group, Holder),
         CallKind.Acknowledge =>
@@ -79,12 +81,9 @@ internal readonly record struct CallFields(
         CallKind.DeleteGroup => new DeleteGroupCall(caller, Group) { Topic = topic, Partitions = partitions },
         CallKind.Count => new CountCall(caller, topic, partitions, Group, ReadCommitted),
         CallKind.Detach => new DetachCall(caller, topic, partitions, Group, Holder),
-        CallKind.TransientAppend when Batch is { } batch => new TransientAppendCall(caller, topic, partitions, batch),
-        CallKind.Transient => new TransientCall(caller, topic, partitions, Holder)
-        {
-            Limits = Limits,
-            Acknowledgements = Acknowledgements,
-        },
+        CallKind.TransientAppend when Batch is { } batch =>
+            new TransientAppendCall(caller, topic, partitions, batch) { Owner = BrokerId.None },
+        CallKind.Transient when partitions is [_] => TransientWire.Decode(this, caller, topic, partitions),
         _ => new UnsupportedCall(kind, caller, topic, partitions),
     };
 }

@@ -43,15 +43,14 @@ internal sealed class LeaderCalls(
     /// <summary>Splits a call by leader, in the order of its partitions. One of the leaders may be none.</summary>
     public (BrokerId Leader, T Call)[] Split<T>(T call)
         where T : RoutedCall => call.Partitions.Length == 1
-        ? [(LeaderOf(cluster, call.Kind, call.Topic, call.Partition), call)]
+        ? [(LeaderOf(call, call.Partition), call)]
         : [
-            .. call.Partitions.GroupBy(each => LeaderOf(cluster, call.Kind, call.Topic, each.Partition))
+            .. call.Partitions.GroupBy(each => LeaderOf(call, each.Partition))
                 .Select(led => (led.Key, call with { Partitions = [.. led] })),
         ];
 
     /// <summary>One attempt on the leader of the call's only partition.</summary>
-    public Task<RoutedResult> CallAsync(RoutedCall call) =>
-        CallAsync(LeaderOf(cluster, call.Kind, call.Topic, call.Partition), call);
+    public Task<RoutedResult> CallAsync(RoutedCall call) => CallAsync(LeaderOf(call, call.Partition), call);
 
     /// <summary>One attempt. Writes to one broker arrive in the order of the calls, as do all other calls.</summary>
     public Task<RoutedResult> CallAsync(BrokerId broker, RoutedCall call)
@@ -67,59 +66,79 @@ internal sealed class LeaderCalls(
 
     /// <summary>Retries each partition until the caller's timeout. The results are in order, without records.</summary>
     /// <param name="isRepeatable">False does not retry an attempt whose outcome is unknown.</param>
-    public async Task<PartResult[]> RetryAsync(RoutedCall call, bool isRepeatable = true)
+    public Task<PartResult[]> RetryAsync(RoutedCall call, bool isRepeatable = true)
     {
-        long deadline = deadlines.After(call.Caller.Timeout);
-        Dictionary<int, PartResult> results = [];
-        ReadPosition[] pending = call.Partitions;
-        for (int attempt = 0; ; attempt++)
-        {
-            if (cluster.Image.FindTopic(call.Topic) is null)
-                return RoutedResult.Of(call, ErrorCode.UnknownTopicOrPartition, "The topic was deleted.").Parts;
+        HashSet<int> uncertain = [];
+        bool isDeleted = false;
+        return Retries(call.Caller.Timeout).RunAsync(
+            call.Partitions,
+            each => LeaderOf(call, each.Partition),
+            AttemptAsync,
+            part => call.MayRepeat(part) && !isDeleted && (isRepeatable || !part.IsUncertain));
 
-            var attempts = Array.ConvertAll(
-                Split(call with { Partitions = pending }), each => CallAsync(each.Leader, each.Call));
-            foreach (Task<RoutedResult> each in attempts)
+        async Task<PartResult[]> AttemptAsync(BrokerId leader, ReadPosition[] led)
+        {
+            RoutedCall attempt = call with { Partitions = led };
+            using RoutedResult result = await CallAsync(leader, attempt);
+            if (Array.Exists(result.Parts, call.MayRepeat) && !Exists(call))
             {
-                using RoutedResult result = await each;
-                foreach (PartResult part in result.Parts)
-                {
-                    bool wasUncertain = results.GetValueOrDefault(part.Index) is { IsUncertain: true };
-                    results[part.Index] = wasUncertain ? part with { WasUncertain = true } : part;
-                }
+                isDeleted = true;
+                return RoutedResult.Of(attempt, ErrorCode.UnknownTopicOrPartition, "The topic was deleted.").Parts;
             }
 
-            pending = Array.FindAll(pending, each => results[each.Partition] is { IsRetriable: true } failed
-                && (isRepeatable || !failed.IsUncertain));
-            if (pending.Length == 0 || !await PauseAsync(attempt, deadline))
-                return Array.ConvertAll(call.Partitions, each => results[each.Partition]);
+            var byPartition = result.Parts.ToLookup(part => part.Index);
+            return Array.ConvertAll(led, each => Remember(byPartition[each.Partition].First()));
+        }
+
+        PartResult Remember(PartResult part)
+        {
+            lock (uncertain)
+            {
+                if (uncertain.Contains(part.Index))
+                    return part with { WasUncertain = true };
+                if (part.IsUncertain)
+                    uncertain.Add(part.Index);
+                return part;
+            }
         }
     }
 
     /// <summary>Retries a call on the coordinator of a group or transactional id.</summary>
     public async Task<PartResult> CoordinateAsync(InternalTopic log, CoordinatorCall call)
     {
-        long deadline = deadlines.After(call.Caller.Timeout);
-        for (int attempt = 0; ; attempt++)
-        {
-            (TopicImage? topic, string? reason) = await log.EnsureAsync();
-            if (topic is not null)
-            {
-                var partition = new ReadPosition(KeyPartitions.Of(call.Key, topic.Partitions.Count), 0);
-                return (await RetryAsync(call with { Topic = topic.Id, Partitions = [partition] }))[0];
-            }
-
-            if (!await PauseAsync(attempt, deadline))
-                return ResultFields.None.ToResult(call.Kind, -1, ErrorCode.CoordinatorNotAvailable, reason);
-        }
+        (PartitionId? partition, string? reason) = await FindCoordinatorAsync(log, call.Key, call.Caller.Timeout);
+        return partition is { } found
+            ? (await RetryAsync(call with { Topic = found.Topic, Partitions = [new(found.Index, 0)] }))[0]
+            : ResultFields.None.ToResult(call.Kind, -1, ErrorCode.CoordinatorNotAvailable, reason);
     }
 
-    /// <summary>Backs off before a retry. False if the deadline has passed or the broker is stopping.</summary>
+    /// <summary>Waits until the coordinators' topic exists. Returns the key's partition, or else the reason.</summary>
+    public async Task<(PartitionId? Partition, string? Reason)> FindCoordinatorAsync(
+        InternalTopic log, string key, TimeSpan timeout)
+    {
+        (TopicImage? topic, string? reason) = await Retries(timeout, maxPauseMs: 500)
+            .RunAsync(async () => await log.EnsureAsync(), static found => found.Item1 is null);
+        return (topic is null ? null : new(topic.Id, KeyPartitions.Of(key, topic.Partitions.Count)), reason);
+    }
+
+    /// <summary>A retry loop that ends when the broker stops.</summary>
+    public Retries Retries(TimeSpan timeout, int maxPauseMs = 100) =>
+        new(deadlines.Time, timeout, Stopping) { MaxPauseMs = maxPauseMs };
+
+    /// <summary>For pipelines and polls, which are no single call. False after the deadline, or at a stop.</summary>
     public async ValueTask<bool> PauseAsync(int attempt, long deadline, int maxMs = 100)
     {
         if (deadlines.Now >= deadline || _stopping.IsCancellationRequested)
             return false;
-        await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(2 << Math.Min(attempt, 16), maxMs)), deadlines.Time);
+        await Task.Delay(Timing.Retries.PauseAfter(attempt, maxMs), deadlines.Time);
         return true;
     }
+
+    /// <summary>Whether the call's topic or queue may exist. Only its owner knows a direct reply-to queue.</summary>
+    public bool Exists(RoutedCall call) => call.Owner is { } owner
+        ? cluster.IsAlive(owner) || cluster.Image.Topology.FindQueue(call.Topic) is not null
+        : cluster.Image.FindTopic(call.Topic) is not null;
+
+    private BrokerId LeaderOf(RoutedCall call, int partition) =>
+        call.Owner ?? LeaderOf(cluster, call.Kind, call.Topic, partition);
 }

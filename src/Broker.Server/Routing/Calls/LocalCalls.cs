@@ -5,7 +5,6 @@ using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Transient;
 using Broker.Server.Services;
 using Broker.Server.Services.Share;
 using Microsoft.Extensions.Logging;
@@ -17,15 +16,13 @@ internal sealed partial class LocalCalls(
     ProduceService produces,
     LocalReads reads,
     LocalQueues queues,
-    LocalCounts counts,
-    TransientQueues transient,
     DeadLetterSender deadLetters,
     TransactionService transactions,
     ShareGroupService shareGroups,
     GroupService groups,
     ILogger logger)
 {
-    public SessionLocks NewLocks() => queues.NewLocks();
+    public SessionLocks NewLocks() => new(queues);
 
     /// <summary>Queues a write or acknowledgement before it first yields, so calls keep their order.</summary>
     public async Task<RoutedResult> RunAsync(RoutedCall call, SessionLocks locks)
@@ -40,20 +37,13 @@ internal sealed partial class LocalCalls(
                     call, await produces.AppendSchemasAsync(call.Caller, append.Batch, append.ExpectedEnd)),
                 ListOffsetsCall list => await reads.ListOffsetsAsync(list),
                 LogReadCall read => await reads.ReadAsync(read),
-                ReceiveCall receive => await queues.ReceiveAsync(receive, locks, unlocks: false),
-                SubscribeCall subscribe => await queues.ReceiveAsync(subscribe.AsReceive(), locks, unlocks: true),
-                AcknowledgeCall acknowledge => new([await queues.AcknowledgeAsync(acknowledge)]),
-                ClaimLocksCall claim => RoutedResult.Of(call, queues.Claim(claim, locks)),
                 ReleaseLocksCall release => Release(release, locks),
-                CountCall count => await counts.CountAsync(count),
-                DetachCall detach => counts.Detach(detach),
-                TransientAppendCall append => new([transient.Append(append)]),
-                TransientCall other => new([await transient.RunAsync(other, locks)]),
                 InitTransactionCall init => new([await InitTransactionAsync(init)]),
                 EndTransactionCall end => new([await EndTransactionAsync(end)]),
                 DescribeGroupCall describe => new([DescribeGroup(describe)]),
                 DeleteGroupCall delete => RoutedResult.Of(call, await groups.DeleteAsync(call.Caller, delete.Group)),
-                _ => RoutedResult.Of(call, ErrorCode.UnsupportedVersion),
+                UnsupportedCall => RoutedResult.Of(call, ErrorCode.UnsupportedVersion),
+                _ => await queues.RunAsync(call, locks),
             };
         }
         catch (OperationCanceledException)

@@ -1,22 +1,20 @@
 using Broker.Model;
-using Broker.Server.Routing.Transient;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Routing.Calls;
 
 /// <summary>
-/// Tracks the local partitions in which sessions are consumers, whose locks do not expire. There is one for each
-/// incoming lane, and one for this broker's own sessions. Thread-safe.
+/// The places at which the sessions of one lane are consumers, so that its end can release their locks. This broker's
+/// own sessions have one too. Thread-safe.
 /// </summary>
-internal sealed class SessionLocks(QueueService queues)
+internal sealed class SessionLocks(LocalQueues queues)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<Guid, HashSet<(string Group, PartitionId Partition)>> _holders = [];
-    private readonly Dictionary<Guid, TransientQueue> _transient = [];
+    private readonly Dictionary<Guid, HashSet<(string? Group, PartitionId Partition)>> _holders = [];
     private bool _isClosed;
 
     /// <summary>Call it after acquiring. If the lane has ended meanwhile, it releases the locks.</summary>
-    public void Add(Guid holder, string group, PartitionId partition)
+    /// <param name="group">Null for a transient queue.</param>
+    public void Add(Guid holder, string? group, PartitionId partition)
     {
         lock (_gate)
         {
@@ -29,43 +27,23 @@ internal sealed class SessionLocks(QueueService queues)
             }
         }
 
-        queues.Release(group, holder.ToString(), [partition]);
-    }
-
-    /// <summary>Likewise for a transient queue. A holder uses only one.</summary>
-    public void Add(Guid holder, TransientQueue queue)
-    {
-        lock (_gate)
-        {
-            if (!_isClosed)
-            {
-                _transient[holder] = queue;
-                return;
-            }
-        }
-
-        queue.Release(holder, mayReturn: true);
+        queues.Release(holder, group, partition, mayReturn: true);
     }
 
     public void Release(Guid holder)
     {
-        TransientQueue? queue;
-        lock (_gate)
-            _transient.Remove(holder, out queue);
-        queue?.Release(holder, mayReturn: Volatile.Read(ref _isClosed));
-
-        HashSet<(string Group, PartitionId Partition)>? held;
+        HashSet<(string? Group, PartitionId Partition)>? held;
         lock (_gate)
             _holders.Remove(holder, out held);
-        foreach ((string group, PartitionId partition) in held ?? [])
-            queues.Release(group, holder.ToString(), [partition]);
+        foreach ((string? group, PartitionId partition) in held ?? [])
+            queues.Release(holder, group, partition, mayReturn: Volatile.Read(ref _isClosed));
     }
 
     public void Close()
     {
         Guid[] holders;
         lock (_gate)
-            (_isClosed, holders) = (true, [.. _holders.Keys, .. _transient.Keys]);
+            (_isClosed, holders) = (true, [.. _holders.Keys]);
         Array.ForEach(holders, Release);
     }
 }

@@ -80,7 +80,9 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
 
     async ValueTask ILaneEnd.ReceivedAsync(long call, ReceivedFrame frame)
     {
-        RoutedResult result = CallCodec.ReadResult(KindOf(call), frame.Payload);
+        RoutedCall? sent = Find(call);
+        RoutedResult result = CallCodec.ReadResult(sent?.Kind ?? default, frame.Payload);
+        result = sent is null ? result : TransientWire.Decode(sent, result);
         if (Array.Exists(result.Parts, static part => part is PollResult { Records.Length: > 0 }))
             result.Owner = new HeldFrame(this, frame);
         else
@@ -131,10 +133,10 @@ internal sealed class LaneClient(BrokerId peer, IClusterView cluster, long windo
     }
 
     /// <summary>The call stays pending, so that it fails with the lane if its response is malformed.</summary>
-    private CallKind KindOf(long id)
+    private RoutedCall? Find(long id)
     {
         lock (_gate)
-            return _pending.GetValueOrDefault(id)?.Call.Kind ?? default;
+            return _pending.GetValueOrDefault(id)?.Call;
     }
 
     private Pending? Complete(long id)

@@ -53,7 +53,7 @@ internal sealed class LaneServer(BrokerId self, LocalCalls local, EntryChecks ow
 
     private async Task RespondAsync(long id, RoutedCall call, EntryChecks checks, ReceivedFrame frame)
     {
-        if (call is ReadCall or ReceiveCall or TransientCall)
+        if (call is ReadCall or ReceiveCall)
             call = call with { Caller = call.Caller with { Cancellation = (_waits[id] = new()).Token } };
         bool isBusy = Interlocked.Increment(ref _calls) > MaxCalls && call is not ReleaseLocksCall;
         bool needsLogin = own.Authenticates && !checks.Authenticates && call is not DeadLettersCall;
@@ -65,6 +65,6 @@ internal sealed class LaneServer(BrokerId self, LocalCalls local, EntryChecks ow
         frame.Release();
         _waits.TryRemove(id, out _);
         Interlocked.Decrement(ref _calls);
-        _lane.Send(PeerFrameKind.Response, id, CallCodec.Write(result));
+        _lane.Send(PeerFrameKind.Response, id, CallCodec.Write(TransientWire.Encode(call, result)));
     }
 }

@@ -28,6 +28,14 @@ internal sealed record AppendSchemasCall(
     public Offset ExpectedEnd => new(Partitions[0].Offset);
 }
 
+/// <summary>
+/// Appends to a transient queue, from feature level 11. A peer expects one batch per message. The result's ranges are
+/// the positions that a length limit refused.
+/// </summary>
+internal sealed record TransientAppendCall(
+    CallContext Caller, TopicId Topic, ReadPosition[] Partitions, ProduceBatch Batch)
+    : AppendCall(CallKind.TransientAppend, Caller, Topic, Partitions, Batch);
+
 /// <summary>The result of a <see cref="ProduceCall"/>.</summary>
 internal sealed record AppendResult(int Index, ErrorCode Error, string? Message = null)
     : PartResult(Index, Error, Message)

@@ -15,7 +15,11 @@ internal sealed record DetachCall(
     CallContext Caller, TopicId Topic, ReadPosition[] Partitions, string Group, Guid Holder)
     : RoutedCall(CallKind.Detach, Caller, Topic, Partitions);
 
-/// <summary>The result of a <see cref="CountCall"/>, and of the calls to a transient queue.</summary>
+/// <summary>Discards the waiting messages of a transient queue, and counts them.</summary>
+internal sealed record PurgeCall(CallContext Caller, TopicId Topic, ReadPosition[] Partitions)
+    : RoutedCall(CallKind.Transient, Caller, Topic, Partitions);
+
+/// <summary>The result of a count, of a purge, and of an append to a transient queue.</summary>
 internal sealed record QueueResult(int Index, ErrorCode Error, string? Message = null)
     : PollResult(Index, Error, Message)
 {

@@ -17,6 +17,9 @@ internal sealed record ReceiveCall(
 
     public ConsumerTraits Traits { get; init; }
 
+    /// <summary>The consumer's priority. Only feature level 12 and later send one.</summary>
+    public int Priority { get; init; }
+
     /// <summary>Takes ownership of a result that arrives after the call was abandoned. Not serialized.</summary>
     public Action<RoutedResult>? Unclaimed { get; init; }
 }

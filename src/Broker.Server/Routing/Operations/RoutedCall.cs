@@ -1,4 +1,6 @@
 using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Routing.Calls;
 using Broker.Server.Security;
 
 namespace Broker.Server.Routing.Operations;
@@ -10,7 +12,17 @@ internal abstract record RoutedCall(CallKind Kind, CallContext Caller, TopicId T
 {
     public CallKind Kind { get; } = Kind;
 
+    /// <summary>
+    /// The broker that owns the transient queue whose id is the topic; null for a real topic. In a call that was
+    /// received from a peer, it is <see cref="BrokerId.None"/>.
+    /// </summary>
+    public BrokerId? Owner { get; init; }
+
     public int Partition => Partitions[0].Partition;
+
+    /// <summary>An owner has declared its queue itself, so its metadata cannot be the older one.</summary>
+    public bool MayRepeat(PartResult part) =>
+        part.IsRetriable && (Owner is null || part.Error != ErrorCode.UnknownTopicOrPartition);
 }
 
 /// <summary>A received call of an unknown kind, or without a required field. It gets UNSUPPORTED_VERSION.</summary>

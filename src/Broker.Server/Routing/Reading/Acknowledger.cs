@@ -68,13 +68,17 @@ internal sealed class Acknowledger(LeaderCalls leaders, CallerAccess access, boo
     private async Task<RouteError?> CallAsync(
         string group, Receipt first, List<Acknowledgement> ranges, TransactionClaim? transaction)
     {
-        if (leaders.Cluster.Image.FindTopic(first.Topic) is not { } topic || first.Partition >= topic.Partitions.Count)
+        TopicImage? topic = leaders.Cluster.Image.FindTopic(first.Topic);
+        if (first.Owner is null && !(first.Partition < topic?.Partitions.Count))
             return new(ErrorCode.InvalidRecordState, "The record's partition does not exist.");
-        if (access.Authorize(AclOperation.Read, Resource.Topic(topic.Name)) is { } denial)
+        if (topic is not null && access.Authorize(AclOperation.Read, Resource.Topic(topic.Name)) is { } denial)
             return denial;
 
-        var call = new AcknowledgeCall(
-            access.Authorized, topic.Id, [new(first.Partition, 0)], group, first.Holder, ranges, transaction);
+        ReadPosition[] partition = [new(first.Partition, 0)];
+        AcknowledgeCall call = new(access.Authorized, first.Topic, partition, group, first.Holder, ranges, transaction)
+        {
+            Owner = first.Owner,
+        };
         return (await leaders.RetryAsync(call, isRepeatable: transaction is null))[0].Failure;
     }
 }

@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
@@ -90,11 +89,11 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
         }
     }
 
-    /// <summary>Authorizes, and returns the topic's current metadata.</summary>
-    protected abstract Routed<TopicImage> Find();
+    /// <summary>Authorizes, and returns the topic with its current partitions.</summary>
+    protected abstract Routed<Destination> Find();
 
     /// <summary>The call for all partitions, in the order in which they should fill the page.</summary>
-    protected abstract TCall Plan(TopicImage topic);
+    protected abstract TCall Plan(Destination topic);
 
     /// <summary>Adds a partition's records to the page, or notes its error, which is not retriable.</summary>
     protected abstract ValueTask TakeAsync(BrokerId leader, TCall call, TResult part);
@@ -185,11 +184,11 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
     };
 
     /// <summary>Returns the topic if the caller can take records now.</summary>
-    private TopicImage? Admit(CancellationToken stop)
+    private Destination? Admit(CancellationToken stop)
     {
-        (TopicImage? topic, RouteError? error) = Find();
+        (Destination? topic, RouteError? error) = Find();
         Error ??= leaders.Stopping.IsCancellationRequested ? RouteError.Stopping : error;
-        _partitions = topic?.Partitions.Count ?? 0;
+        _partitions = topic?.Partitions ?? 0;
         _isThrottled |= page.LacksMemory;
         _needsPause |= _isThrottled;
         return _isThrottled || stop.IsCancellationRequested ? null : topic;
@@ -210,7 +209,7 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
                 _isDownloading |= part.IsDownloading;
                 if (part is { Error: ErrorCode.KafkaStorageError, Message: not null })
                     _storageError = part.Failure;
-                if (part.IsRetriable)
+                if (call.MayRepeat(part))
                     _needsPause |= Unavailable.Add(part.Index);
                 else
                     await TakeAsync(leader, call, part);

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -20,19 +19,19 @@ internal sealed class QueuePoll(
 
     private int _lockDurationMs;
 
-    /// <summary>Whether the group has a single active consumer.</summary>
+    /// <summary>Whether it may be the exclusive or single active consumer.</summary>
     public required Func<bool> HasStandbys { private get; init; }
 
     protected override bool IsDecided => base.IsDecided || member.IsIsolating;
 
-    protected override Routed<TopicImage> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
+    protected override Routed<Destination> Find() => access.AuthorizeGroup(AclOperation.Read, group) is { } denial
         ? denial
-        : access.Find(destination, AclOperation.Read);
+        : access.Refresh(destination, AclOperation.Read);
 
     /// <summary>
     /// A session that holds records skips the line: it may have to wait for its fair share of the locks, and would
     /// block other receives meanwhile. So does one with a selector, which waits for other records than they do.
-    /// Standbys would fill the line, and keep the active consumer waiting.
+    /// Standbys and outranked consumers would fill the line, and keep the active consumer waiting.
     /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
@@ -48,23 +47,19 @@ internal sealed class QueuePoll(
 
         TimeSpan wait = Remaining(end);
         bool skipsLine = wait == TimeSpan.Zero || member.HasRecords || Options.Selector is not null
-            || member.Traits.HasFlag(ConsumerTraits.Exclusive) || HasStandbys();
+            || member.Priority != 0 || destination.Owner is not null || HasStandbys();
         using IDisposable? place = skipsLine ? null : await lines.EnterAsync(group, destination.Id, wait, stop);
         await base.PollAsync(end, stop);
     }
 
-    protected override ReceiveCall Plan(TopicImage topic)
+    protected override ReceiveCall Plan(Destination topic)
     {
-        int count = topic.Partitions.Count;
+        int count = topic.Partitions;
         uint rotation = member.AwaitedPartition >= 0 ? (uint)member.AwaitedPartition : lines.NextRotation();
         member.AwaitedPartition = -1;
         ReadPosition[] all =
             [.. Enumerable.Range(0, count).Select(i => new ReadPosition((int)((rotation + i) % count), 0))];
-        return new(access.Authorized, topic.Id, all, group, member.Id, member.HasSessionLocks)
-        {
-            Selector = Options.Selector,
-            Traits = member.Traits,
-        };
+        return member.Receive(topic, group) with { Partitions = all, Selector = Options.Selector };
     }
 
     protected override async Task<RoutedResult> CallAsync(BrokerId leader, ReceiveCall call)
@@ -99,7 +94,7 @@ internal sealed class QueuePoll(
 
         int before = Page.Records.Count;
         (long next, string? failure) = await Page.AddAsync(call, part, part.Ranges[0].First);
-        member.Received(group, new(call.Topic, part.Index), leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
+        member.Received(call, part.Index, leader, CollectionsMarshal.AsSpan(Page.Records)[before..]);
         member.IsIsolating = part.IsIsolated && Page.Records.Count > before;
         Unlock(leader, call, part, next, hasFailed: failure is not null);
     }
@@ -132,6 +127,6 @@ internal sealed class QueuePoll(
         if (unlocked.Count == 0)
             return;
         var back = new AcknowledgeCall(access.Authorized, call.Topic, [new(part.Index, 0)], group, member.Id, unlocked);
-        _ = Leaders.CallAsync(leader, back);
+        _ = Leaders.CallAsync(leader, back with { Owner = call.Owner });
     }
 }

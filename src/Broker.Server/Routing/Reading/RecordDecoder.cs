@@ -38,7 +38,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             ? new(decompression.RunAsync(() => Add(call, part, from)))
             : new(Add(call, part, from));
 
-    private static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PollResult part) =>
+    public static IEnumerable<ReadOnlyMemory<byte>> BatchesOf(PollResult part) =>
         Enumerable.Range(0, part.Records.PieceCount).SelectMany(index => StoredBatches.In(part.Records.Piece(index)));
 
     private static byte[] Copy(RecordView view)
@@ -121,7 +121,9 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
                 HeaderBytes = bytes[valueEnd..],
                 Large = hasContent ? null : new(batch.ToArray(), i, maxBytes),
                 DeliveryCount = isListed ? part.Ranges[range].DeliveryCount : 0,
-                Receipt = call is ReceiveCall receive ? new(call.Topic, part.Index, offset, receive.Holder) : default,
+                Receipt = call is ReceiveCall receive
+                    ? new(call.Topic, part.Index, offset, receive.Holder, call.Owner)
+                    : default,
             });
             options.Memory?.Reserve(Records[^1].Size);
             (Bytes, next) = (Bytes + Records[^1].Size, offset + 1);

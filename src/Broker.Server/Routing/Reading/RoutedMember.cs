@@ -1,15 +1,24 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Replication;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
+using Broker.Server.Services.Queues;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Reading;
 
-/// <summary>A session as a share group member: the leaders at which it has locks. Thread-safe.</summary>
+/// <summary>A session as a consumer of a queue: it attaches to the leaders, and follows their changes. Thread-safe.</summary>
 /// <param name="held">Null with timed locks, which can be settled through any broker.</param>
 internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls leaders, CallerAccess access)
 {
+    /// <summary>An ordinary consumer waits no longer for a leader. Its receives reach that one later.</summary>
+    private static readonly TimeSpan OrdinaryTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A refusal is retried for this long, because a consumer's release follows its disposal.</summary>
+    private static readonly TimeSpan ReleaseDelay = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _gate = new();
     private readonly List<BrokerId> _leaders = [];
     private readonly Dictionary<BrokerId, Task> _discards = [];
@@ -23,6 +32,8 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
 
     public ConsumerTraits Traits { get; set; }
 
+    public int Priority { get; set; }
+
     public bool HasSessionLocks => held is not null;
 
     public bool HasRecords => held is { IsEmpty: false };
@@ -32,6 +43,40 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
 
     /// <summary>A partition whose next record the session can get only while it holds no other; or -1.</summary>
     public int AwaitedPartition { get; set; } = -1;
+
+    /// <summary>A receive from all partitions. Without limits, it only attaches.</summary>
+    public ReceiveCall Receive(Destination topic, string group) =>
+        new(access.Authorized, topic.Id, ReadPosition.All(topic.Partitions), group, Id, HasSessionLocks)
+        {
+            Owner = topic.Owner,
+            Traits = Traits,
+            Priority = Priority,
+        };
+
+    /// <inheritdoc cref="ICallerSession.AttachAsync"/>
+    public Task<RouteError?> AttachAsync(Destination topic, string group)
+    {
+        ReceiveCall call = Receive(topic, group);
+        bool needsAll = Traits.HasFlag(ConsumerTraits.Exclusive) || topic.Owner is not null;
+        Retries retries = leaders.Retries(access.Caller.Timeout);
+        return retries.RunAsync(AttemptAsync, error => error?.Code == SoleConsumers.Refused
+            ? retries.Elapsed < ReleaseDelay
+            : error is not null && call.MayRepeat(new(0, error.Code)) && leaders.Exists(call));
+
+        async Task<RouteError?> AttemptAsync()
+        {
+            Task<RouteError?>[] calls = [.. leaders.Split(call).Select(each => AttachAsync(each.Leader, each.Call))];
+            if (!needsAll && Waiting.AllAsync(calls) is { IsCompleted: false } done)
+                await done.WithinAsync(OrdinaryTimeout, leaders.Deadlines.Time, CancellationToken.None);
+            RouteError? error = null;
+            foreach (Task<RouteError?> each in calls.Where(each => needsAll || each.IsCompleted))
+                error = await each is { } failure && error?.Code != SoleConsumers.Refused ? failure : error;
+            return needsAll || error?.Code == SoleConsumers.Refused ? error : null;
+        }
+    }
+
+    public DetachCall Detach(Destination topic, string group) =>
+        new(access.Authorized, topic.Id, ReadPosition.All(topic.Partitions), group, Id) { Owner = topic.Owner };
 
     /// <summary>Completes when the session holds no record.</summary>
     public Task WhenIdle() => held?.WhenEmpty() ?? Task.CompletedTask;
@@ -58,11 +103,12 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
         }
     }
 
-    public void Received(string group, PartitionId partition, BrokerId leader, ReadOnlySpan<IncomingRecord> records)
+    public void Received(ReceiveCall call, int index, BrokerId leader, ReadOnlySpan<IncomingRecord> records)
     {
-        if (held is null)
+        held?.Add(records);
+        if (held is null || call.Owner is not null)
             return;
-        held.Add(records);
+        (string group, PartitionId partition) = (call.Group, new(call.Topic, index));
         lock (_gate)
         {
             if (!_claimed.ContainsKey((group, partition)))
@@ -108,6 +154,14 @@ internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls lead
             _isClosed = true;
         leaders.Watch.Remove(this);
         ReleaseAll();
+    }
+
+    private async Task<RouteError?> AttachAsync(BrokerId leader, ReceiveCall call)
+    {
+        if (leader != BrokerId.None)
+            AddLeader(leader);
+        using RoutedResult result = await leaders.CallAsync(leader, call);
+        return Array.Find(result.Parts, static part => part.Error != ErrorCode.None)?.Failure;
     }
 
     private (BrokerId Broker, Term Epoch) LeaderOf(PartitionId partition) =>

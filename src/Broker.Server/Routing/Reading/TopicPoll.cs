@@ -1,4 +1,3 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -22,12 +21,12 @@ internal sealed class TopicPoll(
     protected override bool IsDecided =>
         Page.IsFull && _known.Values.Any(each => positions[each.At].Offset < each.End);
 
-    protected override Routed<TopicImage> Find() =>
+    protected override Routed<Destination> Find() =>
         group is not null && access.AuthorizeGroup(AclOperation.Read, group) is { } denial
             ? denial
-            : access.Find(destination, AclOperation.Read);
+            : access.Refresh(destination, AclOperation.Read);
 
-    protected override LogReadCall Plan(TopicImage topic) => group is null
+    protected override LogReadCall Plan(Destination topic) => group is null
         ? new ReadCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted)
         : new BrowseCall(access.Authorized, topic.Id, [.. positions], Options.ReadCommitted, group);
 

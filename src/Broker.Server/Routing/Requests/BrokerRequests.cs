@@ -64,25 +64,23 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         Func<TResponse, ErrorCode> errorOf)
         where TResponse : class, IResponse, new()
     {
-        long deadline = leaders.Deadlines.After(caller.Timeout);
-        bool isUncertain = false;
-        for (int attempt = 0; ; attempt++)
+        (bool isUncertain, bool isRetriable) = (false, false);
+        return await leaders.Retries(caller.Timeout).RunAsync(TryOnceAsync, _ => isRetriable);
+
+        // Each attempt gets the whole timeout. A short last attempt would replace the real error with a timeout.
+        async Task<BrokerReply<TResponse>> TryOnceAsync()
         {
+            isRetriable = false;
             if (leaders.Cluster.Image.FindTopic(partition.Topic) is not { } topic)
                 return new(BrokerId.None, null, ErrorCode.UnknownTopicOrPartition, "The topic was deleted.");
-
-            // Each attempt gets the whole timeout. A short last attempt would replace the real error with a timeout.
             BrokerId leader = LeaderOf(partition);
             BrokerReply<TResponse> reply =
                 await AttemptAsync(caller, leader, request, version, () => LeaderOf(partition) != leader);
             if (reply.IsRefused)
                 return reply with { Error = ErrorCode.LeaderNotAvailable, IsUncertain = isUncertain };
-
             var result = new PartResult(-1, reply.Response is { } got ? errorOf(got) : ErrorCode.LeaderNotAvailable);
             isUncertain |= reply.IsUncertain || result.IsUncertain || result.Error == ErrorCode.CoordinatorNotAvailable;
-            if (result.IsRetriable && await leaders.PauseAsync(attempt, deadline))
-                continue;
-
+            isRetriable = result.IsRetriable;
             string? why = reply.Response is null ? $"{topic.Name}-{partition.Index} has no reachable leader." : null;
             return new(leader, reply.Response, result.Error, why) { IsUncertain = isUncertain };
         }
@@ -96,21 +94,12 @@ internal sealed class BrokerRequests(LeaderCalls leaders, TunnelPool tunnels, In
         Func<TResponse, ErrorCode> errorOf)
         where TResponse : class, IResponse, new()
     {
-        long deadline = leaders.Deadlines.After(caller.Timeout);
-        for (int attempt = 0; ; attempt++)
-        {
-            caller.Cancellation.ThrowIfCancellationRequested();
-            (TopicImage? log, string? reason) = await groupLog.EnsureAsync();
-            if (log is not null)
-            {
-                var partition = new PartitionId(log.Id, KeyPartitions.Of(group, log.Partitions.Count));
-                BrokerReply<TResponse> reply = await TryLeaderAsync(caller, partition, request, version, errorOf);
-                return reply.Response is null ? reply with { Error = ErrorCode.CoordinatorNotAvailable } : reply;
-            }
-
-            if (!await leaders.PauseAsync(attempt, deadline, maxMs: 1000))
-                return new(BrokerId.None, null, ErrorCode.CoordinatorNotAvailable, reason);
-        }
+        (PartitionId? partition, string? reason) =
+            await leaders.FindCoordinatorAsync(groupLog, group, caller.Timeout).OrCancelledAsync(caller.Cancellation);
+        BrokerReply<TResponse> reply = partition is { } found
+            ? await TryLeaderAsync(caller, found, request, version, errorOf)
+            : new(BrokerId.None, null, default, reason);
+        return reply.Response is null ? reply with { Error = ErrorCode.CoordinatorNotAvailable } : reply;
     }
 
     private static CallContext Uncancelled(in CallContext caller) => caller with { Cancellation = default };

@@ -18,20 +18,14 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
     /// <summary>The groups that a broker coordinates. Null if it does not respond, or keeps loading them.</summary>
     public async Task<CoordinatedGroup[]?> ListAsync(CallContext call, BrokerId broker)
     {
-        long deadline = leaders.Deadlines.After(call.Timeout);
-        for (int attempt = 0; ; attempt++)
-        {
-            BrokerReply<ListGroupsResponse> reply = await requests.TryBrokerAsync(
-                call, broker, new ListGroupsRequest(), 5, () => !leaders.Cluster.IsAlive(broker));
-            if (reply.Response is { ErrorCode: ErrorCode.None } listed)
-            {
-                return [.. listed.Groups.Select(each =>
-                    new CoordinatedGroup(each.GroupId, each.GroupType, each.GroupState, each.ProtocolType, broker))];
-            }
-
-            if (reply.Response is null || !await leaders.PauseAsync(attempt, deadline))
-                return null;
-        }
+        BrokerReply<ListGroupsResponse> reply = await leaders.Retries(call.Timeout).RunAsync(
+            () => requests.TryBrokerAsync(
+                call, broker, new ListGroupsRequest(), 5, () => !leaders.Cluster.IsAlive(broker)),
+            static reply => reply.Response is { ErrorCode: not ErrorCode.None });
+        return reply.Response is { ErrorCode: ErrorCode.None } listed
+            ? [.. listed.Groups.Select(each =>
+                new CoordinatedGroup(each.GroupId, each.GroupType, each.GroupState, each.ProtocolType, broker))]
+            : null;
     }
 
     public async Task<GroupMembership> DescribeAsync(CallContext call, string group)

@@ -25,30 +25,27 @@ internal sealed class LogRequests(BrokerRequests requests, LeaderCalls leaders)
     public async Task<Dictionary<TopicPartition, long>> FindOffsetsAsync(
         CallContext call, IEnumerable<TopicPartition> partitions, long timestamp)
     {
-        long deadline = leaders.Deadlines.After(call.Timeout);
-        call = call with { Timeout = ResponseTimeout };
-        Dictionary<TopicPartition, long> found = [];
-        HashSet<TopicPartition> pending = [.. partitions];
-        for (int attempt = 0; ; attempt++)
-        {
-            pending.RemoveWhere(each => ReaderOf(each) is null);
-            var sent = pending.GroupBy(each => ReaderOf(each) ?? BrokerId.None).Select(led => requests.TryBrokerAsync(
-                call, led.Key, RequestFor(led, timestamp), 7, () => led.All(p => ReaderOf(p) != led.Key))).ToArray();
-            await Waiting.AllAsync(sent);
-            foreach (var topic in sent.SelectMany(each => each.Result.Response?.Topics ?? []))
-            {
-                foreach (var result in topic.Partitions)
-                {
-                    var partition = new TopicPartition(topic.Name, result.PartitionIndex);
-                    if (result.ErrorCode == ErrorCode.None)
-                        found[partition] = result.Offset;
-                    if (!new PartResult(-1, result.ErrorCode).IsRetriable)
-                        pending.Remove(partition);
-                }
-            }
+        TopicPartition[] all = [.. partitions.Distinct().Where(each => ReaderOf(each) is not null)];
+        var results = await leaders.Retries(call.Timeout).RunAsync(
+            all,
+            each => ReaderOf(each) ?? BrokerId.None,
+            SendAsync,
+            each => new PartResult(-1, each.Error).IsRetriable && ReaderOf(each.Partition) is not null);
+        return results.Where(each => each.Error == ErrorCode.None)
+            .ToDictionary(each => each.Partition, each => each.Offset);
 
-            if (pending.Count == 0 || !await leaders.PauseAsync(attempt, deadline))
-                return found;
+        async Task<(TopicPartition Partition, ErrorCode Error, long Offset)[]> SendAsync(
+            BrokerId reader, TopicPartition[] led)
+        {
+            BrokerReply<ListOffsetsResponse> reply = await requests.TryBrokerAsync(
+                call with { Timeout = ResponseTimeout }, reader, RequestFor(led, timestamp), 7,
+                () => led.All(each => ReaderOf(each) != reader));
+            var found = (
+                from topic in reply.Response?.Topics ?? []
+                from each in topic.Partitions
+                select (new TopicPartition(topic.Name, each.PartitionIndex), each.ErrorCode, each.Offset))
+                .ToDictionary(each => each.Item1);
+            return [.. led.Select(each => found.GetValueOrDefault(each, (each, ErrorCode.LeaderNotAvailable, -1)))];
         }
     }
 

@@ -13,6 +13,9 @@ internal sealed class TopologyService(
     /// <summary>Whether the image may be used for routing. Otherwise call <see cref="RefreshAsync"/> first.</summary>
     public bool IsCurrent => log.IsCurrent;
 
+    /// <summary>It must follow the metadata log before a connection declares an exclusive queue.</summary>
+    public IMetadataSubscriber ExclusiveQueues => cleanup;
+
     /// <exception cref="ReplyException">The broker cannot reach the metadata leader. A later call may work.</exception>
     public ValueTask RefreshAsync(CallContext call) => log.RefreshAsync(call);
 

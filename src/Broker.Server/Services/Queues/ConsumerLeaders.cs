@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using Broker.Metadata;
 using Broker.Model;
@@ -6,6 +5,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 
 namespace Broker.Server.Services.Queues;
@@ -26,8 +26,6 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    // Only a share-partition that has had consumers in its term has an entry.
-    private readonly ConditionalWeakTable<SharePartition, PartitionConsumers> _local = [];
     private volatile PeerMesh? _mesh;
 
     public void Serve(PeerMesh mesh)
@@ -35,8 +33,6 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
         mesh.Serve(Call, (_, request, _) => new(RunLocallyAsync(request)));
         _mesh = mesh;
     }
-
-    public PartitionConsumers Of(SharePartition share) => _local.GetValue(share, static each => new(each));
 
     /// <returns>The view of each partition in order.</returns>
     public Task<PartitionView[]> SurveyAsync(string group, TopicImage topic, string candidate) =>
@@ -104,11 +100,11 @@ internal sealed partial class ConsumerLeaders(IClusterView cluster, ShareReplica
         if (share is null)
             return PartitionView.Unused;
         if (request.Reserves == 0)
-            return Of(share).View(request.Member);
+            return share.Consumers.View(request.Member);
 
         // A deposed leader does not know the locks of its successor.
         SoleConsumer claim = new(request.Member, request.IsExclusive, request.IsAwaited);
-        return Of(share).Reserve(claim, target.Expected, request.Reserves) is not null
+        return share.Consumers.Reserve(claim, target.Expected, request.Reserves) is not null
             && await share.Flush() && await share.ConfirmLeadershipAsync()
                 ? PartitionView.Unused
                 : null;

@@ -8,6 +8,7 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
@@ -33,7 +34,7 @@ internal sealed class QueueService(
     /// <summary>How long a fetch may exceed its wait time to finish searching the backlog.</summary>
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>How often a standby's fetch checks whether it can take over.</summary>
+    /// <summary>How often the fetch of a standby or an outranked consumer checks for its turn.</summary>
     private static readonly TimeSpan StandbyInterval = TimeSpan.FromMilliseconds(500);
 
     private uint _rounds;
@@ -110,8 +111,9 @@ internal sealed class QueueService(
     /// </summary>
     public async ValueTask<ErrorCode> RunAsync(CallContext call, ShareRound round, ShareLimits limits = default)
     {
-        round.AclVersion = authorizer.Version;
-        if (Check(call, round.Group) is { } refusal)
+        bool isLocated = round.Parts is [{ Share: not null }];
+        round.AclVersion = isLocated ? null : authorizer.Version;
+        if (!isLocated && Check(call, round.Group) is { } refusal)
             return refusal.Code;
 
         if (round.Transaction is { } transaction && Check(call, transaction) is { } denial)
@@ -122,7 +124,7 @@ internal sealed class QueueService(
 
         foreach (SharePart part in round.Parts)
         {
-            part.Error = Locate(call, round.Group, part);
+            part.Error = isLocated ? ErrorCode.None : Locate(call, round.Group, part);
             if (part.Acknowledgements.Count > 0 && part.AcknowledgeError == ErrorCode.None)
                 Acknowledge(call, round, part);
             if (part is { Claimed: not null, Share: not null })
@@ -181,9 +183,7 @@ internal sealed class QueueService(
         {
             SharePartition? share = null;
             replicas.Find(id)?.Find(group, false, out share);
-            share?.Update(machine => machine.ReleaseAll(member));
-            if (share is not null && SoleConsumers.IsSupported)
-                SoleConsumers.Leaders.Of(share).Leave(NamedHolders.ConsumerOf(member));
+            share?.Release(member);
         }
     }
 
@@ -193,8 +193,7 @@ internal sealed class QueueService(
         SharePartition? share = null;
         ErrorCode error = replicas.Find(id)?.Find(group, false, out share) ?? ErrorCode.NotLeaderOrFollower;
         share?.Update(machine => machine.Succession.Claim(member, held));
-        if (share is not null && SoleConsumers.IsSupported)
-            SoleConsumers.Leaders.Of(share).Reclaim(member, isWorking: held.Count > 0);
+        share?.Consumers.Reclaim(member, isWorking: held.Count > 0);
         return error;
     }
 
@@ -212,6 +211,14 @@ internal sealed class QueueService(
         else if (!competes && part.IsCompeting)
             part.Share!.EndFetch(part.Delivery.Acquisition, wait);
         part.IsCompeting = competes;
+    }
+
+    private static void SetCredit(List<SharePart> parts, int requested, FetchWait? wait)
+    {
+        int taken = parts.Sum(static part => part.Delivery.Acquisition.Count);
+        int credit = parts[0].Delivery.Acquisition.Selector is null ? QueueRules.CreditAfter(requested, taken) : 0;
+        foreach (SharePart part in parts)
+            part.Consumers?.SetCredit(part.Presence!, Math.Max(0, credit), wait);
     }
 
     private static bool IsUrgent(SharePart part) => part.AcknowledgeError != ErrorCode.None
@@ -236,8 +243,7 @@ internal sealed class QueueService(
             return;
         }
 
-        if (SoleConsumers.IsSupported)
-            SoleConsumers.Leaders.Of(share).Touch(round.ConsumerId);
+        share.Consumers.Touch(round.ConsumerId);
         if (round.Transaction is { } claim)
         {
             part.InTransaction =
@@ -258,7 +264,7 @@ internal sealed class QueueService(
         }
 
         // Without a write, as for renewals or deleted records, the leader needs a separate confirmation.
-        long logStart = share.Partition.Replica.LogStart.Value;
+        long logStart = share.Store.LogStart;
         bool writes = part.Acknowledgements.Exists(each => each.IsDurable && each.Last >= logStart);
         part.Acknowledged = writes ? committed : share.ConfirmLeadershipAsync();
     }
@@ -304,7 +310,7 @@ internal sealed class QueueService(
     /// <summary>Authorizes a fetch again if the ACLs have changed since it began.</summary>
     private bool IsRevoked(in CallContext call, ShareRound round)
     {
-        if (ReferenceEquals(round.AclVersion, authorizer.Version))
+        if (round.AclVersion is null || ReferenceEquals(round.AclVersion, authorizer.Version))
             return round.IsRevoked;
 
         round.AclVersion = authorizer.Version;
@@ -346,6 +352,7 @@ internal sealed class QueueService(
         using IDisposable? watch = round.AclVersion is null ? null : authorizer.Watch(call, wait.Wake);
         ITimer? standby = null;
         long searchEnd = deadlines.After(limits.MaxWait + SearchTimeout);
+        SetCredit(parts, limits.MaxRecords, wait);
         try
         {
             for (bool hasWaited = false; !call.Cancellation.IsCancellationRequested; hasWaited = true)
@@ -369,7 +376,7 @@ internal sealed class QueueService(
                 {
                     Compete(part, wait, part.IsAdmitted);
                     if (part.IsAdmitted)
-                        part.Share!.Partition.Watch(wait);
+                        part.Share!.Store.Partition?.Watch(wait);
                 }
 
                 bool isLast = wait.IsOver;
@@ -383,7 +390,7 @@ internal sealed class QueueService(
                     await Task.Delay(BusyRetry, deadlines.Time, CancellationToken.None);
                 else
                     await wait.WaitAsync();
-                parts.ForEach(part => part.Share!.Partition.Unwatch(wait));
+                parts.ForEach(part => part.Share!.Store.Partition?.Unwatch(wait));
             }
 
             return true;
@@ -394,9 +401,11 @@ internal sealed class QueueService(
             deadlines.Remove(wait.Deadline);
             foreach (SharePart part in parts)
             {
-                part.Share!.Partition.Unwatch(wait);
+                part.Share!.Store.Partition?.Unwatch(wait);
                 Compete(part, wait, competes: false);
             }
+
+            SetCredit(parts, limits.MaxRecords, null);
         }
     }
 
@@ -404,14 +413,14 @@ internal sealed class QueueService(
     private async Task InitializeAsync(CallContext call, ShareRound round, List<SharePart> parts)
     {
         foreach (SharePart part in parts.Where(static part => part.Index > 0))
-            part.Presence?.Owner.RequireCheck();
+            part.Consumers?.RequireCheck();
         call = call with { Timeout = RegistrationTimeout, Cancellation = CancellationToken.None };
         var registrations = parts.Select(part => part.Topic!.Name).Distinct()
             .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, round.Group, topic));
         List<Task<bool>> created = parts.ConvertAll(part => part.Share!.Reader.InitializeAsync(
             round.DefaultsToEarliest,
             async () => await registrations[part.Topic!.Name] is { Error: ErrorCode.None } registered
-                ? registered.Precedes(part.Share.Partition.Id)
+                ? registered.Precedes(part.Share.Store.Id)
                 : null));
         for (int i = 0; i < parts.Count; i++)
         {
@@ -435,7 +444,11 @@ internal sealed class QueueService(
         {
             SharePart part = parts[(int)((rotation + i) % parts.Count)];
             if (HasFailed(part) || !SoleConsumers.TryBeginAcquisition(part))
+            {
+                // It was outranked after its admission, and the next pass makes it stand by.
+                isBusy |= part is { IsAdmitted: true, Error: ErrorCode.None };
                 continue;
+            }
 
             PartitionFault fault;
             try
@@ -483,8 +496,9 @@ internal sealed class QueueService(
         {
             if (part.Error == ErrorCode.None && !call.Cancellation.IsCancellationRequested && !IsRevoked(call, round))
             {
-                Fetched?.Invoke(part.Topic!.Name, part.Delivery.Bytes);
-                part.Share!.Partition.CountClientBytes(part.Delivery.Bytes);
+                if (part.Topic is { } topic)
+                    Fetched?.Invoke(topic.Name, part.Delivery.Bytes);
+                part.Share!.Store.Partition?.CountClientBytes(part.Delivery.Bytes);
                 continue;
             }
 

@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Server.Configuration;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
 using Broker.Storage;
@@ -82,6 +83,9 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
 
     public PartitionConsumers.Presence? Presence { get; set; }
 
+    /// <summary>Null unless the round's member is among them.</summary>
+    public PartitionConsumers? Consumers => Presence is null ? null : Share!.Consumers;
+
     /// <summary>False while the member stands by, or is refused.</summary>
     public bool IsAdmitted { get; set; }
 
@@ -100,6 +104,7 @@ internal sealed class SharePart(TopicRef wanted, int index, ShareDelivery delive
 
     public string? AcknowledgeMessage { get; set; }
 
+    /// <summary>If the caller sets it, as for a transient queue, it has authorized the round.</summary>
     public SharePartition? Share { get; set; }
 
     /// <summary>True once a quorum has confirmed the acknowledgements.</summary>

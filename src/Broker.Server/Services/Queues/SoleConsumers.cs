@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
 
@@ -33,12 +34,13 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
 
     /// <summary>Whether the member may acquire now. If so, call <see cref="EndAcquisition"/> afterwards.</summary>
     public static bool TryBeginAcquisition(SharePart part) =>
-        part.IsAdmitted && part.Presence?.Owner.Admits(part.Presence, begins: true) != false;
+        part.IsAdmitted && (part.Presence is null || part.Share!.Consumers.Admits(part.Presence, begins: true));
 
-    public static void EndAcquisition(SharePart part) => part.Presence?.Owner.EndAcquisition(part.Presence);
+    public static void EndAcquisition(SharePart part) =>
+        part.Consumers?.EndAcquisition(part.Presence!);
 
     public static void Exit(List<SharePart> parts) =>
-        parts.ForEach(static part => part.Presence?.Owner.Exit(part.Presence));
+        parts.ForEach(static part => part.Consumers?.Exit(part.Presence!));
 
     /// <summary>Registers the round's member in the partitions that it fetches, until <see cref="Exit"/>.</summary>
     public void Enter(in CallContext call, ShareRound round, List<SharePart> parts)
@@ -46,7 +48,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         if (round.Consumer is not { } identity || !IsSupported)
             return;
         foreach (SharePart part in parts)
-            part.Presence = leaders.Of(part.Share!).Enter(round.ConsumerId, identity, call);
+            part.Presence = part.Share!.Consumers.Enter(round.ConsumerId, identity, call);
     }
 
     /// <summary>Sets each part's admission, or its error. Returns whether the member stands by in any.</summary>
@@ -83,7 +85,8 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
     }
 
     private static bool IsUndecided(SharePart part) =>
-        part is { IsAdmitted: false, Presence.HasLeft: false, Error: ErrorCode.None };
+        part is { IsAdmitted: false, Presence.HasLeft: false, Error: ErrorCode.None, Share.IsReplicated: true }
+        && !part.Consumers!.IsOutranked(part.Presence);
 
     private static void Refuse(SharePart[] parts, ErrorCode code, string message)
     {
@@ -105,7 +108,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         }
 
         if (part.Presence is not { } presence)
-            return !IsSupported || !leaders.Of(part.Share!).IsReserved;
+            return !IsSupported || !part.Share!.Consumers.IsReserved;
 
         // The jobs that it does not match would wait for ever, while a standby could take them.
         if (part.Delivery.Acquisition.Selector is not null && part.Share!.Config.HasSingleActiveConsumer)
@@ -115,7 +118,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
             return false;
         }
 
-        return attaches ? !presence.Owner.MayHaveExclusive : presence.Owner.Admits(presence, begins: false);
+        return attaches ? !part.Consumers!.MayHaveExclusive : part.Consumers!.Admits(presence, begins: false);
     }
 
     private async Task ClaimAsync(ShareRound round, TopicImage topic, SharePart[] parts, bool attaches)
@@ -123,7 +126,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         (string group, string member) = (round.Group, round.ConsumerId);
         ConsumerIdentity identity = round.Consumer!.Value;
         bool needsSole = identity.IsExclusive || (!attaches && parts[0].Share!.Config.HasSingleActiveConsumer);
-        PartitionView? local = parts.Select(part => part.Presence!.Owner.View(member))
+        PartitionView? local = parts.Select(part => part.Consumers!.View(member))
             .FirstOrDefault(each => each is { IsConfirmed: true, State: >= SoleState.Live } && each.Sole != member);
         PartitionView[] views = local is not null && (needsSole || local.IsExclusive)
             ? [local]
@@ -140,7 +143,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         else if (!needsSole)
         {
             // An unavailable partition must not stop the ordinary consumers of the others.
-            Array.ForEach(parts, part => part.Presence!.Owner.Open(views[part.Index].Sole));
+            Array.ForEach(parts, part => part.Consumers!.Open(views[part.Index].Sole));
         }
         else if (identity.IsExclusive && incumbent is null && views.Any(each => each.HasRivals))
         {
@@ -157,7 +160,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         string group, TopicImage topic, SharePart[] parts, SoleConsumer claim, PartitionView[] views)
     {
         long?[] versions = Array.ConvertAll(
-            parts, part => part.Presence!.Owner.Reserve(claim, views[part.Index].Sole, views.Length));
+            parts, part => part.Consumers!.Reserve(claim, views[part.Index].Sole, views.Length));
 
         // Even if that failed: the other members must stop acquiring everywhere, or their locks might never end.
         if (!await leaders.ReserveAsync(group, topic, claim, views))
@@ -165,7 +168,7 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         foreach ((SharePart part, long? version) in parts.Zip(versions))
         {
             if (version is not null)
-                part.Presence!.Owner.Confirm(version.Value);
+                part.Consumers!.Confirm(version.Value);
         }
     }
 }

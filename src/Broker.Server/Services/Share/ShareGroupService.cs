@@ -6,6 +6,7 @@ using Broker.Server.Controller;
 using Broker.Server.Coordination;
 using Broker.Server.Groups.Share;
 using Broker.Server.Security;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Services.Share;
 
@@ -21,8 +22,6 @@ internal sealed class ShareGroupService(
     TimeProvider time)
 {
     private const int MaxMemberIdLength = 36;
-
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     public TimeSpan HeartbeatIntervalOf(string group) => options.For(group, cluster.Image).HeartbeatInterval;
 
@@ -64,27 +63,30 @@ internal sealed class ShareGroupService(
         if (cluster.Image.FindTopic(topic) is null)
             return new(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' does not exist.");
 
-        long start = time.GetTimestamp();
-        while (true)
+        ShareRegistration result = await new Retries(time, call.Timeout, call.Cancellation).RunAsync(
+            TryOnceAsync,
+            each => each.Error is not (ErrorCode.None or ErrorCode.PolicyViolation or ErrorCode.GroupIdNotFound));
+        call.Cancellation.ThrowIfCancellationRequested();
+        return result.Error switch
+        {
+            ErrorCode.None => result,
+            ErrorCode.PolicyViolation =>
+                new(result.Error, "The groups budget is full. Delete unused groups, or raise budget.groups.bytes."),
+            ErrorCode.GroupIdNotFound =>
+                new(result.Error, $"Group '{group}' is not a share group; use another group id."),
+            _ => new(ErrorCode.CoordinatorNotAvailable, result.Message),
+        };
+
+        async Task<ShareRegistration> TryOnceAsync()
         {
             (TopicImage? offsets, string? reason) = await offsetsTopic.EnsureAsync();
-            ShareRegistration result = offsets is null
-                ? new(ErrorCode.CoordinatorNotAvailable)
+            return offsets is null
+                ? new(ErrorCode.CoordinatorNotAvailable, reason)
                 : await registrar.RegisterAsync(
                     cluster.LeaderOf(offsets, KeyPartitions.Of(group, offsets.Partitions.Count)).Leader,
                     group,
                     topic,
                     call.Cancellation);
-            ErrorCode error = result.Error;
-            if (error == ErrorCode.None)
-                return result;
-            if (error == ErrorCode.PolicyViolation)
-                return new(error, "The groups budget is full. Delete unused groups, or raise budget.groups.bytes.");
-            if (error == ErrorCode.GroupIdNotFound)
-                return new(error, $"Group '{group}' is not a share group; use another group id.");
-            if (time.GetElapsedTime(start) >= call.Timeout)
-                return new(ErrorCode.CoordinatorNotAvailable, reason);
-            await Task.Delay(RetryDelay, time, call.Cancellation);
         }
     }
 

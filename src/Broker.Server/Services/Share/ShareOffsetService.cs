@@ -12,7 +12,7 @@ namespace Broker.Server.Services.Share;
 
 /// <summary>Describes, resets and deletes a share group's delivery state, on its coordinator. Thread-safe.</summary>
 internal sealed class ShareOffsetService(
-    IClusterView cluster, ShareGroupFinder finder, IShareStates states, ProtectionGuard protection,
+    IClusterView cluster, ShareGroupFinder finder, ShareStates states, ProtectionGuard protection,
     Authorizer authorizer, AuditLog audit)
 {
     /// <summary>As in Kafka, an unknown group, topic or partition is no error: it has no start offset.</summary>

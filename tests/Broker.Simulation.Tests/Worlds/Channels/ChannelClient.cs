@@ -36,8 +36,9 @@ internal sealed class ChannelClient : IChannelSink
             Transit = _memory,
             Guard = _background.Add,
         };
+        MessageFlow flow = world.Run(broker, () => Task.FromResult(Host.Flow));
         TopologySession topology = world.Run(broker, () => Host.Topology.OpenAsync(RoutedWorld.Caller, "/"));
-        Connection = Host.Flow.Connect(context, topology, () => { });
+        Connection = flow.Connect(context, topology, () => { });
         Channel = Connection.OpenChannel(this);
     }
 
@@ -116,8 +117,9 @@ internal sealed class ChannelClient : IChannelSink
                 await channel.PublishAsync(Message(exchange, key, body, properties), mandatory: true);
         });
 
-    public void Consume(string queue, bool noAck = false, bool isExclusive = false) =>
-        Wait(channel => channel.ConsumeAsync(queue, queue, noAck, isExclusive, default, _ => { }));
+    public void Consume(string queue, bool noAck = false, bool isExclusive = false, int priority = 0) =>
+        Wait(channel => channel.ConsumeAsync(
+            queue, queue, noAck, isExclusive, FieldTable.Of([("x-priority", FieldValue.Of(priority))]), _ => { }));
 
     public GetResult? Get(string queue, bool noAck = false) => Run(() => Channel.GetAsync(queue, noAck));
 

@@ -206,6 +206,6 @@ public sealed class ChannelConsumerTests : IDisposable
         _owner.Send(address, "late");
         Assert.Equal(ReplyCode.NotFound, Assert.Throws<ReplyException>(() => _owner.Count(address)).Code);
         _owner.Close();
-        Assert.Equal(0, _client.Host.Flow.Transient.Describe().Queues);
+        Assert.Empty(_client.Host.Flow.Transient.All());
     }
 }

@@ -29,6 +29,54 @@ public sealed class QueueArgumentTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void All_priorities_up_to_255_are_distinct(bool isDurable)
+    {
+        _owner.Declare("q", isDurable, ("x-max-priority", 255));
+        byte[] priorities = [.. Enumerable.Range(0, 600).Select(each => (byte)(each * 37 % 256))];
+        Array.ForEach(priorities, priority => _client.Send("q", $"{priority}", new() { Priority = priority }));
+        Assert.Equal((600, 0), _client.Count("q"));
+        _client.Consume("q", noAck: true);
+        _client.Expect(string.Join(' ', priorities.OrderDescending()));
+    }
+
+    [Theory]
+    [InlineData("x-max-length", true, "c5 d1")]
+    [InlineData("x-max-length", false, "a1 d1")]
+    [InlineData("x-max-length-bytes", false, "a1 d1")]
+    public void A_full_transient_queue_drops_its_highest_priority_as_RabbitMQ_does(
+        string limit, bool isDurable, string kept)
+    {
+        _owner.Declare("q", isDurable, ("x-max-priority", 9), (limit, limit == "x-max-length" ? 2 : 4));
+        foreach (string body in "a1 b9 c5 d1".Split(' '))
+            _client.Send("q", body, new() { Priority = (byte)(body[1] - '0') });
+        Assert.Equal(kept, _client.Drain("q"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Messages_that_finished_after_a_held_one_do_not_count_against_a_byte_limit(bool isDurable)
+    {
+        _owner.Declare("q", isDurable, ("x-max-length-bytes", 5));
+        _client.Send("q", "held");
+        Assert.NotNull(_client.Get("q"));
+        foreach (string words in (string[])["aa bb", "cc dd", "ee ff"])
+        {
+            _client.Send("q", words);
+            Assert.Equal(words, _client.Drain("q"));
+        }
+    }
+
+    [Fact]
+    public void A_declared_queue_has_no_backlog_limit_of_its_own()
+    {
+        _owner.Declare("q", isDurable: true);
+        Assert.Equal(-1, _owner.Host.Cluster.Image.FindTopic("q")!.Settings.MaxBacklogBytes);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void Length_limits_count_ready_messages_and_their_bodies(bool isDurable)
     {
         _owner.Declare("dead", isDurable);

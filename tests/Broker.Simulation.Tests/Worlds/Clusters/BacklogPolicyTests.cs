@@ -249,7 +249,7 @@ public sealed class BacklogPolicyTests
 
     private static NodeServices ServicesOf(QueueWorld world) => world.Brokers.World.Seat(world.Entry).Node!.Services!;
 
-    private static ShareStateResult Call(QueueWorld world, Func<IShareStates, Task<ShareStateResult[]>> call)
+    private static ShareStateResult Call(QueueWorld world, Func<ShareStates, Task<ShareStateResult[]>> call)
     {
         ShareStateResult result = world.Brokers.Run(world.Entry, () => call(ServicesOf(world).ShareStates!))[0];
         Assert.Equal(ErrorCode.None, result.Error);

@@ -129,7 +129,7 @@ public sealed class QueuePeekAndPurgeTests : IDisposable
         Send(0, "a");
         _world.Work(_entry, _queue, Settlement.Reject);
         Destination letters = DeadLetterTopic();
-        IShareStates states = _world.World.Seat(_entry).Node!.Services!.ShareStates!;
+        ShareStates states = _world.World.Seat(_entry).Node!.Services!.ShareStates!;
         TimeSpan timeout = Caller.Timeout;
         _world.Run(_entry, () => states.ResetAsync(letters.Name, [(new(letters.Id, 0), 1)], timeout, default));
         Send(0, "b");

@@ -22,7 +22,7 @@ internal sealed class RoutedWorld : IDisposable
 
     public RoutedWorld(
         int seed = 1, bool isTiered = false, long reserveBytes = 0, int brokers = 3, BackupOptions? backup = null,
-        bool hasAcls = false)
+        bool hasAcls = false, long heapBytes = long.MaxValue)
     {
         World = new ClusterWorld(seed, new WorldOptions
         {
@@ -32,6 +32,7 @@ internal sealed class RoutedWorld : IDisposable
             HasTiering = isTiered,
             HasAcls = hasAcls,
             DiskReserveBytes = reserveBytes,
+            HeapBytes = heapBytes,
         });
         if (backup is not null)
             (World.Bucket!.HasBackups, World.Bucket.Backup) = (true, backup);

@@ -156,6 +156,7 @@ internal sealed class BrokerSeat : Machine
             OpenMetadataLog = (options, _, _, _) => OpenMetadataAsync(options, life, time),
             Random = new Random(Queue.Random.Next()),
             Loggers = loggers,
+            Limits = new(_world.Options.HeapBytes, int.MaxValue),
             Replicas = _world.HostOptions,
             QuarantinesFailedReplicas = _world.ReplicaFailures is not null,
             Mesh = _world.MeshOptionsOf(Id.Value),

@@ -13,7 +13,7 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Deletes handled dead letters when their topic is so full that it blocks a queue. Thread-safe.</summary>
 internal sealed class DeadLetterSpace(
-    IClusterView cluster, IShareStates states, QueueRequests groups, LogRequests logs, Authorizer authorizer)
+    IClusterView cluster, ShareStates states, QueueRequests groups, LogRequests logs, Authorizer authorizer)
 {
     private static readonly TimeSpan DescribeTimeout = TimeSpan.FromSeconds(2);
 

@@ -13,7 +13,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// Reads and changes the state of single dead letters. A topic without such state, for which only the position of the
 /// redrive group counts, has no settled records and ignores changes. The caller authorizes. Thread-safe.
 /// </summary>
-internal sealed class DeadLetterStates(IClusterView cluster, IShareStates states)
+internal sealed class DeadLetterStates(IClusterView cluster, ShareStates states)
 {
     public bool AreKeptFor(Destination topic) =>
         topic.IsDeadLetterTopic && cluster.Image.Level >= FeatureLevel.QueuePolicies;

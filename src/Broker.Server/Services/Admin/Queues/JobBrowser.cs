@@ -22,7 +22,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// is a single position. Thread-safe.
 /// </summary>
 internal sealed class JobBrowser(
-    IClusterView cluster, JobTopics topics, IRouter router, IShareStates states, QueueUses uses,
+    IClusterView cluster, JobTopics topics, IRouter router, ShareStates states, QueueUses uses,
     ShareGroupOptions options, TimeProvider time)
 {
     private const int MaxJobs = 1000;

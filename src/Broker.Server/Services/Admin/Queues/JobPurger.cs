@@ -13,7 +13,7 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Discards the jobs of a share group that no worker holds. Thread-safe.</summary>
 internal sealed class JobPurger(
-    IClusterView cluster, JobTopics topics, ShareGroupService groups, IShareStates states, ProtectionGuard protection,
+    IClusterView cluster, JobTopics topics, ShareGroupService groups, ShareStates states, ProtectionGuard protection,
     AuditLog audit)
 {
     public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)

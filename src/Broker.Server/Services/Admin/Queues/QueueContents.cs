@@ -11,7 +11,7 @@ using Broker.Server.Security;
 namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
-internal sealed class QueueContents(IClusterView cluster, IShareStates states, QueueRequests groups, IRouter router)
+internal sealed class QueueContents(IClusterView cluster, ShareStates states, QueueRequests groups, IRouter router)
 {
     public DeadLetterStates Letters { get; } = new(cluster, states);
 

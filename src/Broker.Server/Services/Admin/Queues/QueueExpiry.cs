@@ -5,6 +5,7 @@ using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Health;
+using Broker.Server.Messaging;
 using Broker.Server.Queues;
 using Broker.Server.Security;
 using Broker.Server.Services.Share;
@@ -19,7 +20,7 @@ namespace Broker.Server.Services.Admin.Queues;
 
 /// <summary>On the metadata leader, deletes the queues that have been unused for their configured time.</summary>
 internal sealed partial class QueueExpiry(
-    IClusterView cluster, MetadataWatch watch, QueueUses uses, QueueUsePeers peers, IShareStates states,
+    IClusterView cluster, MetadataWatch watch, QueueUses uses, ConsumerRegistry consumers, ShareStates states,
     QueueDeleter deleter, AuditLog audit, TimeProvider time, ILogger logger)
 {
     private const int MaxQueried = 500;
@@ -88,7 +89,7 @@ internal sealed partial class QueueExpiry(
     /// <summary>Returns whether this broker is the metadata leader.</summary>
     private bool CheckWitnesses()
     {
-        (BrokerId, ProcessIncarnation)[] brokers = peers.Running;
+        (BrokerId, ProcessIncarnation)[] brokers = consumers.Running;
         MetadataLeadership leadership = watch.Leadership;
         bool leads = leadership.Leader == cluster.Self;
         lock (_gate)
@@ -101,13 +102,23 @@ internal sealed partial class QueueExpiry(
         return leads;
     }
 
+    /// <summary>Adds what every running broker knows about these queues to this broker's uses.</summary>
+    private async Task CollectAsync(string[] names, CancellationToken stop)
+    {
+        long[] idle = await consumers.IdleMsAsync(names, stop) ?? throw new AdminException(
+            ErrorCode.BrokerNotAvailable,
+            "A broker that may have consumers does not respond; restart or unregister it.");
+        foreach ((string name, long idleMs) in names.Zip(idle))
+            uses.Touch(name, idleMs);
+    }
+
     private bool IsDue(ExpiringQueue queue) => uses.IdleMsOf(queue.Name) >= queue.ExpiryMs;
 
     private async Task ExpireAllAsync(CallContext self, ExpiringQueue[] due)
     {
         try
         {
-            await peers.CollectAsync(Array.ConvertAll(due, queue => queue.Name), self.Cancellation);
+            await CollectAsync(Array.ConvertAll(due, queue => queue.Name), self.Cancellation);
         }
         catch (AdminException failure)
         {
@@ -135,7 +146,7 @@ internal sealed partial class QueueExpiry(
         // A consumer may have arrived while the deletion checked the dead letters.
         async Task ConfirmAgainAsync()
         {
-            await peers.CollectAsync([queue.Name], self.Cancellation);
+            await CollectAsync([queue.Name], self.Cancellation);
             if (!CheckWitnesses())
                 uses.Touch(queue.Name);
             await ConfirmAsync();

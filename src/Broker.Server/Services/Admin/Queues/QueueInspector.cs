@@ -14,7 +14,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// <summary>Reports what a share group's coordinator does not know about it. Thread-safe.</summary>
 internal sealed class QueueInspector(
     IClusterView cluster, ConsumerRegistry registry, QueueContents contents, LiveOptions options,
-    SoleConsumers soleConsumers, IShareStates states, Authorizer authorizer)
+    SoleConsumers soleConsumers, ShareStates states, Authorizer authorizer)
 {
     private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(2);
 

@@ -12,7 +12,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// Deletes the finished jobs that only other groups keep in a queue. It never deletes an unfinished job, so a
 /// protection does not prevent it. Thread-safe.
 /// </summary>
-internal sealed class QueueTrimmer(IClusterView cluster, IShareStates states, Authorizer authorizer, AuditLog audit)
+internal sealed class QueueTrimmer(IClusterView cluster, ShareStates states, Authorizer authorizer, AuditLog audit)
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
 

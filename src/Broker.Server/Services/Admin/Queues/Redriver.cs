@@ -288,7 +288,7 @@ internal sealed class Redriver(
 
     private FetchOptions LimitsOf(int maxRecords) => new(maxRecords, TimeSpan.Zero)
     {
-        MaxBytes = Options.Resources.Share(256, 8 << 20),
+        MaxBytes = HeapShare.Redrive.Of(Options.Resources),
         SkipsDeleted = true,
         AllowsLargeRecords = true,
     };

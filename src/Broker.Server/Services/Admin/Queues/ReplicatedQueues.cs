@@ -4,12 +4,12 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Security;
 using Broker.Server.Services.Exchanges;
-using Broker.Server.Services.Share;
 
 namespace Broker.Server.Services.Admin.Queues;
 
@@ -19,7 +19,7 @@ namespace Broker.Server.Services.Admin.Queues;
 /// </summary>
 internal sealed class ReplicatedQueues(
     TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
-    ShareSubscriptions subscriptions, TopicService topics, QueueUsePeers peers, QueueUses uses, LiveOptions options,
+    ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, LiveOptions options,
     TimeProvider time) : IReplicatedQueues
 {
     /// <summary>RabbitMQ's limit of 16 MiB for a body, and the properties.</summary>
@@ -29,7 +29,7 @@ internal sealed class ReplicatedQueues(
     private const long UseToleranceMs = 250;
     private const string AbandonedExpiryMs = "60000";
 
-    public void Touch(QueueDeclaration queue) => uses.Touch(queue.Topic);
+    public void Touch(QueueDeclaration queue) => consumers.Uses.Touch(queue.Topic);
 
     public async Task CreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
     {
@@ -101,7 +101,7 @@ internal sealed class ReplicatedQueues(
             // Uses have a resolution of 1 ms, and 0 means that the queue has a consumer.
             await Task.Delay(TimeSpan.FromMilliseconds(2), time, self.Cancellation);
             double requiredMs = Math.Max(1, time.GetElapsedTime(since).TotalMilliseconds - UseToleranceMs);
-            if (await peers.IdleMsAsync(queue.Topic, self.Cancellation) < requiredMs)
+            if (((await consumers.IdleMsAsync([queue.Topic], self.Cancellation))?[0] ?? 0) < requiredMs)
                 throw new AdminException(ErrorCode.NonEmptyGroup, null);
         }
     }
@@ -158,7 +158,9 @@ internal sealed class ReplicatedQueues(
 
     private (Dictionary<string, string?> Topic, Dictionary<string, string?> Group) ConfigsOf(QueueArguments arguments)
     {
-        var topic = QueueCreator.InOrder(QueueConfigs.TopicDefaults.Add(QueueConfigs.IsQueue, "true"));
+        // As in RabbitMQ, only its arguments, the disk and its team limit the backlog.
+        var topic = QueueCreator.InOrder(
+            QueueConfigs.TopicDefaults.Remove(QueueConfigs.MaxBacklogBytes).Add(QueueConfigs.IsQueue, "true"));
         Dictionary<string, string?> group = new()
         {
             [ShareConfigTable.DeadLetterTopic] = "",
@@ -176,10 +178,6 @@ internal sealed class ReplicatedQueues(
             group[ShareConfigTable.PriorityEnable] = "true";
         foreach ((_, string config, string value) in arguments.ToConfigs())
             (GroupConfigTable.Find(config) is null ? topic : group)[config] = value;
-
-        // The argument counts only bodies, and the default backlog limit must not take effect before it.
-        if (arguments.MaxLengthBytes is > 1 << 29 and long bytes)
-            topic[QueueConfigs.MaxBacklogBytes] = $"{2 * Math.Min(bytes, long.MaxValue / 4)}";
         return (topic, group);
     }
 }

@@ -1,4 +1,4 @@
-namespace Broker.Server.Services.Queues;
+namespace Broker.Server.Queues.Consumers;
 
 /// <summary>How long a partition's leader counts a member as a consumer.</summary>
 internal enum ConsumerLifetime
@@ -9,7 +9,7 @@ internal enum ConsumerLifetime
     /// <summary>It has no connection, and ends shortly after its last request.</summary>
     Named,
 
-    /// <summary>Until <see cref="QueueService.Release"/>.</summary>
+    /// <summary>Until it leaves, or its connection ends.</summary>
     Session,
 }
 
@@ -19,4 +19,7 @@ internal readonly record struct ConsumerIdentity(ConsumerLifetime Lifetime, bool
 {
     /// <summary>Its request does not keep a later exclusive consumer out.</summary>
     public bool IsPassive { get; init; }
+
+    /// <summary>It gets records only while no consumer with a higher priority can take them.</summary>
+    public int Priority { get; init; }
 }

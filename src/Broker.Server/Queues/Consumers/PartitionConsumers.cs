@@ -1,31 +1,34 @@
-using Broker.Server.Queues;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Partitions;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
 
-namespace Broker.Server.Services.Queues;
+namespace Broker.Server.Queues.Consumers;
 
 /// <summary>
-/// The consumers of one share-partition in one term, and which of them may acquire records. If the partition is
-/// reserved for a sole consumer, no other may. That one may once it is confirmed; see <see cref="SoleConsumers"/>.
-/// Thread-safe: its lock is taken before that of the share-partition.
+/// The consumers of one share-partition in one term, of every protocol, and which of them may acquire records. A
+/// consumer waits while one with a higher priority can take them. If a replicated partition is reserved for a sole
+/// consumer, no other may acquire, and that one may once all partitions have confirmed it. Thread-safe: its lock is
+/// taken before that of the share-partition.
 /// </summary>
-internal sealed class PartitionConsumers
+/// <param name="inherited">The sole consumer of the previous term.</param>
+internal sealed class PartitionConsumers(SharePartition share, SoleConsumer? inherited, IClusterView cluster)
 {
     /// <summary>After this long without a request, a consumer has stopped polling.</summary>
     public const int IdleMs = 10_000;
 
     private readonly Lock _gate = new();
-    private readonly SharePartition _share;
     private readonly Dictionary<string, Presence> _present = [];
     private readonly List<Presence> _acquiring = [];
-    private SoleConsumer? _sole;
+    private SoleConsumer? _sole = inherited;
 
     // Rises whenever the sole consumer is replaced, so that an overtaken claim cannot be confirmed.
     private long _version;
     private bool _isConfirmed;
 
     // The sole consumer is from an earlier term, and has not contacted this leader.
-    private bool _isInherited;
+    private bool _isInherited = inherited is { IsAwaited: true };
 
     // The sole consumer has records of an earlier term, and has acknowledged nothing in this one.
     private bool _isWorking;
@@ -35,14 +38,8 @@ internal sealed class PartitionConsumers
     private int _topicPartitions;
     private long _lastAnonymous = -IdleMs;
     private long _sweptAt;
-
-    public PartitionConsumers(SharePartition share)
-    {
-        _share = share;
-        using (share.Enter(out DeliveryMachine? machine))
-            _sole = machine?.Ledger.SoleConsumer;
-        _isInherited = _sole is { IsAwaited: true };
-    }
+    private long _arrivals;
+    private bool _hasPriorities;
 
     public bool IsReserved => Volatile.Read(ref _sole) is not null;
 
@@ -52,6 +49,21 @@ internal sealed class PartitionConsumers
         {
             lock (_gate)
                 return _isUnchecked || _sole is { IsExclusive: true };
+        }
+    }
+
+    /// <summary>In a declared queue: how many more records the consumers are about to take.</summary>
+    public long Credit
+    {
+        get
+        {
+            ShareGroupConfig config = share.Config;
+            lock (_gate)
+            {
+                return config.Rules is null ? 0 : _present.Values.Sum(each => IsReady(each)
+                    && (!config.HasSingleActiveConsumer || (_sole?.Member ?? each.Member) == each.Member)
+                    && !(config.HasSingleActiveConsumer && IsOutranked(each)) ? each.Credit : 0L);
+            }
         }
     }
 
@@ -79,12 +91,48 @@ internal sealed class PartitionConsumers
             }
 
             if (!_present.TryGetValue(member, out Presence? presence) || presence.Identity != identity)
-                _present[member] = presence = new(this, member, identity, call.ClientId, call.Address);
+            {
+                _present[member] = presence = new(member, identity, call.ClientId, call.Address, ++_arrivals);
+                presence.ReadyUntil = share.Uptime + QueueRules.CreditGraceMs;
+                _hasPriorities |= identity.Priority != 0;
+            }
+
             presence.Fetches++;
             if (identity.Lifetime == ConsumerLifetime.Session)
-                _share.SetConsumed(true);
+                share.SetConsumed(true);
             _isInherited &= _sole?.Member != member;
             return presence;
+        }
+    }
+
+    /// <summary>For a local store, which needs no reservation. False if this or another one is exclusive.</summary>
+    public bool TryJoin(string member, ConsumerIdentity identity, in CallContext call)
+    {
+        lock (_gate)
+        {
+            if (_present.ContainsKey(member))
+                return true;
+            if (_present.Values.Any(each =>
+                !each.Identity.IsPassive && (identity.IsExclusive || each.Identity.IsExclusive)))
+            {
+                return false;
+            }
+
+            Exit(Enter(member, identity, call));
+            return true;
+        }
+    }
+
+    /// <summary>Notes how many records a consumer can take, at the start and at the end of its fetch.</summary>
+    /// <param name="fetch">Woken when the consumer may no longer be outranked. Null at the end.</param>
+    public void SetCredit(Presence presence, int credit, PartitionWaiter? fetch)
+    {
+        lock (_gate)
+        {
+            (presence.Credit, presence.Fetch) = (credit, fetch);
+            presence.ReadyUntil = credit == 0 ? 0 : share.Uptime + QueueRules.CreditGraceMs;
+            if (_hasPriorities && credit == 0 && fetch is null)
+                WakeBelow(presence.Identity.Priority);
         }
     }
 
@@ -92,7 +140,7 @@ internal sealed class PartitionConsumers
     {
         lock (_gate)
         {
-            presence.SeenAt = _share.Uptime;
+            presence.SeenAt = share.Uptime;
             if (--presence.Fetches > 0 || presence.Identity.Lifetime != ConsumerLifetime.Request)
                 return;
             _present.Remove(presence.Member);
@@ -106,7 +154,9 @@ internal sealed class PartitionConsumers
         lock (_gate)
         {
             if (_present.TryGetValue(member, out Presence? presence))
-                presence.SeenAt = _share.Uptime;
+                presence.SeenAt = share.Uptime;
+            if (_hasPriorities)
+                presence?.ReadyUntil = share.Uptime + QueueRules.CreditGraceMs;
             _isWorking &= _sole?.Member != member;
         }
     }
@@ -119,17 +169,21 @@ internal sealed class PartitionConsumers
             _isWorking = _sole?.Member == member ? isWorking : _isWorking;
     }
 
-    public void Leave(string member)
+    /// <returns>Whether the member was a consumer.</returns>
+    public bool Leave(string member)
     {
         lock (_gate)
         {
-            if (_present.Remove(member, out Presence? presence))
-                presence.HasLeft = true;
-            _share.SetConsumed(_present.Values.Any(static each => each.Identity.Lifetime == ConsumerLifetime.Session));
+            _present.Remove(member, out Presence? presence);
+            presence?.HasLeft = true;
+            share.SetConsumed(_present.Values.Any(static each => each.Identity.Lifetime == ConsumerLifetime.Session));
 
             // The reservation stays, because the consumer may have lost only its connection to this broker.
             if (_sole?.Member == member)
                 Store(_sole with { IsAwaited = false });
+            if (_hasPriorities || (presence is not null && !share.IsReplicated))
+                WakeBelow(long.MaxValue);
+            return presence is not null;
         }
     }
 
@@ -143,9 +197,11 @@ internal sealed class PartitionConsumers
     /// <param name="begins">If so, it counts as holding locks until <see cref="EndAcquisition"/>.</param>
     public bool Admits(Presence presence, bool begins)
     {
-        bool needsSole = presence.Identity.IsExclusive || _share.Config.HasSingleActiveConsumer;
+        bool needsSole = share.IsReplicated && (presence.Identity.IsExclusive || share.Config.HasSingleActiveConsumer);
         lock (_gate)
         {
+            if (IsOutranked(presence) || (presence.HasLeft && !share.IsReplicated))
+                return false;
             if (!needsSole && _sole is { IsExclusive: false })
                 Store(null);
             bool isAdmitted = _sole is null ? !needsSole && !_isUnchecked
@@ -163,6 +219,23 @@ internal sealed class PartitionConsumers
         }
     }
 
+    /// <summary>Whether another consumer gets the records first. One with a selector outranks none.</summary>
+    public bool IsOutranked(Presence presence)
+    {
+        if (presence.Identity is { IsPassive: true } or { IsExclusive: true }
+            || (!Volatile.Read(ref _hasPriorities) && share.IsReplicated))
+        {
+            return false;
+        }
+
+        bool isSingle = share.Config.HasSingleActiveConsumer;
+        lock (_gate)
+        {
+            return (_hasPriorities || isSingle) && _present.Values.Any(other => other != presence && !other.IsRefused
+                && (isSingle ? Precedes(other, presence) : IsReady(other) && other.Rank > presence.Rank));
+        }
+    }
+
     public void EndAcquisition(Presence presence)
     {
         lock (_gate)
@@ -174,10 +247,10 @@ internal sealed class PartitionConsumers
     {
         lock (_gate)
         {
-            using (_share.Enter(out DeliveryMachine? machine))
+            using (share.Enter(out DeliveryMachine? machine))
             {
                 Presence? sole = _sole is null ? null : _present.GetValueOrDefault(_sole.Member);
-                bool hasRivals = IsHeldByOthers(machine, candidate) || _share.Uptime - _lastAnonymous < IdleMs
+                bool hasRivals = IsHeldByOthers(machine, candidate) || share.Uptime - _lastAnonymous < IdleMs
                     || _present.Values.Any(each => each.Member != candidate && IsRival(each));
                 return new(_sole?.Member, StateOf(sole, machine), _topicPartitions)
                 {
@@ -205,7 +278,7 @@ internal sealed class PartitionConsumers
             Store(claim);
             _present.GetValueOrDefault(claim.Member)?.IsRefused = false;
             _isUnchecked = false;
-            using (_share.Enter(out DeliveryMachine? machine))
+            using (share.Enter(out DeliveryMachine? machine))
                 return IsHeldByOthers(machine, claim.Member) ? null : _version;
         }
     }
@@ -246,13 +319,40 @@ internal sealed class PartitionConsumers
         _acquiring.Exists(each => each.Member != member)
         || (machine is not null && IsLocked(machine.Locks, member, byOthers: true));
 
+    private bool IsReady(Presence presence) =>
+        !presence.Identity.IsPassive
+        && (presence.Fetch is null ? share.Uptime < presence.ReadyUntil : presence.Credit > 0);
+
+    /// <summary>
+    /// Of single active consumers, the highest priority is active. A replicated partition's reservation decides among
+    /// equals, and lets the previous one finish. In a local store, the order of arrival and the locks do that.
+    /// </summary>
+    private bool Precedes(Presence other, Presence presence)
+    {
+        if (other.Identity.Lifetime != ConsumerLifetime.Session)
+            return false;
+        if (share.IsReplicated || other.Rank > presence.Rank)
+            return other.Rank > presence.Rank;
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            return (other.Rank == presence.Rank && other.Arrival < presence.Arrival)
+                || machine?.Locks.HeldBy(other.Member) > 0;
+        }
+    }
+
+    private void WakeBelow(long priority)
+    {
+        foreach (Presence each in _present.Values.Where(each => each.Rank < priority))
+            each.Fetch?.Wake();
+    }
+
     private bool IsSoleGone()
     {
-        using (_share.Enter(out DeliveryMachine? machine))
+        using (share.Enter(out DeliveryMachine? machine))
             return StateOf(_present.GetValueOrDefault(_sole!.Member), machine) == SoleState.Gone;
     }
 
-    private bool IsPolling(Presence presence) => presence.Fetches > 0 || _share.Uptime - presence.SeenAt < IdleMs;
+    private bool IsPolling(Presence presence) => presence.Fetches > 0 || share.Uptime - presence.SeenAt < IdleMs;
 
     private bool IsRival(Presence presence) => presence is { IsRefused: false, Identity.IsExclusive: false }
         && (presence.Identity.Lifetime == ConsumerLifetime.Session || IsPolling(presence));
@@ -263,14 +363,15 @@ internal sealed class PartitionConsumers
             return SoleState.Gone;
         if (machine is not null && (IsLocked(machine.Locks, _sole.Member, byOthers: false) || machine.Ledger.Held > 0))
             return SoleState.Holding;
-        if (_isWorking || (sole is { IsRefused: false }
+        if (_isWorking || (sole is { IsRefused: false } && !IsOutranked(sole)
             && (IsPolling(sole) || sole.Identity is { IsExclusive: true, Lifetime: ConsumerLifetime.Session })))
         {
             return SoleState.Live;
         }
 
         // It may be working on records of the previous leader, whose locks would have lasted this long.
-        return _isInherited && _share.Uptime < _share.Config.LockDuration.TotalMilliseconds
+        return _isInherited && share.Uptime < share.Config.LockDuration.TotalMilliseconds
+            && !SessionHolders.HasEnded(_sole.Member, cluster)
             ? SoleState.Awaited
             : SoleState.Gone;
     }
@@ -282,15 +383,15 @@ internal sealed class PartitionConsumers
         if (sole?.Member != _sole?.Member || sole is not { IsAwaited: true })
             (_isInherited, _isWorking) = (false, false);
         Volatile.Write(ref _sole, sole);
-        _share.SetSoleConsumer(sole);
-        _ = _share.Flush();
+        share.SetSoleConsumer(sole);
+        _ = share.Flush();
     }
 
     private void Sweep()
     {
-        if (_share.Uptime - _sweptAt < IdleMs)
+        if (share.Uptime - _sweptAt < IdleMs)
             return;
-        _sweptAt = _share.Uptime;
+        _sweptAt = share.Uptime;
         foreach (Presence presence in _present.Values)
         {
             if (presence.Identity.Lifetime == ConsumerLifetime.Named && !IsPolling(presence)
@@ -302,11 +403,8 @@ internal sealed class PartitionConsumers
     }
 
     /// <summary>One member in one partition. Only its owner changes it, apart from <see cref="IsRefused"/>.</summary>
-    public sealed class Presence(
-        PartitionConsumers owner, string member, ConsumerIdentity identity, string clientId, string host)
+    public sealed class Presence(string member, ConsumerIdentity identity, string clientId, string host, long arrival)
     {
-        public PartitionConsumers Owner => owner;
-
         public string Member => member;
 
         public ConsumerIdentity Identity => identity;
@@ -314,6 +412,18 @@ internal sealed class PartitionConsumers
         public string ClientId => clientId;
 
         public string Host => host;
+
+        public long Arrival => arrival;
+
+        public int Rank => identity.Priority;
+
+        /// <summary>What its current fetch requests, or what its last one left unused.</summary>
+        public int Credit { get; set; }
+
+        public PartitionWaiter? Fetch { get; set; }
+
+        /// <summary>Between fetches, the uptime until which its next one is expected.</summary>
+        public long ReadyUntil { get; set; }
 
         /// <summary>The fetches in progress.</summary>
         public int Fetches { get; set; }

@@ -7,12 +7,15 @@ using Broker.Server.Controller;
 using Broker.Server.Partitions.Fencing;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.State;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Queues;
 
-/// <summary>Sends share state operations to the partition leaders, and serves those of other brokers.</summary>
-internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
-    : IShareStates
+/// <summary>
+/// Administers a share group's delivery state on the partition leaders, local or remote. Calls retry until the timeout
+/// and return one result per partition, in order. The caller authorizes. Thread-safe.
+/// </summary>
+internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
 {
     public static readonly PeerCall<ShareStateCall, ShareStateResult[]> Call = new(
         PeerMethods.ShareState,
@@ -23,7 +26,6 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
     };
 
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
     private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
 
     public void Serve() => mesh.Serve(Call, (_, call, _) => new(RunLocallyAsync(call)));
@@ -32,6 +34,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, Replaces: false, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
 
+    /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
     public Task<ShareStateResult[]> ResetAsync(
         string group,
         IReadOnlyList<(PartitionId Partition, long StartOffset)> offsets,
@@ -41,18 +44,22 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    /// <summary>Starts the group at the first offset wherever it has no state. From level 11.</summary>
     public Task<ShareStateResult[]> StartAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, false, [.. partitions.Select(id => TargetOf(id))], Starts: true), timeout, cancellation);
 
+    /// <summary>Discards the state, if there is any.</summary>
     public Task<ShareStateResult[]> DeleteAsync(
         string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(group, Replaces: true, [.. partitions.Select(id => TargetOf(id))]), timeout, cancellation);
 
+    /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
     public Task<ShareStateResult[]> FenceAsync(
         long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new("", false, [.. partitions.Select(id => TargetOf(id))], deletion), timeout, cancellation);
 
+    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
     public Task<ShareStateResult[]> DescribeJobsAsync(
         string group,
         IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
@@ -62,6 +69,8 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    /// <param name="before">Ends at the first record with at least this timestamp.</param>
     public Task<ShareStateResult[]> PurgeAsync(
         string group,
         IReadOnlyList<PartitionId> partitions,
@@ -72,10 +81,12 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             timeout,
             cancellation);
 
+    /// <summary>Deletes the records of a queue that precede its first unfinished job. From level 12.</summary>
     public Task<ShareStateResult[]> TrimAsync(
         string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
         RouteAsync(new(queue, false, [.. partitions.Select(id => TargetOf(id))], Trims: true), timeout, cancellation);
 
+    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
     public Task<ShareStateResult[]> LettersAsync(
         IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
         TimeSpan timeout,
@@ -120,25 +131,19 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         if (cluster.Image.Level < Call.RequiredLevel)
             return [.. call.Targets.Select(_ => new ShareStateResult(ErrorCode.UnsupportedVersion))];
 
-        long started = time.GetTimestamp();
-        ShareStateResult[] results = [.. call.Targets.Select(_ => NotLeader)];
-        while (true)
-        {
-            Task[] attempts = [.. Enumerable.Range(0, results.Length).Where(i => results[i] == NotLeader)
-                .GroupBy(i => LeaderOf(call.Targets[i])).Select(AttemptAsync)];
-            await Waiting.AllAsync(attempts);
-            if (!results.Contains(NotLeader))
-                return results;
-            if (time.GetElapsedTime(started) >= timeout)
-                return [.. results.Select(result => result == NotLeader ? new(ErrorCode.RequestTimedOut) : result)];
-            await Task.Delay(RetryInterval, time, cancellation);
-        }
+        ShareStateResult[] results = await new Retries(time, timeout, cancellation).RunAsync(
+            call.Targets, each => LeaderOf(each) ?? BrokerId.None, SendAsync, each => each.Error == NotLeader.Error);
+        cancellation.ThrowIfCancellationRequested();
+        return Array.ConvertAll(results, each => each.Error == NotLeader.Error ? new(ErrorCode.RequestTimedOut) : each);
 
-        async Task AttemptAsync(IGrouping<BrokerId?, int> led)
+        async Task<ShareStateResult[]> SendAsync(BrokerId leader, ShareStateTarget[] led)
         {
-            ShareStateCall part = call with { Targets = [.. led.Select(i => call.Targets[i])] };
-            foreach ((int index, ShareStateResult result) in led.Zip(await CallAsync(led.Key, part, cancellation)))
-                results[index] = result.Error == NotLeader.Error ? NotLeader : result;
+            ShareStateCall part = call with { Targets = led };
+            ShareStateResult[]? received = leader == cluster.Self ? await RunLocallyAsync(part)
+                : leader == BrokerId.None ? null
+                : (await mesh.SendAsync(leader, Call, part, AttemptTimeout * 1.5, cancellation)).Value;
+            return received?.Length == led.Length ? received
+                : [.. led.Select(each => LeaderOf(each) is null ? new(ErrorCode.UnknownTopicOrPartition) : NotLeader)];
         }
     }
 
@@ -147,19 +152,6 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
         && !InternalTopics.IsInternal(topic.Name)
             ? cluster.LeaderOf(topic, target.Index).Leader
             : null;
-
-    /// <returns>No results if the leader did not respond.</returns>
-    private async Task<ShareStateResult[]> CallAsync(BrokerId? leader, ShareStateCall call, CancellationToken token)
-    {
-        if (leader is not { } broker)
-            return [.. call.Targets.Select(_ => new ShareStateResult(ErrorCode.UnknownTopicOrPartition))];
-        if (broker == BrokerId.None)
-            return [];
-        if (broker == cluster.Self)
-            return await RunLocallyAsync(call);
-
-        return (await mesh.SendAsync(broker, Call, call, AttemptTimeout * 1.5, token)).Value ?? [];
-    }
 
     private async Task<ShareStateResult[]> RunLocallyAsync(ShareStateCall call)
     {
@@ -224,7 +216,7 @@ internal sealed class MeshShareStates(IClusterView cluster, PeerMesh mesh, Share
             return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
         }
 
-        (long first, long end) = (share.Partition.Replica.LogStart.Value, share.Partition.HighWatermark.Value);
+        (long first, long end) = (share.Store.LogStart, share.Store.EndOf(readCommitted: false));
         if (!await share.Replace(target.Start is { } start ? Math.Max(first, Math.Min(start, end)) : null))
             return NotLeader;
         ShareStateResult result = share.Describe();

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Broker.Server.Services.Queues;
+namespace Broker.Server.Queues.Consumers;
 
 /// <summary>
 /// The lock holders of a named consumer. Each of its requests has its own, so that an old receipt cannot settle a later

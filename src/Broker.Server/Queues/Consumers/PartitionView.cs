@@ -1,4 +1,4 @@
-namespace Broker.Server.Services.Queues;
+namespace Broker.Server.Queues.Consumers;
 
 /// <summary>The strength of a sole consumer's claim in one partition. The numbers are sent between brokers.</summary>
 internal enum SoleState

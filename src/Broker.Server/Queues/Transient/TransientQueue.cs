@@ -1,0 +1,175 @@
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Queues.Consumers;
+using Broker.Server.Queues.State;
+using Broker.Server.Security;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Queues.Transient;
+
+/// <summary>
+/// A queue that one broker owns: a <see cref="SharePartition"/> over a <see cref="LocalStore"/>. This class adds what
+/// a topic does for a replicated queue: it admits writes, and decides when the queue is unused. Thread-safe.
+/// </summary>
+internal sealed class TransientQueue : Deadline
+{
+    /// <summary>The time that a consumer has to attach again after its lane has ended.</summary>
+    private const int ReturnMs = 5000;
+    private const int MaxTimerMs = 3_600_000;
+
+    private readonly Lock _gate = new();
+    private readonly QueueRules _rules;
+    private readonly QueueResources _resources;
+    private readonly Action<TransientQueue> _unused;
+    private readonly Turns? _limitedAppends;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _usedAt;
+    private long _awaitedUntil;
+    private bool _wasConsumed;
+    private volatile bool _isUnused;
+
+    /// <param name="unused">Called once, when the queue has expired or lost its last consumer.</param>
+    public TransientQueue(
+        string name, QueueRules rules, SpillFiles files, QueueResources resources, Action<TransientQueue> unused)
+    {
+        (_rules, _resources, _unused) = (rules, resources, unused);
+        _limitedAppends = rules.Rejects && (rules.MaxLength ?? rules.MaxBytes) is not null ? new(1) : null;
+        Store = new(name, rules, new(resources.MaxEntries, resources.Budgets.ShareState, name), files);
+        Share = new(Store, name, default, new ShareLedger(0), new DeliveryCounts(), resources);
+    }
+
+    public LocalStore Store { get; }
+
+    public SharePartition Share { get; }
+
+    /// <summary>Its creator; null if that is anonymous.</summary>
+    public string? User { get; init; }
+
+    /// <summary>False for the queue of a direct reply-to consumer, which is not in the metadata.</summary>
+    public bool IsDeclared { get; init; }
+
+    /// <summary>It takes no new consumer, and is being deleted.</summary>
+    public bool IsUnused => _isUnused;
+
+    public Task Closed => _closed.Task;
+
+    /// <returns>The positions of the records that the length limit refused.</returns>
+    public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
+    {
+        if (_limitedAppends is null)
+            return Append(batches, default, credit: 0);
+        await _limitedAppends.EnterAsync(CancellationToken.None);
+        try
+        {
+            // In this order, a concurrent fetch can only make the limit too generous.
+            long credit = Share.Consumers.Credit;
+            return Append(batches, await BacklogTrimmer.CountAsync(Share), credit);
+        }
+        finally
+        {
+            _limitedAppends.Leave();
+        }
+    }
+
+    /// <summary>Counts as a use. False if the queue is unused, or this or another consumer is exclusive.</summary>
+    public bool TryAttach(string member, ConsumerIdentity identity, in CallContext call)
+    {
+        lock (_gate)
+        {
+            if (_isUnused || (!identity.IsPassive && !Share.Consumers.TryJoin(member, identity, call)))
+                return false;
+            _wasConsumed |= !identity.IsPassive;
+        }
+
+        if (identity.IsPassive)
+            Touch();
+        return true;
+    }
+
+    /// <summary>Restarts the wait for its expiry. Call it also after a consumer has left.</summary>
+    /// <param name="awaitsReturn">Only a consumer's lane has ended, so the queue does not delete itself yet.</param>
+    public void Touch(bool awaitsReturn = false)
+    {
+        lock (_gate)
+        {
+            _usedAt = Share.Uptime;
+            _awaitedUntil = awaitsReturn ? _usedAt + ReturnMs : _awaitedUntil;
+        }
+
+        Expired();
+    }
+
+    /// <summary>Waits until the dead letters are written or blocked, because deleting the queue discards them.</summary>
+    public async Task AwaitLettersAsync(TimeSpan timeout)
+    {
+        Deadlines deadlines = _resources.Deadlines;
+        long end = deadlines.After(timeout);
+        for (int ms = 1; Share.IsWritingDeadLetters && deadlines.Now < end; ms = Math.Min(2 * ms, 64))
+            await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
+    }
+
+    /// <summary>Discards all messages, and ends the waiting fetches.</summary>
+    public void Close()
+    {
+        Share.Close();
+        Store.Close();
+        Store.Budget.Close();
+        lock (_gate)
+            _resources.Deadlines.Remove(this);
+        _closed.TrySetResult();
+    }
+
+    protected internal override void Expired()
+    {
+        lock (_gate)
+        {
+            long? endsAt = _rules.AutoDeletes && _wasConsumed ? 0 : _usedAt + _rules.ExpiresMs;
+            if (endsAt is null || _isUnused || Share.IsClosed || Share.Consumers.Count() > 0)
+                return;
+            long waitMs = Math.Min(Math.Max(endsAt.Value, _awaitedUntil) - Share.Uptime, MaxTimerMs);
+            _resources.Deadlines.Remove(this);
+            if (waitMs > 0)
+            {
+                _resources.Deadlines.Add(this, _resources.Deadlines.After(TimeSpan.FromMilliseconds(waitMs + 2)));
+                return;
+            }
+
+            _isUnused = true;
+        }
+
+        _unused(this);
+    }
+
+    /// <summary>Stores the records as one batch with this broker's time, from which their TTL counts.</summary>
+    private List<int> Append(ReadOnlyMemory<byte> batches, (long Records, long Bytes) waiting, long credit)
+    {
+        List<int> refused = [];
+        (long now, int position) = (_resources.Now, 0);
+        using var reader = new RecordBatchReader();
+        using var builder = new RecordBatchBuilder();
+        foreach (ReadOnlyMemory<byte> batch in StoredBatches.In(batches))
+        {
+            for (reader.Open(batch); reader.TryRead(out RecordView record); position++)
+            {
+                (long Records, long Bytes) next = (waiting.Records + 1, waiting.Bytes + record.Value.Length);
+                if (_rules.Rejects && _rules.IsExceededBy(next.Records, next.Bytes, credit))
+                {
+                    refused.Add(position);
+                    continue;
+                }
+
+                builder.Append(now, record);
+                waiting = next;
+            }
+        }
+
+        if (builder.RecordCount > 0)
+        {
+            Store.Append(builder.Build().ToArray(), builder.RecordCount);
+            Share.OnAppended();
+        }
+
+        return refused;
+    }
+}

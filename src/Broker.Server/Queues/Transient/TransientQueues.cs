@@ -1,0 +1,152 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Budgets;
+using Broker.Server.Configuration;
+using Broker.Storage;
+
+namespace Broker.Server.Queues.Transient;
+
+/// <summary>
+/// The transient queues that this broker owns, and the memory that they share. A queue exists here from its first call
+/// on. Thread-safe.
+/// </summary>
+internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles files, QueueResources resources)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TopicId, TransientQueue> _queues = [];
+    private Task _spilling = Task.CompletedTask;
+    private bool _isClosed;
+    private long _fullUntil = long.MinValue;
+
+    /// <summary>Removes an unused queue from the metadata.</summary>
+    public Func<QueueDeclaration, Task> Delete { private get; set; } = static _ => Task.CompletedTask;
+
+    public SpillFiles Files => files;
+
+    public MemoryBudget Memory => files.Memory;
+
+    /// <summary>Whether a write was lately refused for lack of both memory and disk space.</summary>
+    public bool IsFull => resources.Deadlines.Now < Volatile.Read(ref _fullUntil);
+
+    public bool IsEmpty => _queues.Count == 0;
+
+    public TransientQueue[] All()
+    {
+        lock (_gate)
+            return [.. _queues.Values];
+    }
+
+    /// <summary>Null if the queue is deleted, or belongs to another process.</summary>
+    public TransientQueue? Find(TopicId id)
+    {
+        lock (_gate)
+        {
+            if (_queues.TryGetValue(id, out TransientQueue? found) && !found.IsDeclared)
+                return found;
+            return _isClosed || DeclarationOf(id) is not { } declared ? null
+                : found ?? Add(declared.Topic, QueueRules.Of(declared), declared.Principal, isDeclared: true);
+        }
+    }
+
+    /// <summary>Adds a queue that is not in the metadata, until <see cref="Remove"/>.</summary>
+    public void AddUndeclared(TopicId id, string? user)
+    {
+        lock (_gate)
+            Add(TopologyNames.DirectReplyTo, new(id.Value), user, isDeclared: false);
+    }
+
+    public void Remove(TopicId id)
+    {
+        TransientQueue? queue;
+        lock (_gate)
+            _queues.Remove(id, out queue);
+        queue?.Close();
+    }
+
+    /// <summary>Frees the queues that the metadata no longer has.</summary>
+    public void RemoveDeleted()
+    {
+        foreach (TopicId id in All().Select(each => each.Store.Id.Topic).Where(id => Find(id) is null))
+            Remove(id);
+    }
+
+    public void Close()
+    {
+        lock (_gate)
+            _isClosed = true;
+        Array.ForEach(All(), queue => Remove(queue.Store.Id.Topic));
+    }
+
+    /// <summary>Makes memory free for a write, by moving backlogs to disk. Returns why that failed, or null.</summary>
+    public async ValueTask<(ErrorCode Code, string Message)?> AdmitAsync(TransientQueue queue, int bytes, TimeSpan wait)
+    {
+        if (bytes > Memory.Capacity)
+            return (ErrorCode.MessageTooLarge, $"Transient queues hold at most {Memory.Capacity} bytes.");
+        if (Memory.Used + bytes <= Memory.Capacity / 2)
+            return null;
+
+        Task spilling;
+        lock (_gate)
+            spilling = _spilling = _spilling.IsCompleted ? SpillAsync() : _spilling;
+        if (Fits(queue, bytes))
+            return null;
+        await spilling.WithinAsync(wait / 2, resources.Deadlines.Time, CancellationToken.None);
+        if (Fits(queue, bytes))
+            return null;
+        Volatile.Write(ref _fullUntil, resources.Deadlines.After(WarningTime));
+        return (ErrorCode.PolicyViolation, "Transient queues lack memory and disk space. Consume or purge them.");
+    }
+
+    private QueueDeclaration? DeclarationOf(TopicId id) =>
+        resources.Cluster.Image.Topology.FindQueue(id) is { } queue && queue.Process == process ? queue : null;
+
+    private TransientQueue Add(string name, QueueRules rules, string? user, bool isDeclared) => _queues[new(rules.Id)] =
+        new(name, rules, files, resources, queue => _ = DeleteAsync(queue)) { User = user, IsDeclared = isDeclared };
+
+    /// <summary>A user's queues count together, so that many small ones cannot take the reserve of others.</summary>
+    private bool Fits(TransientQueue queue, long bytes)
+    {
+        long held = queue.Store.MemoryBytes;
+        if (queue.User is not null && Memory.Used + bytes > Memory.Capacity)
+        {
+            long[] others =
+                [.. from each in All() where each != queue && each.User == queue.User select each.Store.MemoryBytes];
+            held = Math.Max(held, FairShare.HeldByPrincipal(held + others.Sum(), others.DefaultIfEmpty().Max(), bytes));
+        }
+
+        return FairShare.Allows(Memory.Capacity, Memory.Used, held, bytes, isExisting: true);
+    }
+
+    /// <summary>The largest backlogs go first, so the queues whose consumers keep up stay in memory.</summary>
+    private async Task SpillAsync()
+    {
+        await Task.Yield();
+        foreach (LocalStore store in All().Select(each => each.Store).OrderByDescending(each => each.MemoryBytes))
+        {
+            for (bool hasMore = true; hasMore && Memory.Used > Memory.Capacity / 4;)
+            {
+                if (await store.SpillAsync() is not { } wasMoved)
+                    return;
+                hasMore = wasMoved;
+            }
+        }
+    }
+
+    private async Task DeleteAsync(TransientQueue queue)
+    {
+        await queue.AwaitLettersAsync(WarningTime);
+        TopicId id = queue.Store.Id.Topic;
+        for (TimeSpan pause = default; !_isClosed && DeclarationOf(id) is { } declared; pause = RetryDelay)
+        {
+            await Task.Delay(pause, resources.Deadlines.Time);
+            await Delete(declared);
+        }
+
+        Remove(id);
+    }
+}
