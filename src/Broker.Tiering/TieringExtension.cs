@@ -1,6 +1,6 @@
+using Broker.Server.Admin.Restoring;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
-using Broker.Server.Services.Admin.Restoring;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
 using Broker.Tiering.Stores;

@@ -9,9 +9,9 @@ public sealed class LayeringTests
     private const string Root = "Broker.Server";
 
     /// <summary>Admin operations span brokers, so they are above the routing layer.</summary>
-    private const string Admin = "Services/Admin";
+    private const string Admin = "Admin";
 
-    /// <summary>Top-level namespaces, lowest first. Child namespaces belong to their parent.</summary>
+    /// <summary>Lowest first. Child namespaces belong to their parent, except the layers inside a subject.</summary>
     private static readonly string[] Order =
     [
         "Health", "Configuration", "Budgets",
@@ -22,6 +22,9 @@ public sealed class LayeringTests
         "Network", "Handlers", "Routing", "Messaging", Admin,
         "Extensions", "Environment", "Recovery", "Node", "Http",
     ];
+
+    /// <summary>The folders that hold all layers of one subject.</summary>
+    private static readonly string[] Subjects = ["Queues", "Exchanges"];
 
     /// <summary>Types of the embedding API, which cannot move to the namespace of their layer.</summary>
     private static readonly Dictionary<string, string> Pinned = new()
@@ -80,7 +83,8 @@ public sealed class LayeringTests
         from file in Adapters
         from name in Imports(file).Concat(file.Identifiers).Intersect(
         [
-            $"{Root}.Queues.State", $"{Root}.Messaging.Sources", $"{Root}.Routing.Calls", $"{Root}.Routing.Reading",
+            $"{Root}.Queues.State", $"{Root}.Queues.Messaging.Sources", $"{Root}.Queues.Routing",
+            $"{Root}.Routing.Calls", $"{Root}.Routing.Reading",
             "IHeldRecords", "UnsettledMessages", "BeginTransactionAsync", "OnSubmitted", "OnTransactionEnded",
         ])
         select $"{file.Path} uses {name}",
@@ -105,8 +109,12 @@ public sealed class LayeringTests
     private static string NamespaceOf(SourceFile file) => file.FolderInRoom.Replace('/', '.');
 
     private static string LayerOf(SourceFile file) =>
-        file.FolderInRoom.StartsWith($"{Root}/{Admin}", StringComparison.Ordinal) ? Admin
-        : Pinned.GetValueOrDefault(file.Stem) ?? file.FolderInRoom.Split('/').ElementAtOrDefault(1) ?? "";
+        Pinned.GetValueOrDefault(file.Stem) ?? file.FolderInRoom.Split('/') switch
+        {
+            [_, var subject, var layer, ..] when Subjects.Contains(subject) && Order.Contains(layer) => layer,
+            [_, var layer, ..] => layer,
+            _ => "",
+        };
 
     private static int RankOf(SourceFile file) => Array.IndexOf(Order, LayerOf(file));
 

@@ -3,7 +3,7 @@ using System.Text;
 using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
 using Broker.Server.Configuration;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Connections;

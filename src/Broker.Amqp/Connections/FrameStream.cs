@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Numerics;
 using Broker.Amqp.Rabbit;
 using Broker.Amqp.Wire;
-using Broker.Server.Messaging;
 using Broker.Server.Network;
+using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Connections;

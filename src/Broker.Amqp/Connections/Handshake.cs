@@ -1,7 +1,7 @@
 using Broker.Amqp.Wire;
 using Broker.Protocol;
-using Broker.Server.Messaging;
 using Broker.Server.Network;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Security;
 using Broker.Server.Security.Sasl;
 using Microsoft.Azure.Amqp.Encoding;

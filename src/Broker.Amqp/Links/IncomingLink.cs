@@ -2,7 +2,7 @@ using Broker.Amqp.Connections;
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;

@@ -2,7 +2,7 @@ using Broker.Amqp.Connections;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Replication;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;

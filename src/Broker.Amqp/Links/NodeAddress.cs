@@ -1,4 +1,4 @@
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 
 namespace Broker.Amqp.Links;
 

@@ -4,7 +4,7 @@ using Broker.Amqp.Selectors;
 using Broker.Amqp.Wire;
 using Broker.Metadata;
 using Broker.Model.Acls;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
 using Microsoft.Azure.Amqp.Framing;

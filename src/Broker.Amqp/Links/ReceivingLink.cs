@@ -1,6 +1,6 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Storage;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;

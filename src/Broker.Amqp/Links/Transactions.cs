@@ -1,4 +1,4 @@
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 

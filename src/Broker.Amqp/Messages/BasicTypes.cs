@@ -2,7 +2,7 @@ using System.Text;
 using Broker.Amqp.Wire;
 using Broker.Metadata.Fields;
 using Broker.Protocol.Records;
-using Broker.Server.Messaging.Messages;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Routing;
 
 namespace Broker.Amqp.Messages;

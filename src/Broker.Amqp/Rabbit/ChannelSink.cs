@@ -1,7 +1,7 @@
 using Broker.Amqp.Connections;
-using Broker.Server.Messaging.Channels;
-using Broker.Server.Messaging.Messages;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
 
 namespace Broker.Amqp.Rabbit;
 

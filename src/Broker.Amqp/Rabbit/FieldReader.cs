@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using System.Text.Unicode;
 using Broker.Metadata.Fields;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Services;
 
 namespace Broker.Amqp.Rabbit;
 

@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
-using Broker.Server.Messaging.Messages;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
 
 namespace Broker.Amqp.Rabbit;
 

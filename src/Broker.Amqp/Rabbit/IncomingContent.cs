@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
-using Broker.Server.Messaging.Messages;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
 using Broker.Storage;
 
 namespace Broker.Amqp.Rabbit;

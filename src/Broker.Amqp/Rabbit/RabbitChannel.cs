@@ -1,8 +1,8 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Links;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
 
 namespace Broker.Amqp.Rabbit;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Services;
 
 namespace Broker.Amqp.Rabbit;
 

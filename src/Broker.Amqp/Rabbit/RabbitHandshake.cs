@@ -2,8 +2,8 @@ using System.Text;
 using Broker.Amqp.Connections;
 using Broker.Metadata.Fields;
 using Broker.Server.Configuration;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Network;
-using Broker.Server.Services.Exchanges;
 
 namespace Broker.Amqp.Rabbit;
 

@@ -2,9 +2,9 @@ using System.Text;
 using Broker.Amqp.Connections;
 using Broker.Metadata.Fields;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Security.Sasl;
-using Broker.Server.Services.Exchanges;
 
 namespace Broker.Amqp.Rabbit;
 

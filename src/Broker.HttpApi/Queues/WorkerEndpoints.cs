@@ -7,7 +7,7 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;

@@ -1,17 +1,17 @@
+using Broker.Server.Admin;
 using Broker.Server.Budgets;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Monitoring;
 using Broker.Server.Network;
 using Broker.Server.Network.Tunnels;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
-using Broker.Server.Services.Admin;
-using Broker.Server.Services.Exchanges;
-using Broker.Server.Services.Share;
 
 namespace Broker.Server.Extensions;
 

@@ -1,9 +1,9 @@
 using Broker.Metadata;
 using Broker.Protocol.Admin.Access;
+using Broker.Server.Admin;
 using Broker.Server.Controller;
 using Broker.Server.Routing;
 using Broker.Server.Security;
-using Broker.Server.Services.Admin;
 
 namespace Broker.Server.Node;
 

@@ -1,6 +1,7 @@
+using Broker.Server.Admin;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
-using Broker.Server.Services.Admin;
 
 namespace Broker.Server.Node;
 

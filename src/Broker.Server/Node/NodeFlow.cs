@@ -1,8 +1,8 @@
 using Broker.Server.Configuration;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
-using Broker.Server.Services.Exchanges;
 using Broker.Storage;
 
 namespace Broker.Server.Node;

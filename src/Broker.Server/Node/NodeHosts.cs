@@ -1,11 +1,11 @@
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Extensions;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
-using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Node;
 

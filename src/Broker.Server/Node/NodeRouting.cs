@@ -1,13 +1,12 @@
 using Broker.Replication;
-using Broker.Server.Messaging;
 using Broker.Server.Network.Tunnels;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Inspection;
 using Broker.Server.Routing.Lanes;
-using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Requests;
-using Broker.Server.Routing.Subscriptions;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 

@@ -1,5 +1,5 @@
 using Broker.Server.Groups.Share;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 
 namespace Broker.Server.Node;

@@ -2,8 +2,8 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
-using Broker.Server.Services.Share;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing;

@@ -4,14 +4,15 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.Consumers;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Queues.Selectors;
+using Broker.Server.Queues.Services;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Routing.Reading;
 using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Routing;
 

@@ -7,8 +7,8 @@ using Broker.Server.Groups;
 using Broker.Server.Groups.Classic;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.Streams;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
-using Broker.Server.Services.Share;
 
 namespace Broker.Server.Services;
 

@@ -1,7 +1,7 @@
 using Broker.Amqp.Links;
 using Broker.Amqp.Messages;
 using Broker.Protocol;
-using Broker.Server.Messaging.Sources;
+using Broker.Server.Queues.Messaging.Sources;
 using Microsoft.Azure.Amqp.Framing;
 
 namespace Broker.Amqp.Tests.Links;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Broker.Amqp.Rabbit;
 using Broker.Metadata.Fields;
-using Broker.Server.Messaging.Messages;
+using Broker.Server.Exchanges.Messaging.Messages;
 
 namespace Broker.Amqp.Tests.Rabbit;
 

@@ -1,5 +1,5 @@
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Sources;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Messaging.Sources;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 

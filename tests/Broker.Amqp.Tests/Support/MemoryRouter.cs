@@ -1,7 +1,7 @@
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;

@@ -1,6 +1,6 @@
 using Broker.Model;
 using Broker.Protocol.Admin;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 
 namespace Broker.Amqp.Tests.Support;
 

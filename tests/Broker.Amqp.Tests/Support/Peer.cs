@@ -1,7 +1,7 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
-using Broker.Server.Messaging;
 using Broker.Server.Network;
+using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Encoding;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;

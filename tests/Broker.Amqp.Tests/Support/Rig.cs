@@ -1,5 +1,5 @@
 using Broker.Server.Configuration;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

@@ -1,8 +1,8 @@
 using Broker.Amqp.Connections;
 using Broker.Amqp.Wire;
 using Broker.Interleaving;
-using Broker.Server.Messaging;
 using Broker.Server.Network;
+using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
 using Microsoft.Extensions.Logging;

@@ -17,7 +17,7 @@ internal static class RemoteValues
         (@"cluster health .*\.condition",
             Literals("src", @"(?:\bAdd\(|Hidden\(|Condition = )\s*""([a-z_]+)""", inFilesWith: "Severity")),
         (@"cluster health .*\.state",
-            Literals("src/Broker.Server/Services/Admin/Checks", @"[?:] \(""(\w+)"", ", inFilesWith: "Diagnosis")),
+            Literals("src/Broker.Server/Admin/Checks", @"[?:] \(""(\w+)"", ", inFilesWith: "Diagnosis")),
         (@"group .*\.state",
             [.. Names("Broker.Server", "GroupState"), .. Names("Broker.Server", "ConsumerGroupState")]),
         (@"transaction .*\.state", Names("Broker.Server", "TransactionStatus")),

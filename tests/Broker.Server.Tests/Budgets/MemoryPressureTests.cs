@@ -1,6 +1,6 @@
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
-using Broker.Server.Messaging.Channels;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Monitoring;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;

@@ -5,7 +5,7 @@ using Broker.Server.Controller;
 using Broker.Server.Controller.Messages;
 using Broker.Server.Groups.Consumer;
 using Broker.Server.Groups.State;
-using Broker.Server.Services.Admin.Queues;
+using Broker.Server.Queues.Admin;
 using Broker.Server.Tests.Handlers;
 using Xunit;
 

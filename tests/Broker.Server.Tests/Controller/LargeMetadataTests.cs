@@ -7,11 +7,11 @@ using Broker.Model;
 using Broker.Model.Balancing;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Messages;
+using Broker.Server.Admin.Checks;
 using Broker.Server.Budgets;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
-using Broker.Server.Services.Admin.Checks;
 using Broker.Server.Tests.Handlers;
 using Xunit;
 

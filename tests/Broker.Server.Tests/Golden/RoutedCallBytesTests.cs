@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;

@@ -2,7 +2,7 @@ using System.Buffers;
 using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 using Broker.Testing;

@@ -8,7 +8,6 @@ using Broker.Server.Queues;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
-using Broker.Server.Services.Queues;
 using Broker.Server.Tests.Handlers;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,12 +1,12 @@
 using Broker.Interleaving;
 using Broker.Metadata;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Lanes;
 using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Reading;
 using Broker.Server.Security;
 using Broker.Server.Tests.Handlers;
 using Xunit;

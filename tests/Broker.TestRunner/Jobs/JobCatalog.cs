@@ -121,7 +121,8 @@ internal static class JobCatalog
             },
             Default("default", "") with
             {
-                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.Server/Services/Admin/ cluster-configs/setup/ "
+                GateOn = "src/Broker.Cli/ src/Broker.Client/ src/Broker.Server/Admin/ cluster-configs/setup/ "
+                    + "src/Broker.Server/Queues/Admin/ src/Broker.Server/Exchanges/Admin/ "
                     + "docs/operate/setup-files.md docs/migrate/",
             },
         ],

@@ -1,5 +1,5 @@
 using Broker.Model;
-using Broker.Server.Services.Admin.Restoring;
+using Broker.Server.Admin.Restoring;
 using Broker.Tiering.Backups;
 using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Verifying;

@@ -4,7 +4,7 @@ using Broker.Client;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Restoring;
-using Broker.Server.Services.Admin.Restoring;
+using Broker.Server.Admin.Restoring;
 using Broker.Testing;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Tests.Backups;

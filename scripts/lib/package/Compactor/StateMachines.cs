@@ -26,7 +26,8 @@ internal static class StateMachines
         "Broker.Client.Health", "Broker.Client.Membership", "Broker.Client.Metadata", "Broker.Client.Moving",
         "Broker.Server.Controller", "Broker.Server.Monitoring", "Broker.Server.Node", "Broker.Server.Reconciliation",
         "Broker.Server.Elections", "Broker.Server.Health", "Broker.Server.Recovery", "Broker.Server.Routing.Inspection",
-        "Broker.Server.Services.Access", "Broker.Server.Services.Admin", "Broker.Server.Services.Configs",
+        "Broker.Server.Services.Access", "Broker.Server.Admin", "Broker.Server.Services.Configs",
+        "Broker.Server.Queues.Admin", "Broker.Server.Exchanges.Admin",
     ];
 
     /// <summary>In this project, a method returns a <c>ValueTask</c> to avoid allocating, so it is not cold.</summary>

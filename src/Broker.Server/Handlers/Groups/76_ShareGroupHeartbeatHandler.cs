@@ -3,8 +3,8 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Groups.Share;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Queues.Services;
 using Broker.Server.Services;
-using Broker.Server.Services.Share;
 
 namespace Broker.Server.Handlers.Groups;
 

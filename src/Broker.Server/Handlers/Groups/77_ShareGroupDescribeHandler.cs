@@ -4,8 +4,8 @@ using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Groups.Share;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
-using Broker.Server.Services.Share;
 
 namespace Broker.Server.Handlers.Groups;
 

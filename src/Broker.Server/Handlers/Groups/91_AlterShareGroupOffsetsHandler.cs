@@ -2,7 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Services.Share;
+using Broker.Server.Queues.Services;
 
 namespace Broker.Server.Handlers.Groups;
 

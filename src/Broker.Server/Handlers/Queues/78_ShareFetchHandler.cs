@@ -5,9 +5,9 @@ using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Queues.Consumers;
+using Broker.Server.Queues.Services;
 using Broker.Server.Queues.State;
 using Broker.Server.Services;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 

@@ -3,8 +3,8 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.Services;
 using Broker.Server.Services;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 

@@ -1,8 +1,8 @@
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Server.Queues.Services;
 using Broker.Server.Queues.State;
 using Broker.Server.Services;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 

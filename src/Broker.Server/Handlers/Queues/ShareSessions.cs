@@ -2,9 +2,9 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Budgets;
 using Broker.Server.Handlers.Departing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Queues;
 
 namespace Broker.Server.Handlers.Queues;
 

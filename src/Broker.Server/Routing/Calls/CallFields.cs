@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Queues.State;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;

@@ -3,8 +3,8 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Controller;
 using Broker.Server.Coordination;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing.Operations;
-using Broker.Server.Routing.Reading;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing.Calls;

@@ -4,9 +4,10 @@ using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Services;
-using Broker.Server.Services.Share;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Routing.Calls;

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Timing;

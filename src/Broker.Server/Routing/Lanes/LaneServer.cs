@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;

@@ -2,8 +2,8 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Partitions.Transactions;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing.Calls;
-using Broker.Server.Routing.Reading;
 
 namespace Broker.Server.Routing.Writing;
 

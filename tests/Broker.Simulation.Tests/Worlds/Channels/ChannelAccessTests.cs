@@ -1,6 +1,6 @@
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Services;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 

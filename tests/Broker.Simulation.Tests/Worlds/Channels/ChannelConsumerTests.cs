@@ -1,6 +1,6 @@
 using Broker.Metadata.Exchanges;
-using Broker.Server.Messaging;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 

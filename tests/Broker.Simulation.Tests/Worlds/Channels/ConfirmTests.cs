@@ -1,6 +1,6 @@
 using Broker.Metadata;
 using Broker.Model;
-using Broker.Server.Services.Exchanges;
+using Broker.Server.Exchanges.Services;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 

@@ -1,7 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;

@@ -1,7 +1,7 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
-using Broker.Server.Messaging.Channels;
-using Broker.Server.Messaging.Messages;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Routing;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;

@@ -6,9 +6,9 @@ using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Routing;
 using Broker.Server.Services;
-using Broker.Server.Services.Exchanges;
 using Xunit;
 
 namespace Broker.Simulation.Tests.Worlds.Clusters;

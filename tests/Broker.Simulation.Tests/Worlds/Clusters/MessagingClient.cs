@@ -1,6 +1,6 @@
 using Broker.Model;
 using Broker.Server.Extensions;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Storage;
 using Xunit;

@@ -2,7 +2,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Health;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Xunit;
 

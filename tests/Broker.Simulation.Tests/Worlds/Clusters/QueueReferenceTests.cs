@@ -189,7 +189,7 @@ public sealed class QueueReferenceTests : IDisposable
         Fail("other", "a");
         OutgoingRecord letter = Records("late")[0] with
         {
-            Headers = Server.Services.Admin.Queues.RedriveBatch.HeadersOf(_world.DeadLetters()[0]),
+            Headers = Server.Queues.Admin.RedriveBatch.HeadersOf(_world.DeadLetters()[0]),
         };
         Brokers.Finish(Refer("other", ""));
         TopicService topics = Brokers.World.Seat(Entry).Node!.Services!.TopicService;

@@ -1,6 +1,6 @@
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Xunit;
 using static Broker.Simulation.Tests.Worlds.Clusters.RoutedWorld;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
 

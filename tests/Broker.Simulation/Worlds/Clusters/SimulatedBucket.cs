@@ -1,10 +1,10 @@
 using Broker.Model;
 using Broker.Server;
+using Broker.Server.Admin.Restoring;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
-using Broker.Server.Services.Admin.Restoring;
 using Broker.Simulation.Invariants;
 using Broker.Simulation.Invariants.Clients;
 using Broker.Simulation.Time;

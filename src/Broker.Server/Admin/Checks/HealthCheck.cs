@@ -1,0 +1,154 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol.Admin.Health;
+using Broker.Server.Controller;
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Teams;
+using Broker.Server.Queues.Admin;
+using Broker.Server.Routing.Inspection;
+using Broker.Server.Security;
+
+namespace Broker.Server.Admin.Checks;
+
+/// <summary>
+/// Checks the brokers, the metadata quorum and every partition. The problems of topics that the caller may not describe
+/// are counted instead of named. Thread-safe.
+/// </summary>
+internal sealed class HealthCheck(
+    IClusterView cluster,
+    ClusterInspection inspection,
+    IBrokerProbe probe,
+    UnreplicatedTopics unreplicated,
+    TeamMonitor teams,
+    AccessMonitor access,
+    Authorizer authorizer,
+    StallAdmin stalls)
+{
+    private const int MaxDetails = 10;
+
+    public async Task<HealthResponse> RunAsync(CallContext call, HealthRequest request)
+    {
+        ClusterState state = await inspection.ReadAsync(call, request.Unreachable);
+        (ClusterImage image, IReadOnlyList<BrokerId> alive, QuorumState voters, BrokerSurvey survey) = state;
+        Dictionary<BrokerId, int> replicas =
+            SurveyedPartition.AllOf(image).SelectMany(each => each.Image.Replicas).CountBy(id => id).ToDictionary();
+        BrokerId[] down = [.. replicas.Keys.Except(alive).Order()];
+        BrokerId[] draining = [.. alive.Where(image.IsDraining)];
+        DiskSurvey disks = down.Length == 0
+            ? DiskSurvey.Nothing
+            : await probe.AskDisksAsync(alive.Where(survey.IsResponding), call.Cancellation);
+        var (partitions, hidden) = await CheckPartitionsAsync(call, state, [.. alive.Except(draining)], disks);
+
+        Finding[] failures = [.. survey.Conditions(Severity.Failure).Select(NameFailedReplicas), .. hidden];
+        if (voters.MayWorkElsewhere)
+            failures = [ClusterFindings.MinorityView(cluster.Self, voters), .. failures];
+        KeyValuePair<BrokerId, string>[] silent = [.. survey.Silent.Where(each => alive.Contains(each.Key))];
+        var quorum = new QuorumHealth(
+            voters.Silent, voters.Lost, [.. voters.Voters.Except(alive)],
+            [.. voters.Missing.Intersect(alive).Where(survey.IsResponding)], voters.Diverged);
+        LevelRange[] levels = [.. alive.Select(id => image.Brokers[id].Details)
+            .Select(each => new LevelRange(each.Broker, each.OldestLevel, each.NewestLevel))];
+        List<Finding> problems =
+        [
+            .. failures.Where(ClusterFindings.IsRootCause),
+            .. ClusterFindings.OfMembers(down, quorum, failures),
+            .. silent.Select(each => ClusterFindings.Silent(each.Key, each.Value)),
+            .. failures.Where(each => !ClusterFindings.IsRootCause(each)),
+            .. draining.Select(id => ClusterFindings.Draining(id, replicas.GetValueOrDefault(id))),
+        ];
+        if (levels.Min(each => (int?)each.Newest) is { } supported && supported > image.Level)
+            problems.Add(ClusterFindings.NotFinalized(image.Level, supported));
+
+        Finding[] warnings =
+        [
+            .. survey.Conditions(Severity.Warning, WithNames).Select(AddDetails),
+            .. CheckTwoReplicas(call, image),
+            .. new DeadLetterDependencies(call, image, authorizer).Warnings(),
+        ];
+        return new HealthResponse
+        {
+            Severity = problems.Concat(partitions.Select(each => each.Problem))
+                .Select(each => each.Severity).DefaultIfEmpty(FindingSeverity.Note).Max(),
+            Problems = problems,
+            Partitions = partitions,
+            Failures = failures,
+            Warnings = await stalls.NameAsync(call, warnings),
+            Links = [.. survey.Links],
+            Down = down,
+            Silent = silent.ToDictionary(each => each.Key.Value, each => each.Value),
+            Draining = draining.ToDictionary(id => id.Value, id => replicas.GetValueOrDefault(id)),
+            Quorum = quorum,
+            Level = image.Level,
+            SupportedLevels = levels,
+        };
+
+        bool CanSee(string topic) => authorizer.CanSeeTopic(call, topic);
+
+        Finding NameFailedReplicas(Finding finding) => finding.Condition == QuarantineMonitor.Condition
+            ? finding with { Cause = QuarantineMonitor.WithNames(finding.Cause, image, CanSee) }
+            : finding;
+
+        Finding AddDetails(Finding finding) => finding with
+        {
+            Cause = finding.Cause + string.Concat((survey.Reports[finding.Broker!.Value].Details ?? [])
+                .Where(each => each.Kind == finding.Condition && (each.Topic is null || CanSee(each.Topic)))
+                .Take(MaxDetails).SelectMany(each => $". {each.Text}").Select(c => char.IsControl(c) ? '?' : c)),
+        };
+
+        string? WithNames(string kind) => kind switch
+        {
+            UnreplicatedTopics.Condition => unreplicated.Describe(CanSee),
+            LeaderRackCondition.Kind => LeaderRackCondition.Describe(image, CanSee),
+
+            // Health needs Describe on the cluster, which also lists all teams and ACLs.
+            _ => teams.Describe(kind, _ => true) ?? access.Describe(kind, withNames: true),
+        };
+    }
+
+    private async Task<(List<PartitionFinding> Visible, IEnumerable<Finding> Hidden)> CheckPartitionsAsync(
+        CallContext call, ClusterState state, BrokerId[] hosts, DiskSurvey disks)
+    {
+        BrokerSurvey survey = state.Survey;
+        List<PartitionFinding> visible = [];
+        (int leaderless, int degraded) = (0, 0);
+        foreach (SurveyedPartition[] batch in SurveyedPartition.AllOf(state.Image).Chunk(BrokerSurvey.BatchSize))
+        {
+            var abnormal = await survey.DescribeReplicasAsync(batch, survey.IsResponding, abnormalOnly: true);
+            SurveyedPartition[] suspects = [.. batch.Where(
+                each => abnormal.Contains(each.Name) || new PartitionDiagnosis(cluster, each, []).HasProblem)];
+            var reports = await survey.DescribeReplicasAsync(suspects, survey.IsResponding);
+            foreach (SurveyedPartition partition in suspects)
+            {
+                var diagnosis = new PartitionDiagnosis(cluster, partition, reports[partition.Name]);
+                if (!diagnosis.HasProblem)
+                    continue;
+
+                if (authorizer.CanSeeTopic(call, partition.Topic.Name))
+                    visible.Add(diagnosis.Describe(hosts, disks.Reports));
+                else if (diagnosis.IsLeaderless)
+                    leaderless++;
+                else
+                    degraded++;
+            }
+        }
+
+        // An older broker's counts cover the whole cluster.
+        foreach (BrokerHealth report in survey.Reports.Values)
+        {
+            leaderless = Math.Max(leaderless, report.HiddenLeaderless);
+            degraded = Math.Max(degraded, report.HiddenDegraded);
+        }
+
+        return (visible, ClusterFindings.OfHiddenPartitions(leaderless, degraded));
+    }
+
+    private Finding[] CheckTwoReplicas(CallContext call, ClusterImage image)
+    {
+        string[] topics = [.. image.Topics.Values.Where(PartitionMetrics.HasTwoReplicas).Select(topic => topic.Name)];
+        List<string> names = [.. topics.Where(topic => authorizer.CanSeeTopic(call, topic))];
+        if (topics.Length > names.Count)
+            names.Add($"{topics.Length - names.Count} that you may not describe");
+        return names.Count == 0 ? [] : [ClusterFindings.TwoReplicas(names)];
+    }
+}

@@ -1,0 +1,151 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Groups.Streams;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Admin;
+
+/// <summary>Lists, describes, deletes and resets groups, whichever broker coordinates them. Thread-safe.</summary>
+internal sealed class GroupAdmin(
+    IClusterView cluster,
+    GroupRequests groups,
+    ShareGroupRequests shares,
+    LogRequests logs,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    /// <summary>For a coordinator that is being elected, or is loading its groups.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
+    /// <returns>The visible groups, and the live brokers whose groups are missing.</returns>
+    public async Task<(CoordinatedGroup[] Groups, BrokerId[] Unavailable)> ListAsync(CallContext call)
+    {
+        BrokerId[] brokers = [.. cluster.Image.Brokers.Keys.Where(cluster.IsAlive).Order()];
+        var lists = Array.ConvertAll(brokers, broker => groups.ListAsync(call with { Timeout = Timeout }, broker));
+        await Waiting.AllAsync(lists);
+
+        // Two brokers may list a group whose coordinator is moving.
+        return (
+            [.. lists.SelectMany(list => list.Result ?? []).DistinctBy(group => group.Id)],
+            [.. brokers.Where((_, i) => lists[i].Result is null)]);
+    }
+
+    /// <returns>The members, and each partition that has a committed offset or is assigned.</returns>
+    public async Task<(GroupMembership Group, ConsumedPartition[] Partitions)> DescribeAsync(
+        CallContext call, string group)
+    {
+        call = ForCoordinator(call, group);
+        GroupMembership found = await groups.DescribeAsync(call, group);
+        Dictionary<TopicPartition, long> committed = await groups.FetchOffsetsAsync(call, group);
+        var owners = found.Members.SelectMany(member => member.Assignment, (member, each) => (each, member.Id))
+            .DistinctBy(owned => owned.each).ToDictionary();
+        TopicPartition[] partitions = [.. owners.Keys.Union(committed.Keys)];
+
+        call = call with { Timeout = LogRequests.ElectionTimeout };
+        var ends = await logs.FindOffsetsAsync(call, partitions, ReadPosition.Latest);
+        var starts = await logs.FindOffsetsAsync(
+            call, partitions.Where(each => Find(ends, each) > Find(committed, each)), ReadPosition.Earliest);
+        return (found, Array.ConvertAll(partitions, each => new ConsumedPartition(
+            each, Find(committed, each), Find(starts, each), Find(ends, each), owners.GetValueOrDefault(each))));
+
+        static long? Find(Dictionary<TopicPartition, long> offsets, TopicPartition partition) =>
+            offsets.TryGetValue(partition, out long offset) ? offset : null;
+    }
+
+    public async Task<(GroupMembership Group, PartitionBacklog[] Partitions)> DescribeShareAsync(
+        CallContext call, string group)
+    {
+        call = ForCoordinator(call, group);
+        return (await shares.DescribeAsync(call, group), await shares.FetchBacklogAsync(call, group));
+    }
+
+    /// <summary>Null unless the group is a streams group.</summary>
+    public async Task<StreamsDetails?> DescribeStreamsAsync(CallContext call, string group, GroupMembership found) =>
+        found.ProtocolType == StreamsState.Type && cluster.Image.Level >= FeatureLevel.StreamsGroups
+            ? await groups.DescribeStreamsAsync(ForCoordinator(call, group), group)
+            : null;
+
+    public Task DeleteAsync(CallContext call, string group) => groups.DeleteAsync(ForCoordinator(call, group), group);
+
+    /// <summary>Resets the offsets of a group that exists and has no members.</summary>
+    public async Task<(int Partition, long? From, long To)[]> ResetAsync(CallContext call, OffsetResetSpec reset)
+    {
+        (string group, string topic) = (reset.Group, reset.Topic.Name);
+        call = ForCoordinator(call, group);
+        var found = await (reset.IsShare ? shares.DescribeAsync(call, group) : groups.DescribeAsync(call, group));
+        if (found.Members.Length > 0)
+            GroupRequests.Check(group, ErrorCode.NonEmptyGroup, null);
+
+        Dictionary<TopicPartition, long?> current = reset.IsShare
+            ? (await shares.FetchBacklogAsync(call, group)).ToDictionary(p => p.Partition, p => p.StartOffset)
+            : (await groups.FetchOffsetsAsync(call, group)).ToDictionary(p => p.Key, long? (p) => p.Value);
+        ReadPosition[] targets = await FindTargetsAsync(call with { Timeout = LogRequests.ElectionTimeout }, reset);
+        if (!reset.IsDryRun && targets.Length > 0)
+            await ApplyAsync(call with { Cancellation = AuditLog.Uncancelled }, reset, targets);
+        return [.. targets.Select(p => (p.Partition, current.GetValueOrDefault(new(topic, p.Partition)), p.Offset))];
+    }
+
+    private async Task ApplyAsync(CallContext call, OffsetResetSpec reset, ReadPosition[] targets)
+    {
+        if (reset.IsShare)
+        {
+            await shares.ResetAsync(call, reset.Group, reset.Topic.Name, targets);
+            return;
+        }
+
+        // The coordinator sees an ordinary commit, which it may take for a consumer's.
+        await groups.CommitAsync(call, reset.Group, reset.Topic.Name, targets);
+        audit.Changed(call, "ResetOffsets", $"{Resource.Group(reset.Group)}", reset.Topic.Name);
+    }
+
+    private async Task<ReadPosition[]> FindTargetsAsync(CallContext call, OffsetResetSpec reset)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Topic(reset.Topic.Name)));
+        int[] partitions =
+            [.. reset.Partitions?.Distinct().Order() ?? Enumerable.Range(0, reset.Topic.Partitions.Count)];
+
+        // The ends come first, so that a record written in between is not skipped.
+        long[] ends = await FindAsync(ReadPosition.Latest);
+        long[] found = await FindAsync(reset.Offset is null ? reset.Timestamp : ReadPosition.Earliest);
+        IEnumerable<long> targets = found.Zip(ends, (at, end) =>
+            reset.Offset is { } offset ? Math.Max(at, Math.Min(offset, end)) : at < 0 ? end : at);
+        return [.. partitions.Zip(targets, (partition, offset) => new ReadPosition(partition, offset))];
+
+        Task<long[]> FindAsync(long time) => logs.RequireOffsetsAsync(call, reset.Topic.Name, partitions, time);
+    }
+
+    /// <summary>Authorizes as FindCoordinator does, because the lookup may create the offsets topic.</summary>
+    private CallContext ForCoordinator(in CallContext call, string group)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Describe, Resource.Group(group)));
+        return call with { Timeout = Timeout };
+    }
+}
+
+/// <param name="Start">The log start offset, which is looked up only for a partition that lags.</param>
+/// <param name="End">Null if the partition has no leader, or no longer exists.</param>
+internal sealed record ConsumedPartition(
+    TopicPartition Partition, long? Committed, long? Start, long? End, string? Member)
+{
+    /// <summary>Deleted records do not count.</summary>
+    public long? Lag =>
+        (Committed, End) is ({ } committed, { } end) ? Math.Max(0, end - Math.Max(committed, Start ?? 0)) : null;
+}
+
+/// <param name="Partitions">Null for all.</param>
+/// <param name="Offset">Clamped to each partition's range. Null uses the timestamp.</param>
+/// <param name="Timestamp">Or earliest or latest. A time after the last record selects the end of the log.</param>
+internal sealed record OffsetResetSpec(string Group, TopicImage Topic, int[]? Partitions, long? Offset, long Timestamp)
+{
+    public bool IsShare { get; init; }
+
+    public bool IsDryRun { get; init; }
+}

@@ -1,0 +1,89 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Controller;
+using Broker.Server.Queues;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+
+namespace Broker.Server.Admin.Protecting;
+
+/// <summary>Finds what uses, or has generated, the topics and queues of a dry run. The caller authorizes.</summary>
+internal sealed class DeletionReviewer(
+    ITopicReaders readers, ShareSubscriptions subscriptions, ConsumerRegistry consumers, Authorizer authorizer)
+{
+    private const int MaxLookups = 32;
+    private const int MaxNames = 5;
+
+    public async Task<Dictionary<ProposedChange, ChangeReview>> ReviewAsync(
+        CallContext call, ClusterImage image, ProposedChange[] changes)
+    {
+        Dictionary<string, int> topics = changes.Select(each => image.FindTopic(each.Name)).OfType<TopicImage>()
+            .Distinct().ToDictionary(topic => topic.Name, topic => topic.Partitions.Count);
+
+        // Without that topic, no group has existed yet.
+        bool hasGroups = image.FindTopic(InternalTopics.ConsumerOffsets) is not null;
+        Dictionary<string, TopicReaders>? found =
+            hasGroups && topics.Count > 0 ? await readers.FindAsync(topics, call.Cancellation) : [];
+        Dictionary<ProposedChange, ChangeReview> reviews = [];
+        foreach (ProposedChange[] batch in changes.Distinct().Chunk(MaxLookups))
+        {
+            foreach ((ProposedChange change, Task<ChangeReview> review) in batch.Zip(Array.ConvertAll(batch, OfAsync)))
+                reviews[change] = await review;
+        }
+
+        return reviews;
+
+        async Task<ChangeReview> OfAsync(ProposedChange change)
+        {
+            (string name, TopicReaders? used) = (change.Name, found?.GetValueOrDefault(change.Name));
+            bool isQueue = image.FindTopic(name) is { Settings.IsQueue: true };
+            bool isDeclared = isQueue && image.Topology.FindQueue(image.FindTopic(name)!.Id) is not null;
+            bool isUnknown = found is null || used is { Offsets: null };
+            DiscardedData[] losses = change.Kind == ProposedChange.Topic
+                ? (topics.ContainsKey(name) ? [new(DataLoss.OfTopic)] : [])
+                : isQueue ? [new(isDeclared ? DataLoss.OfDeclaredQueue : DataLoss.OfQueue)]
+                : [];
+            string[] warnings = losses is [] ? [$"there is no such {change.Kind}"] : [.. WarningsOf(call, name, used)];
+            if (!isQueue && DeadLetterReferences.FindUser(image, name, except: "") is { } sender)
+                warnings = [.. warnings, $"it has the dead letters of {NameOf(call, sender)}"];
+            return new(losses, warnings)
+            {
+                Refusal = ProtectedNames.RefuseDeletion(image, name)?.Message,
+                InUse = isQueue ? await DescribeConsumersAsync(call, name, hasGroups) : null,
+                Owner = isQueue ? null
+                    : used?.Generator is { } group ? $"the Kafka Streams application of {NameOf(call, group)}"
+                    : GeneratedTopics.OwnerOf(name, mayBeOfStreams: isUnknown),
+            };
+        }
+    }
+
+    private IEnumerable<string> WarningsOf(CallContext call, string topic, TopicReaders? used)
+    {
+        string[] groups = [.. (used?.ShareGroups ?? []).Concat(used?.Offsets?.Keys.AsEnumerable() ?? [])
+            .Where(group => group != topic).Order(StringComparer.Ordinal)];
+        string[] names = [.. groups.Select(group => NameOf(call, group)).Distinct()];
+        string more = names.Length > MaxNames ? $" and {names.Length - MaxNames} more" : "";
+        return names is [] ? [] : [$"it is read by {string.Join(", ", names.Take(MaxNames))}{more}"];
+    }
+
+    /// <summary>A queue whose coordinator does not respond counts as in use.</summary>
+    private async Task<string?> DescribeConsumersAsync(CallContext call, string queue, bool hasGroups)
+    {
+        Task<QueueReceiver[]> attached = consumers.FindAsync(queue);
+        (_, bool hasMembers, RouteError? error) =
+            hasGroups ? await subscriptions.DescribeAsync(call with { IsAuthorized = true }, queue) : default;
+        string[] protocols =
+            [.. (await attached).Select(each => each.Protocol).Concat(hasMembers ? ["Kafka"] : []).Distinct()];
+        return protocols is not [] ? $"it has consumers ({string.Join(", ", protocols)})"
+            : error is { Code: not ErrorCode.GroupIdNotFound } ? "it may have consumers: its coordinator is unavailable"
+            : null;
+    }
+
+    private string NameOf(CallContext call, string group) =>
+        authorizer.Allows(call, AclOperation.Describe, Resource.Group(group)) ? $"group '{group}'" : "another group";
+}

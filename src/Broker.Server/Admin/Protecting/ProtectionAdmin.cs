@@ -1,0 +1,103 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Admin.Protecting;
+
+/// <summary>Lists, adds and lifts protections. Thread-safe.</summary>
+internal sealed class ProtectionAdmin(
+    IClusterView cluster, ControllerClient controller, Authorizer authorizer, AuditLog audit)
+{
+    /// <summary>Protections stay in force without a metadata leader, so a listing then uses this image.</summary>
+    private static readonly TimeSpan ListCatchUp = TimeSpan.FromSeconds(2);
+
+    public async Task<ListProtectionsResponse> ListAsync(CallContext call, ListProtectionsRequest request)
+    {
+        await cluster.BarrierAsync(ListCatchUp, call.Cancellation);
+        ClusterImage image = cluster.Image;
+        bool seesAll = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
+        ILookup<ProtectionChanged, string> covered = CoveredIn(image);
+        return new(
+        [
+            .. from each in image.Protections.All
+               let topics = covered[each].Count(topic => seesAll || authorizer.CanSeeTopic(call, topic))
+               where seesAll || topics > 0 || authorizer.CanSeeTopic(call, each.Name)
+               select new ProtectionStatus(new(each.Name, each.IsPrefix), topics),
+        ]);
+    }
+
+    public Task<ChangeProtectionResponse> AddAsync(CallContext call, ChangeProtectionRequest request) =>
+        ChangeAsync(call, request, isProtected: true);
+
+    public Task<ChangeProtectionResponse> RemoveAsync(CallContext call, ChangeProtectionRequest request) =>
+        ChangeAsync(call, request, isProtected: false);
+
+    private static ILookup<ProtectionChanged, string> CoveredIn(ClusterImage image) => image.Topics.Keys
+        .SelectMany(topic => ProtectedNames.Covering(image, topic), (topic, protection) => (topic, protection))
+        .ToLookup(each => each.protection, each => each.topic);
+
+    private async Task<ChangeProtectionResponse> ChangeAsync(
+        CallContext call, ChangeProtectionRequest request, bool isProtected)
+    {
+        (string name, bool isPrefix) = request.Protection;
+        bool isAdministrator = authorizer.Allows(call, AclOperation.Alter, Resource.Cluster);
+        if (!isAdministrator)
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Topic(name)));
+        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+        if (!isAdministrator && isPrefix && !OwnsAll(call, name))
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
+
+        // Also keeps the request from a metadata leader that is too old to decode it.
+        (ClusterImage image, ProtectionChanged protection) = (cluster.Image, new(name, isPrefix));
+        Plan plan = ProtectedNames.Change(image, protection with { IsProtected = isProtected });
+        if (plan.Refusal is { } refusal)
+            throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+        if (!request.ValidateOnly)
+            await CommitAsync(call, new(name, isPrefix, isProtected));
+
+        ClusterImage alone = image with { Protections = ProtectedNames.None.Apply(protection) };
+        ProtectionChanged? other = isProtected
+            ? null
+            : ProtectedNames.Covering(image, name).FirstOrDefault(each => each != protection);
+        return new(
+            plan.Records.Count > 0, CoveredIn(alone)[protection].Count(),
+            other is null ? null : new(other.Name, other.IsPrefix));
+    }
+
+    /// <summary>A longer prefix or a topic within the prefix may belong to another team.</summary>
+    private bool OwnsAll(CallContext call, string prefix)
+    {
+        ClusterImage image = cluster.Image;
+        IEnumerable<string> prefixes = NameOwner.AllOf(image).Select(owner => owner.Prefix).Append(prefix).Concat(
+            from acl in image.Access.Acls
+            where acl is { ResourceType: AclResourceType.Topic, PatternType: AclPatternType.Prefixed }
+            select acl.ResourceName);
+        return prefixes.Where(IsWithin)
+                .All(each => authorizer.AllowsAll(call, AclOperation.Alter, Resource.Topic(each)))
+            && image.Topics.Keys.Where(IsWithin)
+                .All(topic => authorizer.Allows(call, AclOperation.Alter, Resource.Topic(topic)));
+
+        bool IsWithin(string name) => name.StartsWith(prefix, StringComparison.Ordinal);
+    }
+
+    private async Task CommitAsync(CallContext call, ChangeProtection change)
+    {
+        (ControllerFault fault, Refusal? refusal) =
+            await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
+        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        audit.Changed(
+            call, change.IsProtected ? "AddProtection" : "RemoveProtection",
+            Resource.Topic(change.IsPrefix ? $"{change.Name}*" : change.Name), code);
+        AdminException.ThrowIfFailed(code, message);
+
+        // Partition leaders and coordinators check their own images.
+        if (controller.Lease is { } lease)
+            await lease.SupersedeAsync(cluster.Image.Index, cluster.IsAlive, call.Cancellation);
+    }
+}

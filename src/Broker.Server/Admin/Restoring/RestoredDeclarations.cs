@@ -1,0 +1,76 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Admin.Restoring;
+
+/// <summary>
+/// Gives a restored queue its declared name and arguments again. Bindings are only reported: the topic refuses writes
+/// until it is restored, which would hold up every publisher of the exchange.
+/// </summary>
+internal static class RestoredDeclarations
+{
+    private static readonly string[] ArgumentsOfOriginal =
+        ["x-dead-letter-exchange", "x-dead-letter-routing-key", "x-message-ttl", "x-expires"];
+
+    /// <summary>
+    /// Whether a declared queue is restored beside the original, and not in its place. A copy must neither lose its
+    /// messages by itself, nor send them to the original's dead-letter exchange.
+    /// </summary>
+    public static bool IsCopy(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
+        saved.Topology.FindQueue(source.Id) is { } old && (name != source.Name
+            || !current.Topology.Hosts.ContainsKey(old.VirtualHost)
+            || current.FindQueue(old.VirtualHost, old.Name) is not null);
+
+    /// <summary>An auto-delete queue gets its expiry again with its next consumer.</summary>
+    public static bool DropsExpiry(ClusterImage saved, ClusterImage current, TopicImage source, string name) =>
+        IsCopy(saved, current, source, name)
+        || saved.Topology.FindQueue(source.Id) is { IsAutoDelete: true, Settings.ExpiresMs: null };
+
+    /// <summary>Null if the source was not a declared queue.</summary>
+    public static QueueDeclaration? Plan(
+        in CallContext call, Authorizer authorizer, ClusterImage saved, ClusterImage current, TopicImage source,
+        TopicWish copy, List<string> notes)
+    {
+        if (saved.Topology.BindingsTo(source.Id).Count is > 0 and int count)
+            notes.Add($"{source.Name} had {count} binding(s). Bind {copy.Name} after the restore, if it needs them.");
+        if (saved.Topology.FindQueue(source.Id) is not { } old)
+            return null;
+
+        QueueDeclaration queue = old with
+        {
+            Id = copy.Id,
+            Topic = copy.Name,
+            Principal = copy.Principal,
+            Creator = DeadLetterOwner.Encode(call),
+        };
+        string? prefix = current.Topology.Hosts.GetValueOrDefault(old.VirtualHost);
+        if (IsCopy(saved, current, source, copy.Name))
+        {
+            queue = prefix is not null && copy.Name != prefix && copy.Name.StartsWith(prefix, StringComparison.Ordinal)
+                ? queue with { Name = copy.Name[prefix.Length..] }
+                : queue with { Name = copy.Name, VirtualHost = TopologyNames.DefaultHost };
+            notes.Add($"{copy.Name} is {queue}, without a TTL, an expiry, auto-delete or a dead-letter exchange.");
+            return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = Strip(old.Policy) };
+        }
+
+        if (old.Settings is not { MessageTtlMs: null, ExpiresMs: null })
+            notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
+        try
+        {
+            new TopologyAccess(authorizer).RequireDeadLetters(call, current, queue);
+            return queue;
+        }
+        catch (ReplyException denial)
+        {
+            throw new AdminException(denial.KafkaCode, denial.Message);
+        }
+    }
+
+    private static FieldTable Strip(FieldTable arguments) =>
+        ArgumentsOfOriginal.Aggregate(arguments, (rest, name) => rest.Without(name));
+}

@@ -1,0 +1,93 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Teams;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Monitoring.Teams;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Admin;
+
+/// <summary>Lists, sets and removes the limits of teams. Thread-safe.</summary>
+internal sealed class TeamAdmin(
+    IClusterView cluster, ControllerClient controller, TeamUsage usage, Authorizer authorizer, AuditLog audit)
+{
+    /// <summary>Limits stay in force without a metadata leader, so a listing then uses this broker's image.</summary>
+    private static readonly TimeSpan ListCatchUp = TimeSpan.FromSeconds(2);
+
+    public async Task<ListTeamsResponse> ListAsync(CallContext call, ListTeamsRequest request)
+    {
+        await cluster.BarrierAsync(ListCatchUp, call.Cancellation);
+        ClusterImage image = cluster.Image;
+        bool seesAll = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
+        Team[] visible =
+        [
+            .. image.Teams.Values.Where(team => seesAll || image.Topics.Keys.Where(team.Contains).Prepend(team.Prefix)
+                .Any(topic => authorizer.CanSeeTopic(call, topic))),
+        ];
+        if (visible is [])
+            return new([]);
+        Task<Dictionary<string, long>> collecting = usage.CollectDropsAsync();
+        await usage.RefreshAsync();
+        Dictionary<string, long> drops = await collecting;
+        return new(Array.ConvertAll(
+            usage.Describe(visible),
+            team => team with { DroppedMessages = drops.GetValueOrDefault(team.Limits.Prefix) }));
+    }
+
+    public async Task<TeamStatus> SetAsync(CallContext call, SetTeamRequest request)
+    {
+        await BeginChangeAsync(call);
+        TeamLimits limits = request.Limits;
+        var team = new Team(
+            limits.Prefix, limits.MaxPartitions, limits.MaxBytes, limits.MinReplicationFactor, limits.AllowRestore);
+
+        // Also keeps the request from a metadata leader that is too old to decode it.
+        if (TeamPlanner.Set(cluster.Image, team).Refusal is { } refusal)
+            throw new AdminException(RefusalCode.Of(refusal.Reason), refusal.Message);
+        if (!request.ValidateOnly)
+        {
+            string detail = $"maxPartitions={Text(team.MaxPartitions)} maxBytes={Text(team.MaxBytes)} "
+                + $"minReplicationFactor={Text(team.MinReplicationFactor)} allowRestore={team.AllowRestore}";
+            await CommitAsync(call, new SetTeam(team), nameof(SetTeam), team.Prefix, detail);
+            await usage.RefreshAsync();
+        }
+
+        return usage.Describe([team])[0];
+
+        static string Text(long? limit) => limit is null ? "none" : $"{limit}";
+    }
+
+    public async Task<RemoveTeamResponse> RemoveAsync(CallContext call, RemoveTeamRequest request)
+    {
+        await BeginChangeAsync(call);
+        bool exists = cluster.Image.Teams.ContainsKey(request.Prefix);
+        if (exists)
+            await CommitAsync(call, new RemoveTeam(request.Prefix), nameof(RemoveTeam), request.Prefix, "");
+        return new(exists);
+    }
+
+    // Allowing restores grants access, so a change needs the same permission as one of ACLs.
+    private async Task BeginChangeAsync(CallContext call)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Alter, Resource.Cluster));
+        if (!await cluster.BarrierAsync(call.Timeout, call.Cancellation))
+            AdminException.ThrowIfFailed(RefusalCode.Of(ControllerFault.NoController, null));
+    }
+
+    private async Task CommitAsync(
+        CallContext call, ControllerRequest change, string action, string prefix, string detail)
+    {
+        (ControllerFault fault, Refusal? refusal) =
+            await controller.ChangeAsync([change], call.Timeout, AuditLog.Uncancelled);
+        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        audit.Changed(call, action, Resource.Topic($"{prefix}*"), code, detail);
+        AdminException.ThrowIfFailed(code, message);
+
+        // The caller expects the change to apply to its next write, on any broker.
+        if (controller.Lease is { } lease)
+            await lease.AwaitPeersAsync(cluster.Image.Index, call.Cancellation);
+    }
+}

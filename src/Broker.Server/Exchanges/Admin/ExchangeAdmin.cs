@@ -1,0 +1,155 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Exchanges.Admin;
+
+/// <summary>Runs admin operations through the sessions that AMQP 0-9-1 connections use too. Thread-safe.</summary>
+internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, TopologyAccess access)
+{
+    /// <summary>Indexed by <see cref="BindingKind"/>.</summary>
+    public static readonly ImmutableArray<string> DestinationTypes =
+        [BindingDefinition.Queue, BindingDefinition.Exchange, BindingDefinition.Topic];
+
+    public void AddTo(AdminService admin)
+    {
+        Declare(ExchangeOperations.DeclareHost, (call, host, validateOnly) =>
+            ChangeHostAsync(call, new VirtualHostDeclaration(host.Name), validateOnly));
+        Add(ExchangeOperations.DeleteHost, (call, host) =>
+            ChangeHostAsync(call, new DeclarationRemoved(new VirtualHostDeclaration(host.Name)), validateOnly: false));
+        Declare(ExchangeOperations.Declare, DeclareAsync);
+        Add(ExchangeOperations.Delete, DeleteAsync);
+        Declare(ExchangeOperations.DeclareQueue, DeclareQueueAsync);
+        Add(ExchangeOperations.DeleteQueue, DeleteQueueAsync);
+        Declare(ExchangeOperations.Bind, BindAsync);
+        Add(ExchangeOperations.Unbind, UnbindAsync);
+
+        void Add<T>(AdminOperation<T, DeclarationResponse> operation, Func<CallContext, T, Task<bool>> run)
+            where T : class => admin.Add(operation, (call, request) => RespondAsync(run(call, request)));
+
+        // The serializer does not enforce that a value of a generic type is not null.
+        void Declare<T>(
+            AdminOperation<DeclareRequest<T>, DeclarationResponse> operation,
+            Func<CallContext, T, bool, Task<bool>> run)
+            where T : class => Add(operation, (call, request) => run(
+                call, request.Definition ?? throw Invalid("the definition is null"), request.ValidateOnly));
+    }
+
+    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change)
+    {
+        try
+        {
+            return new(await change);
+        }
+        catch (ReplyException refusal)
+        {
+            throw new AdminException(refusal.KafkaCode, refusal.Message);
+        }
+        catch (FormatException arguments)
+        {
+            throw Invalid(arguments.Message);
+        }
+    }
+
+    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+
+    private static BindingKind KindOf(BindingDefinition binding) =>
+        DestinationTypes.IndexOf(binding.DestinationType) is >= 0 and int kind
+            ? (BindingKind)kind
+            : throw Invalid("the destination type must be queue, exchange or topic");
+
+    private async Task<bool> ChangeHostAsync(CallContext call, TopologyRecord change, bool validateOnly)
+    {
+        access.Require(call, AclOperation.Alter, Resource.Cluster);
+        await topology.PrepareAsync(call);
+        return await log.ChangeAsync(call, change, validateOnly);
+    }
+
+    private async Task<bool> DeclareAsync(CallContext call, ExchangeDefinition exchange, bool validateOnly)
+    {
+        TopologySession session = await topology.OpenForAdminAsync(call, exchange.VirtualHost, validateOnly);
+        return await session.DeclareExchangeAsync(
+            exchange.Name, exchange.Type, exchange.Durable, exchange.AutoDelete, exchange.Internal,
+            FieldJson.ToTable(exchange.Arguments));
+    }
+
+    private async Task<bool> DeleteAsync(CallContext call, RemoveDeclarationRequest request)
+    {
+        TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
+        try
+        {
+            return await session.DeleteExchangeAsync(request.Name, ifUnused: !request.Force);
+        }
+        catch (ReplyException inUse) when (inUse.Code == ReplyCode.PreconditionFailed)
+        {
+            throw new AdminException(
+                ErrorCode.PolicyViolation, $"{inUse.Message}; remove its bindings, or use the force option");
+        }
+    }
+
+    private async Task<bool> DeclareQueueAsync(CallContext call, QueueDefinition queue, bool validateOnly)
+    {
+        if (queue.Name.AsSpan().Trim("\r\n").IsEmpty || queue.Exclusive)
+            throw Invalid("only a connection can declare an exclusive queue, or one without a name");
+        TopologySession session = await topology.OpenForAdminAsync(call, queue.VirtualHost, validateOnly);
+        QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, FieldJson.ToTable(queue.Arguments))
+        {
+            Policy = FieldJson.ToTable(queue.Policy),
+        };
+        return (await session.DeclareQueueAsync(spec)).IsNew;
+    }
+
+    private async Task<bool> DeleteQueueAsync(CallContext call, RemoveDeclarationRequest request)
+    {
+        TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
+        if (await session.LookUpAsync(request.Name, AclOperation.Delete) is not { } queue)
+            return false;
+        if (queue.IsTransient && !request.Force)
+            throw NeedsForce($"{queue} is transient, and may have messages");
+        try
+        {
+            await session.DeleteQueueAsync(queue, ifEmpty: !request.Force);
+            return true;
+        }
+        catch (ReplyException notEmpty) when (notEmpty.KafkaCode == ErrorCode.PolicyViolation && !request.Force
+            && !ProtectedNames.IsRefusal(notEmpty.Message))
+        {
+            throw NeedsForce(notEmpty.Message);
+        }
+
+        static AdminException NeedsForce(string cause) =>
+            new(ErrorCode.PolicyViolation, $"{cause}; discard them with the force option");
+    }
+
+    private async Task<bool> BindAsync(CallContext call, BindingDefinition binding, bool validateOnly)
+    {
+        TopologySession session = await topology.OpenForAdminAsync(call, binding.VirtualHost, validateOnly);
+        return await session.BindAsync(
+            binding.Source, KindOf(binding), binding.Destination, binding.RoutingKey, ArgumentsOf(log.Image, binding));
+    }
+
+    private async Task<bool> UnbindAsync(CallContext call, BindingDefinition binding)
+    {
+        TopologySession session = await topology.OpenForAdminAsync(call, binding.VirtualHost);
+        return await session.UnbindAsync(
+            binding.Source, KindOf(binding), binding.Destination, binding.RoutingKey, ArgumentsOf(log.Image, binding));
+    }
+
+    /// <summary>JSON has fewer types, so a listed binding stands for the stored one that it came from.</summary>
+    private static FieldTable ArgumentsOf(ClusterImage image, BindingDefinition binding)
+    {
+        FieldTable given = FieldJson.ToTable(binding.Arguments);
+        ExchangeImage? source = given.IsEmpty ? null : image.Topology.FindExchange(binding.VirtualHost, binding.Source);
+        return source?.Bindings.FirstOrDefault(each =>
+            (each.Destination, each.RoutingKey, each.Kind) == (binding.Destination, binding.RoutingKey, KindOf(binding))
+            && FieldJson.ToTable(FieldJson.FromTable(each.Arguments)) == given)?.Arguments ?? given;
+    }
+}

@@ -1,0 +1,327 @@
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Services;
+using Broker.Server.Routing;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <summary>
+/// Connects a <see cref="Consumer"/> to a channel. It lives until it is stopped and its last delivery is settled. Not
+/// thread-safe.
+/// </summary>
+/// <param name="tag">Null for one that serves <c>basic.get</c>.</param>
+internal sealed class ChannelConsumer(
+    MessageConnection connection, ChannelDeliveries deliveries, IChannelSink sink, QueueDeclaration queue, string? tag,
+    bool noAck) : IDeliverySink
+{
+    /// <summary>Its approximate memory, including its session and waiting fetch.</summary>
+    private const int Cost = 8 << 10;
+
+    /// <summary>A get fetches only if it has counted a message, but another consumer may take that first.</summary>
+    private static readonly TimeSpan GetWait = TimeSpan.FromMilliseconds(50);
+
+    private readonly Destination _destination = connection.Flow.Queues.DestinationOf(queue);
+    private readonly Lease _memory = connection.Client.State.NewPart();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Wake _recheck = new();
+    private Consumer _consumer = null!;
+    private Task _running = Task.CompletedTask;
+    private Task? _detaching;
+    private Task? _finishing;
+    private BasicMessage? _encoded;
+    private GetResult? _got;
+    private int _unacknowledged;
+    private bool _isGetting;
+    private bool _isMuted;
+
+    public string? Tag => tag;
+
+    public QueueDeclaration Queue => queue;
+
+    public bool NoAck => noAck;
+
+    public int Unacknowledged => _unacknowledged;
+
+    public bool IsActive => !_stop.IsCancellationRequested;
+
+    public bool IsForReplies => queue is { IsTransient: true, Topic: TopologyNames.DirectReplyTo };
+
+    bool IDeliverySink.IsWritable => tag is null || sink.IsWritable;
+
+    private MessageFlow Flow => connection.Flow;
+
+    private bool DeletesQueue => tag is not null && queue is { IsAutoDelete: true, IsTransient: false };
+
+    public async Task OpenAsync(bool isExclusive, int priority = 0)
+    {
+        if (!_memory.TryTake(Cost))
+            throw new ReplyException(ReplyCode.ResourceError, "the broker's memory is full; cancel unused consumers");
+        ConsumerSpec spec = new(_destination, queue.Topic)
+        {
+            AutoAccepts = noAck,
+            IsExclusive = isExclusive,
+            Priority = priority,
+            IsSequential = false,
+            IsPassive = tag is null,
+            StaysAttached = true,
+            Timeout = queue.IsTransient
+                ? TimeSpan.FromMilliseconds(Math.Min(queue.Settings.ConsumerTimeoutMs ?? 0, int.MaxValue))
+                : null,
+        };
+        try
+        {
+            if (IsForReplies)
+                Flow.Transient.AddUndeclared(queue.Id, connection.Topology.Charged);
+
+            // A transient queue has no group, so its ACLs are those that the topology has checked.
+            ClientContext client = queue.IsTransient ? connection.Authorized : connection.Client;
+            _consumer = await Consumer.OpenAsync(client, spec, this, _stop.Token);
+        }
+        catch (MessagingException failure)
+        {
+            _memory.Set(0);
+            throw Translate(failure.Error);
+        }
+
+        deliveries.Consumers.Add(this);
+        connection.Client.Guard(WatchAsync());
+        if (DeletesQueue)
+            await Serial.Outside(() => Flow.Queues.ExpireWhenAbandonedAsync(queue));
+    }
+
+    public void Start()
+    {
+        UpdateCredit();
+        connection.Client.Guard(_running = RunAsync());
+        _recheck.Set();
+    }
+
+    public async Task<GetResult?> GetAsync()
+    {
+        try
+        {
+            _isGetting = true;
+            await _consumer.TakeOneAsync(GetWait);
+            return _got;
+        }
+        catch (MessagingException failure)
+        {
+            throw Translate(failure.Error);
+        }
+        finally
+        {
+            (_isGetting, _got) = (false, null);
+            FinishIfIdle();
+        }
+    }
+
+    public void UpdateCredit()
+    {
+        if (tag is null)
+            return;
+        (long credit, SharedCredit sharing) = noAck ? (long.MaxValue, SharedCredit.None) : deliveries.CreditFor(this);
+        _consumer.SetCredit(credit, drains: false, sharing);
+    }
+
+    /// <summary>Call <see cref="OnSettled"/> afterwards, or at the end of the transaction.</summary>
+    public void Apply(Delivery delivery, Settlement outcome, LocalTransaction? transaction = null) => _consumer.Settle(
+        delivery, outcome, null, transaction is not null && Flow.Queues.Exists(_destination) ? transaction : null);
+
+    public void OnSettled()
+    {
+        Count(-1);
+        FinishIfIdle();
+    }
+
+    public Task FlushAsync() => _consumer.FlushAsync();
+
+    /// <summary>No delivery follows the call. The client keeps those that it has.</summary>
+    public async Task CancelAsync()
+    {
+        await (_detaching ??= DetachAsync(mayDelete: true));
+        FinishIfIdle();
+    }
+
+    /// <summary>Stops the deliveries and the calls to the sink, before <see cref="CloseAsync"/>.</summary>
+    public void Mute()
+    {
+        _isMuted = true;
+        Stop();
+    }
+
+    /// <param name="held">Its unacknowledged deliveries, which are requeued.</param>
+    public async Task CloseAsync(ConsumerEnd end, IEnumerable<Delivery> held, bool isError)
+    {
+        // A native queue has a low delivery limit and a backoff, which prefetched messages must not use up.
+        await Waiting.FirstAsync(_running);
+        bool counts = end == ConsumerEnd.Cancelled && !queue.IsNative;
+        bool endsWithSession = !queue.IsTransient && (end == ConsumerEnd.Lost || _consumer.Eviction is not null);
+        foreach (Delivery delivery in endsWithSession ? [] : held)
+            _consumer.Settle(delivery, counts ? Settlement.Release : Settlement.Interrupt);
+
+        // A client whose broker stops has time to return before a replicated queue deletes itself.
+        await (_detaching ??= DetachAsync(mayDelete: isError || end != ConsumerEnd.Interrupted));
+        await (_finishing ??= FinishAsync());
+    }
+
+    Task IDeliverySink.WhenProgress() => Waiting.FirstAsync(sink.WhenProgress(), _stopped.Task);
+
+    int? IDeliverySink.Encode(IncomingRecord record, int failures)
+    {
+        _encoded = BasicRecord.Read(record, queue.Name, connection.Refine, connection.Topology.MessageKey);
+        if (failures > 0 && queue.Settings.IsQuorum)
+        {
+            var properties = BasicProperties.Parse(_encoded.Properties);
+            FieldTable headers =
+                (properties.Headers ?? default).With("x-delivery-count", FieldValue.Of((long)failures));
+            _encoded = _encoded with { Properties = (properties with { Headers = headers }).ToBytes() };
+        }
+
+        if (_encoded.Properties.Length > connection.MaxPropertyBytes)
+            _encoded = _encoded.Shorten(connection.MaxPropertyBytes);
+        return _encoded.Properties.Length + _encoded.Body.Length;
+    }
+
+    ValueTask<SendResult> IDeliverySink.SendAsync(Delivery delivery)
+    {
+        ulong number = deliveries.NextTag();
+        if (!noAck)
+        {
+            deliveries.Add(new(number, this, delivery));
+            Count(1);
+        }
+
+        if (tag is null)
+            _got = new(number, delivery.Failures > 0, _encoded!, 0);
+        else
+            sink.Deliver(tag, number, delivery.Failures > 0, _encoded!);
+        return new(SendResult.Sent);
+    }
+
+    void IDeliverySink.OnPageEnd() => _encoded = null;
+
+    void IDeliverySink.OnStarved() => deliveries.SetBusy(this, isBusy: true);
+
+    void IDeliverySink.OnDrained(long unusedCredit) => deliveries.SetBusy(this, isBusy: false);
+
+    void IDeliverySink.OnEvicted(RouteError reason) => Fail(Translate(reason));
+
+    void IDeliverySink.OnClosed() => _memory.Set(0);
+
+    private async Task RunAsync()
+    {
+        try
+        {
+            await Task.Yield();
+            await _consumer.RunAsync();
+        }
+        catch (MessagingException failure) when (Flow.Queues.IsGone(_destination, failure.Error))
+        {
+            OnQueueGone();
+        }
+        catch (MessagingException failure)
+        {
+            Fail(Translate(failure.Error));
+        }
+    }
+
+    private async Task WatchAsync()
+    {
+        Flow.Watch.Add(_recheck.Set, _destination);
+        try
+        {
+            while (true)
+            {
+                await _recheck.WaitAsync();
+                if (_finishing is not null)
+                    return;
+                if (!Flow.Queues.Exists(_destination) && !_running.IsCompleted)
+                    OnQueueGone();
+                else if (!IsForReplies)
+                    connection.Topology.Authorize(queue, AclOperation.Read);
+            }
+        }
+        catch (ReplyException denial)
+        {
+            Fail(denial);
+        }
+        finally
+        {
+            Flow.Watch.Remove(_recheck.Set);
+        }
+    }
+
+    private void OnQueueGone()
+    {
+        if (!IsActive)
+            return;
+        connection.Client.Guard(CancelAsync());
+        sink.OnCancelled(tag!);
+    }
+
+    private void Fail(ReplyException error)
+    {
+        if (_isMuted)
+            return;
+        Mute();
+        sink.OnFailed(error);
+    }
+
+    private void Stop()
+    {
+        Serial.Outside(_stop.Cancel);
+        _stopped.TrySetResult();
+        deliveries.SetBusy(this, isBusy: false);
+    }
+
+    private void Count(int change)
+    {
+        _unacknowledged += change;
+        if (tag is not null)
+            deliveries.Count(this, change);
+    }
+
+    private async Task DetachAsync(bool mayDelete)
+    {
+        Stop();
+        if (tag is null)
+            return;
+        await Waiting.FirstAsync(_running);
+        await _consumer.DetachAsync();
+        if (IsForReplies)
+            Serial.Outside(() => Flow.Transient.Remove(queue.Id));
+        else if (DeletesQueue && mayDelete && Flow.Queues.Exists(_destination))
+            await Serial.Outside(() => Flow.Queues.DeleteIfUnusedAsync(queue));
+    }
+
+    private void FinishIfIdle()
+    {
+        if (_unacknowledged == 0 && (tag is null ? !_isGetting : _detaching is { IsCompleted: true }))
+            connection.Client.Guard(_finishing ??= FinishAsync());
+    }
+
+    private async Task FinishAsync()
+    {
+        Stop();
+        await Task.Yield();
+        _recheck.Set();
+        await _consumer.FinishAsync(ConsumerEnd.Lost);
+        _consumer.Dispose();
+        deliveries.Consumers.Remove(this);
+    }
+
+    private ReplyException Translate(RouteError error) => error.Code switch
+    {
+        SoleConsumers.Refused => new(ReplyCode.AccessRefused, $"{queue} in exclusive use"),
+        ErrorCode.UnknownTopicOrPartition => connection.NotFound(queue.Name),
+        _ => ReplyException.Of(error.Code, $"cannot consume from {queue}: {error.Message}"),
+    };
+}

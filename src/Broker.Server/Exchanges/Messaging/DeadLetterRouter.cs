@@ -1,0 +1,157 @@
+using System.Text;
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Records;
+using Broker.Replication;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
+internal sealed class DeadLetterRouter(
+    Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor)
+{
+    private const int MaxPauseMs = 1000;
+    private const int MaxBytesInFlight = 2 << 20;
+
+    private ExchangeTopology Topology => router.Leaders.Cluster.Image.Topology;
+
+    /// <inheritdoc cref="DeadLetterSender.Republish"/>
+    public async Task<string?> SendAsync(ExchangeLetters letters)
+    {
+        var self = CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
+        int width = Math.Max(1, MaxBytesInFlight / letters.Batches.Sum(each => each.Batch.Length));
+        using ICallerSession session = router.Open(self);
+        List<Letter>? pending = null;
+        string? cause = "The queue was deleted.";
+
+        // Each attempt routes again, so that unbinding a target which refuses the letters frees them.
+        for (int attempt = 0; Topology.FindQueue(new(letters.Queue)) is { } queue; attempt++)
+        {
+            try
+            {
+                await topology.RefreshAsync(self);
+                pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
+                var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
+                foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
+                    await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
+                foreach (Letter done in pending.Where(each => each.Error is null))
+                    monitor.Count(done.Written.Count == 0 ? FlowEvent.Discarded : FlowEvent.Republished);
+                pending.RemoveAll(each => each.Error is null);
+                cause = pending.FirstOrDefault()?.Error;
+            }
+            catch (Exception error) when (error is ReplyException or ProtocolException or OperationCanceledException)
+            {
+                cause = error.Message;
+            }
+
+            if (cause is null || !letters.Retries(cause)
+                || !await router.Leaders.PauseAsync(attempt + 5, long.MaxValue, MaxPauseMs))
+            {
+                break;
+            }
+        }
+
+        if (cause is not null && Topology.FindQueue(new(letters.Queue)) is null)
+            monitor.ReportLoss("a queue was deleted while its dead letters waited; keep their targets writable");
+        return cause;
+    }
+
+    private static string? HeaderOf(IncomingRecord record, string name)
+    {
+        string? found = null;
+        foreach (RecordHeaderView header in record.Headers)
+            found = Ascii.Equals(header.Key, name) ? Encoding.UTF8.GetString(header.Value) : found;
+        return found;
+    }
+
+    private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)
+    {
+        List<Letter> decoded = [];
+        MessageKeyCreated? signer = Topology.MessageKey;
+        long now = router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeSeconds();
+        using var reader = new RecordBatchReader(4 * router.Options.Own.Resources.DecompressionBytes);
+        foreach ((byte[] batch, string? reason) in letters.Batches)
+        {
+            reader.Open(batch);
+            while (reader.TryRead(out RecordView view))
+            {
+                // The queue has counted a letter without content as lost.
+                var dead = IncomingRecord.Of(view, 0);
+                if (reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
+                    continue;
+                string cause = reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
+                BasicMessage message =
+                    DeathHistory.Add(BasicRecord.Read(dead, queue.Name, signer: signer), queue, cause, now);
+                var properties = BasicProperties.Parse(message.Properties);
+                OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
+                decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
+            }
+        }
+
+        return decoded;
+    }
+
+    /// <summary>Returns the targets that lack the letter, and resets its error.</summary>
+    private IEnumerable<Destination> Route(QueueDeclaration queue, Letter letter)
+    {
+        (string exchange, letter.Error) = (queue.Settings.DeadLetterExchange!, null);
+        try
+        {
+            RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers);
+            if (targets.Length == 0 && KeepsUnrouted(queue))
+                letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
+            else if (Topology.FindExchange(queue.VirtualHost, exchange) is null)
+                monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
+
+            // A dead letter waits for a full team unless another target keeps it.
+            MessageOrigin origin = new(DeadLetterOwner.Decode(queue.Creator), queue.VirtualHost, exchange);
+            targets = Array.FindAll(targets, each => !letter.Written.Contains(each.Id));
+            return (letter.Written.Count > 0 ? fullTeams.Exclude(targets, origin) : targets)
+                .Where(each => each.Queue is null || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
+                .Select(QueueDirectory.DestinationOf);
+        }
+        catch (ReplyException denial)
+        {
+            letter.Error = denial.Message;
+            return [];
+        }
+    }
+
+    /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
+    private bool KeepsUnrouted(QueueDeclaration queue) =>
+        queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once"
+        || (!queue.IsTransient && ProtectedNames.Covering(router.Leaders.Cluster.Image, queue.Topic).Any());
+
+    private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
+    {
+        OutgoingRecord[] records = Array.ConvertAll(letters, each => BasicRecord.For(target, each.Record, each.Key));
+        foreach ((Letter letter, ProduceResult result) in letters.Zip(await session.ProduceAsync(target, records)))
+        {
+            // The writes to other targets complete on other threads.
+            lock (letter)
+            {
+                if (result.Error is { } error && !queues.IsGone(target, error))
+                    letter.Error = $"The dead-letter exchange cannot write to '{target.Name}': {error.Message}";
+                else
+                    letter.Written.Add(target.Id);
+            }
+        }
+    }
+
+    /// <param name="Headers">For routing, so including <c>BCC</c>.</param>
+    private sealed record Letter(string Key, FieldTable Headers, OutgoingRecord Record)
+    {
+        public HashSet<TopicId> Written { get; } = [];
+
+        /// <summary>Why the last attempt did not reach all targets.</summary>
+        public string? Error { get; set; }
+    }
+}

@@ -1,0 +1,99 @@
+using Broker.Server.Health;
+using Broker.Server.Monitoring;
+using Broker.Server.Queues.Transient;
+using Broker.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <summary>What becomes of messages in exchanges. The names are the labels of a metric.</summary>
+internal enum FlowEvent
+{
+    Published,
+    Unroutable,
+
+    /// <summary>The publisher got a negative confirm or an error, or the queue drops its overflow.</summary>
+    Refused,
+
+    /// <summary>Refused after its publisher had left, which therefore does not know.</summary>
+    Abandoned,
+    Republished,
+
+    /// <summary>A dead letter that no queue took, or that had gone round in a cycle.</summary>
+    Discarded,
+}
+
+/// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
+internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
+{
+    private const string Backlog = "transient_queue_backlog";
+
+    private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(10);
+
+    private readonly long[] _counts = new long[(int)FlowEvent.Discarded + 1];
+    private volatile Loss? _loss;
+    private int _blocked;
+
+    public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
+
+    public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
+
+    public void AddBlocked(int change) => Interlocked.Add(ref _blocked, change);
+
+    /// <param name="cause">With its remedy. It names no queue, because health is not filtered by ACLs.</param>
+    /// <param name="detail">For the log, which gets a cause at most once a second.</param>
+    public void ReportLoss(string cause, string detail = "")
+    {
+        if (_loss is { } last && last.Cause == cause && time.GetElapsedTime(last.At).TotalSeconds < 1)
+            return;
+        _loss = new(cause, time.GetTimestamp());
+        LogLoss(cause, detail);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "A closed channel has {Count} unconfirmed message(s) for {Queue}, which refuses "
+        + "them. They are retried, and lost if this broker stops.")]
+    public partial void LogLeftBehind(long count, string queue);
+
+    public void Register(HealthConditions health, BrokerMeter meter, TransientQueues transient, MemoryBudget unwritten)
+    {
+        health.Add("publishers_blocked", Severity.Warning, () => Volatile.Read(ref _blocked) is > 0 and int count
+            ? $"{count} publisher(s) without confirms wait for a full or unavailable queue; drain or restore it"
+            : null);
+        health.Add("transient_queues_full", Severity.Warning, () => transient.IsFull
+            ? "transient queues lack memory and disk space, and refuse messages; consume or purge them"
+            : null);
+        health.Add(Backlog, Severity.Warning, () => Backlogs().Count() is > 0 and int count
+            ? $"{count} transient queue(s) have a backlog that was moved to disk; resume or close their consumers"
+            : null);
+        health.AddDetails(() => Backlogs().OrderByDescending(each => each.DiskBytes).Select(each =>
+            new HealthDetail(Backlog, each.Topic, $"'{each.Topic}' has {(each.DiskBytes >> 20) + 1} MiB there")));
+        health.Add("transient_dead_letters_blocked", Severity.Warning, () =>
+            Array.Exists(transient.All(), each => each.Share.AreDeadLettersBlocked)
+                ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
+                : null);
+        transient.Files.Lost += () => ReportLoss("a file of a transient queue was missing or corrupt; check the disk");
+        health.Add("exchange_discards", Severity.Warning, () =>
+            _loss is { } loss && time.GetElapsedTime(loss.At) < WarningTime
+                ? $"messages were discarded in the last 10 minutes: {loss.Cause}"
+                : null);
+
+        meter.Counters("broker.exchange.messages", null, "Messages in exchanges, by outcome.", () => meter.By(
+            "outcome",
+            Enum.GetValues<FlowEvent>().Select(kind => ($"{kind}".ToLowerInvariant(), _counts[(int)kind]))));
+        meter.Gauge("broker.exchange.blocked", null, "Publishers that wait for a queue.", () => _blocked);
+        meter.Gauge("broker.exchange.unwritten", "By", "Published messages not yet written.", () => unwritten.Used);
+        meter.Gauge("broker.transient.queues", null, "Transient queues owned.", () => transient.All().Length);
+        meter.Gauge("broker.transient.memory", "By", "Messages in transient queues.", () => transient.Memory.Used);
+        meter.Gauge("broker.transient.disk", "By", "Files of transient queues.", () => transient.Files.Bytes);
+
+        IEnumerable<LocalStore> Backlogs() =>
+            from queue in transient.All()
+            where queue.Store.DiskBytes > 0 && queue.Share.Describe() is var state && state.Backlog > state.InFlight
+            select queue.Store;
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Messages were discarded: {Cause}. {Detail}")]
+    private partial void LogLoss(string cause, string detail);
+
+    private sealed record Loss(string Cause, long At);
+}

@@ -1,0 +1,135 @@
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Replication;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Operations;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <param name="Messages">Those that are ready, without the unacknowledged ones.</param>
+internal readonly record struct QueueStatus(string Name, long Messages, int Consumers);
+
+/// <summary>
+/// One client's channels, and its operations on whole queues. These see the client's earlier publishes and
+/// acknowledgements. Use it in the connection's <see cref="Serial"/>. Methods fail with a <see cref="ReplyException"/>.
+/// </summary>
+internal sealed class MessageConnection(
+    MessageFlow flow, ClientContext client, TopologySession topology, Action changed)
+{
+    private const int MaxDeclarations = 5;
+
+    private readonly HashSet<MessageChannel> _channels = [];
+
+    public MessageFlow Flow => flow;
+
+    public ClientContext Client => client;
+
+    /// <summary>For the calls that the topology has authorized.</summary>
+    public ClientContext Authorized { get; } = client with { Caller = client.Caller with { IsAuthorized = true } };
+
+    public TopologySession Topology => topology;
+
+    public PublishWindow Window { get; } = new(client, flow.Unwritten, flow.Monitor, changed);
+
+    public CopyGate Copies { get; } = new(flow.Unwritten);
+
+    /// <summary>The adapter must take a part of it before it receives a large message.</summary>
+    public Lease LargeMessages { get; } = new(flow.LargeMessages);
+
+    /// <summary>While this is true, the adapter must read no further publish.</summary>
+    public bool IsFull => Window.IsFull;
+
+    /// <summary>Why messages without confirms are waiting to be written again, or null.</summary>
+    public string? BlockedReason => Window.BlockedReason;
+
+    /// <summary>Whether any of its messages is not written yet, also of a closed channel.</summary>
+    public bool HasUnwritten => !Window.IsEmpty;
+
+    /// <summary>The largest property list that fits into one of the client's frames.</summary>
+    public int MaxPropertyBytes { get; set; } = (128 << 10) - 20;
+
+    /// <summary>The only <c>user-id</c> that its messages may have.</summary>
+    public string UserName { get; set; } = client.Caller.Principal.Name;
+
+    /// <summary>Improves the properties of a record that another protocol wrote.</summary>
+    public Func<IncomingRecord, BasicProperties, BasicProperties>? Refine { get; set; }
+
+    public MessageChannel OpenChannel(IChannelSink sink)
+    {
+        var channel = new MessageChannel(this, sink, closed => _channels.Remove(closed));
+        _channels.Add(channel);
+        return channel;
+    }
+
+    public async Task<QueueStatus> DeclareQueueAsync(QueueSpec spec)
+    {
+        if (spec.Name == TopologyNames.DirectReplyTo || ReplyAddress.Resolve("", spec.Name) is not null)
+            return await InspectQueueAsync(spec.Name);
+
+        // A queue may delete itself just as it is declared again. Counting starts the expiry of a new transient one.
+        for (int attempt = 0; attempt < MaxDeclarations; attempt++)
+        {
+            (QueueDeclaration queue, bool isNew) = await Serial.Outside(() => topology.DeclareQueueAsync(spec));
+            QueueCounts? counts = isNew && !queue.IsTransient ? default(QueueCounts) : await CountAsync(queue);
+            if (counts is not null || isNew)
+                return new(queue.Name, counts?.Messages ?? 0, counts?.Consumers ?? 0);
+            await Serial.Outside(async () =>
+                await flow.Router.Leaders.Cluster.BarrierAsync(client.Caller.Timeout, CancellationToken.None));
+        }
+
+        throw new ReplyException(ReplyCode.InternalError, $"queue '{spec.Name}' keeps being deleted; try again");
+    }
+
+    /// <summary>A passive declaration.</summary>
+    public async Task<QueueStatus> InspectQueueAsync(string name)
+    {
+        if (name == TopologyNames.DirectReplyTo)
+            return new(name, 0, 1);
+        Destination queue = ReplyAddress.Resolve(topology.VirtualHost, name)
+            ?? flow.Queues.DestinationOf(await FindAsync(name, AclOperation.Describe));
+        QueueCounts counts = await CountAsync(queue) ?? throw NotFound(name);
+        return new(name, counts.Messages, counts.Consumers);
+    }
+
+    /// <returns>The number of ready messages that it had. A missing queue is no error.</returns>
+    public async Task<long> DeleteQueueAsync(string name, bool ifUnused, bool ifEmpty)
+    {
+        QueueDeclaration? queue =
+            await Serial.Outside(async () => await topology.TryFindQueueAsync(name, AclOperation.Delete));
+        if (queue is null || await CountAsync(flow.Queues.DestinationOf(queue), awaitsPending: true) is not { } counts)
+            return 0;
+        ReplyException.ThrowIfInvalid(ifEmpty && counts.Messages > 0 ? $"{queue} not empty" : null);
+        ReplyException.ThrowIfInvalid(ifUnused && counts.Consumers > 0 ? $"{queue} in use" : null);
+        await Serial.Outside(() => topology.DeleteQueueAsync(queue, ifEmpty));
+        return counts.Messages;
+    }
+
+    public async Task<long> PurgeAsync(string name)
+    {
+        Destination queue = flow.Queues.DestinationOf(await FindAsync(name, AclOperation.Read));
+        _ = await CountAsync(queue) ?? throw NotFound(name);
+        return await Serial.Outside(() => flow.Queues.PurgeAsync(Authorized.Caller, queue));
+    }
+
+    public Task<QueueDeclaration> FindAsync(string name, AclOperation operation) =>
+        Serial.Outside(async () => await topology.FindQueueAsync(name, operation));
+
+    /// <summary>Also applies the queue's limits and expiry. Null if it is deleted.</summary>
+    public Task<QueueCounts?> CountAsync(QueueDeclaration queue) => CountAsync(flow.Queues.DestinationOf(queue));
+
+    /// <summary>Waits for the publishes and outcomes so far, unless the queue blocks them.</summary>
+    public Task FlushAsync(TopicId queue) => Waiting.AllAsync(_channels.SelectMany(each => each.Flush(queue)));
+
+    public ReplyException NotFound(string name) =>
+        new(ReplyCode.NotFound, $"no {TopologyNames.OfQueue(topology.VirtualHost, name)}");
+
+    private async Task<QueueCounts?> CountAsync(Destination queue, bool awaitsPending = false)
+    {
+        await FlushAsync(queue.Id);
+        return await Serial.Outside(() => flow.Queues.CountAsync(Authorized.Caller, queue, awaitsPending));
+    }
+}

@@ -1,0 +1,64 @@
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Protocol.Records;
+using Broker.Server.Queues.DeadLetters;
+
+namespace Broker.Server.Exchanges.Messaging.Messages;
+
+/// <summary>Writes and reads the <c>x-death</c> header as RabbitMQ does. The latest death comes first.</summary>
+internal static class DeathHistory
+{
+    private const string Header = "x-death";
+
+    /// <summary>Returns the message as the queue's dead-letter exchange gets it.</summary>
+    /// <param name="cause">A constant of <see cref="ExchangeLetters"/>.</param>
+    /// <param name="now">Seconds since 1970.</param>
+    public static BasicMessage Add(BasicMessage message, QueueDeclaration queue, string cause, long now)
+    {
+        var properties = BasicProperties.Parse(message.Properties);
+        var headers = FieldTable.Of((properties.Headers ?? default).Fields.Where(each => IsKept(each.Name)));
+        (FieldValue name, FieldValue exchange) = (FieldValue.Of(queue.Name), FieldValue.Of(message.Exchange));
+        var reason = FieldValue.Of(cause switch
+        {
+            ExchangeLetters.Overflow => "maxlen",
+            ExchangeLetters.DeliveryLimit => "delivery_limit",
+            _ => cause,
+        });
+
+        List<FieldTable> deaths = message.IsDeadLetter ? [.. DeathsIn(headers)] : [];
+        FieldTable same = deaths.Find(each => each["queue"] == name && each["reason"] == reason);
+        FieldTable latest = !same.IsEmpty && deaths.Remove(same)
+            ? same.With("count", FieldValue.Of(Math.Min(same["count"].AsInteger ?? 0, long.MaxValue - 1) + 1))
+            : FieldTable.Of(
+                ("count", FieldValue.Of(1L)), ("reason", reason), ("queue", name),
+                ("time", FieldValue.OfTimestamp(now)), ("exchange", exchange),
+                ("routing-keys", FieldValue.OfArray([FieldValue.Of(message.RoutingKey), .. KeysIn(headers["CC"])])),
+                ("original-expiration", properties.Expiration is { } ttl ? FieldValue.Of(ttl) : default));
+        headers = headers.With(Header, FieldValue.OfArray(deaths.Prepend(latest).Select(FieldValue.Of)));
+        string[] prefixes = message.IsDeadLetter ? ["x-last-death"] : ["x-first-death", "x-last-death"];
+        foreach (string at in prefixes)
+            headers = headers.With($"{at}-exchange", exchange).With($"{at}-queue", name).With($"{at}-reason", reason);
+
+        string? key = queue.Settings.DeadLetterRoutingKey;
+        properties = properties with { Expiration = null, Headers = key is null ? headers : headers.Without("CC") };
+        return new(queue.Settings.DeadLetterExchange!, key ?? message.RoutingKey, properties.ToBytes(), message.Body)
+        {
+            HiddenKeys = key is null ? message.HiddenKeys : default,
+            IsDeadLetter = true,
+        };
+    }
+
+    /// <summary>Whether a dead letter would return to a queue without a consumer having rejected it since.</summary>
+    public static bool IsCycle(FieldTable headers, string queue) => DeathsIn(headers)
+        .TakeWhile(each => each["reason"].AsText != ExchangeLetters.Rejected)
+        .Any(each => each["queue"].AsText == queue);
+
+    private static IEnumerable<FieldValue> KeysIn(FieldValue list) =>
+        list.Items.Where(each => each.Kind == FieldKind.Text);
+
+    private static IEnumerable<FieldTable> DeathsIn(FieldTable headers) =>
+        headers[Header].Items.Select(each => each.AsTable ?? default);
+
+    private static bool IsKept(string header) => FieldText.IsName(header) && !BasicRecord.IsSchedule(header)
+        && !header.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal);
+}

@@ -1,0 +1,178 @@
+using Broker.Metadata.Exchanges;
+using Broker.Protocol;
+using Broker.Protocol.Records;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Writing;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <summary>
+/// One channel's unwritten messages for one queue or topic, in order. The writer retries through changes of leader;
+/// this class decides what a refusal means. With confirms it is reported. Without them the connection is blocked, and
+/// the refused messages are offered again until they are written. Not thread-safe.
+/// </summary>
+/// <param name="queue">Null unless the target is a declared queue.</param>
+internal sealed class Outbox(
+    ChannelPublisher owner, MessageConnection connection, Destination target, QueueDeclaration? queue)
+{
+    /// <summary>Below one record batch, so that a refusal does not let later messages overtake.</summary>
+    private const int MaxBatchBytes = 384 << 10;
+    private const int MaxPauseMs = 1000;
+
+    private readonly Queue<PendingMessage> _waiting = [];
+    private readonly Signal _changed = new();
+    private long _added;
+    private long _completed;
+    private bool _isRunning;
+    private bool _isBlocked;
+
+    public Destination Target => target;
+
+    public long Count => _added - _completed;
+
+    /// <summary>The log knows only the size of whole records, so publishers enforce this limit on bodies.</summary>
+    private long? MaxBytes => queue is { IsTransient: false, Settings: { DropsHead: false, MaxLengthBytes: var max } }
+        ? max
+        : null;
+
+    public void Add(PendingMessage message)
+    {
+        _waiting.Enqueue(message);
+        _added++;
+        if (!_isRunning)
+            connection.Client.Guard(RunAsync());
+    }
+
+    /// <summary>Waits for the messages so far, or until they are blocked.</summary>
+    public async Task FlushAsync()
+    {
+        for (long added = _added; _completed < added && !_isBlocked;)
+            await _changed.WaitAsync();
+    }
+
+    private static long SizeOf(List<PendingMessage> batch) => batch.Sum(static each => (long)each.Size);
+
+    private static bool IsPermanent(RouteError error) => error.Code is ErrorCode.MessageTooLarge
+        or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp
+        or ErrorCode.InvalidRequest or ErrorCode.InvalidTopicException or ErrorCode.TopicAuthorizationFailed;
+
+    private async Task RunAsync()
+    {
+        // The other messages of the same read join the first batch.
+        _isRunning = true;
+        await Task.Yield();
+        while (_waiting.Count > 0)
+        {
+            List<PendingMessage> batch = [_waiting.Dequeue()];
+            for (long bytes = batch[0].Size; _waiting.TryPeek(out var next) && (bytes += next.Size) <= MaxBatchBytes;)
+                batch.Add(_waiting.Dequeue());
+            await connection.Copies.EnterAsync(SizeOf(batch));
+            if (batch[0].Confirm is null || target.Owner is not null || MaxBytes is not null)
+                await WriteAsync(batch);
+            else
+                connection.Client.Guard(WriteAsync(batch));
+        }
+
+        _isRunning = false;
+    }
+
+    /// <summary>The batch has entered the connection's <see cref="CopyGate"/>.</summary>
+    private async Task WriteAsync(List<PendingMessage> batch)
+    {
+        for (int refusals = 4; ; refusals++)
+        {
+            List<OutgoingRecord> records = batch.ConvertAll(each => each.RecordFor(target));
+            ProduceResult[] results =
+                await (MaxBytes is { } max ? WriteWithinAsync(records, max) : owner.Writer.WriteAsync(target, records));
+            connection.Copies.Leave(SizeOf(batch));
+            if (queue is { Settings: { DeadLettersRejected: true, DeadLetterExchange: not null } })
+                await DeadLetterAsync([.. records.Where((_, i) => results[i].Error is { IsLengthLimit: true })]);
+
+            (List<PendingMessage> done, List<PendingMessage> left, string? reason) = (new(batch.Count), [], null);
+            for (int i = 0; i < batch.Count; i++)
+            {
+                bool repeats = results[i].Error is { } error && Repeats(batch[i], error);
+                (repeats ? left : done).Add(batch[i]);
+                reason ??= repeats ? $"cannot write to '{target.Name}': {results[i].Error!.Message}" : null;
+            }
+
+            (batch, _isBlocked, _completed) = (left, left.Count > 0, _completed + done.Count);
+            connection.Window.SetBlocked(this, reason);
+            owner.Complete(this, done);
+            _changed.Set();
+            if (reason is null)
+                return;
+            await Task.Delay(Retries.PauseAfter(refusals, MaxPauseMs), connection.Client.Time);
+            await connection.Copies.EnterAsync(SizeOf(batch));
+        }
+    }
+
+    /// <summary>Returns whether to write a refused copy again, and otherwise reports the refusal.</summary>
+    private bool Repeats(PendingMessage message, RouteError error)
+    {
+        if (connection.Flow.Queues.IsGone(target, error))
+            return false;
+
+        // A mandatory message must not be confirmed without a copy.
+        if (message is not { IsMandatory: true, Confirm: not null }
+            && connection.Flow.FullTeams.TryDrop(target.Name, error, owner.OriginOf(message)))
+        {
+            return false;
+        }
+
+        bool isExpected = error.IsLengthLimit && queue is { Settings.DropsHead: false };
+        bool isConfirmed = message.Confirm is not null;
+        if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
+            return true;
+        message.IsRefused = true;
+        if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
+            owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"));
+        return false;
+    }
+
+    private async Task<ProduceResult[]> WriteWithinAsync(List<OutgoingRecord> records, long free)
+    {
+        try
+        {
+            QueueDirectory queues = connection.Flow.Queues;
+            free -= (await Serial.Outside(() => queues.CountAsync(connection.Authorized.Caller, target)))?.Bytes ?? 0;
+        }
+        catch (ReplyException failure)
+        {
+            return WriteRequest.Failed(records.Count, new(ErrorCode.LeaderNotAvailable, failure.Message));
+        }
+
+        List<int> fitting = [];
+        for (int i = 0; i < records.Count; i++)
+        {
+            if (records[i].Value!.Value.Length is var bytes && bytes > free)
+                continue;
+            fitting.Add(i);
+            free -= bytes;
+        }
+
+        ProduceResult[] results = WriteRequest.Failed(records.Count, RouteError.TooLong);
+        ProduceResult[] written = await owner.Writer.WriteAsync(target, fitting.ConvertAll(i => records[i]));
+        for (int i = 0; i < written.Length; i++)
+            results[fitting[i]] = written[i];
+        return results;
+    }
+
+    /// <summary>One attempt: the queue has refused these messages, and keeps nothing to repeat it from.</summary>
+    private async Task DeadLetterAsync(OutgoingRecord[] refused)
+    {
+        if (refused.Length == 0)
+            return;
+        using var builder = new RecordBatchBuilder();
+        foreach (OutgoingRecord record in refused)
+            builder.Append(0, record.Key, record.Value, record.Headers);
+        ExchangeLetters letters =
+            new(target.Id.Value, [(builder.Build().ToArray(), ExchangeLetters.Overflow)], Retries: static _ => false);
+        if (await Serial.Outside(() => connection.Flow.DeadLetters.SendAsync(letters)) is not null)
+            connection.Flow.Monitor.ReportLoss("a full queue's dead-letter queue refused its overflow; drain both");
+    }
+}

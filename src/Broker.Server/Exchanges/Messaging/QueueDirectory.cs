@@ -1,0 +1,117 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Replication;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Routing.Operations;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Configs;
+
+namespace Broker.Server.Exchanges.Messaging;
+
+/// <summary>Counts, purges and auto-deletes queues of either kind, for authorized callers. Thread-safe.</summary>
+internal sealed class QueueDirectory(
+    LeaderCalls leaders, ConsumerRegistry consumers, TopologyService topology, ConfigAlteration configs,
+    AdminService admin, AuditLog audit)
+{
+    private const string AbandonedExpiryMs = "60000";
+
+    private ClusterImage Image => leaders.Cluster.Image;
+
+    public static Destination DestinationOf(RouteTarget target) => target.Topic is { } topic
+        ? new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
+        : new(target.Queue!.Topic, target.Id, 1, IsQueue: true) { Owner = target.Queue.Owner };
+
+    public Destination DestinationOf(QueueDeclaration queue) =>
+        new(queue.Topic, queue.Id, Image.FindTopic(queue.Id)?.Partitions.Count ?? 1, IsQueue: true)
+        {
+            Owner = queue.IsTransient ? queue.Owner : null,
+        };
+
+    public bool Exists(Destination target) => target switch
+    {
+        { Owner: null } => Image.FindTopic(target.Id) is not null,
+        { Name: TopologyNames.DirectReplyTo, Owner: { } owner } =>
+            owner == leaders.Cluster.Self || leaders.Cluster.IsAlive(owner),
+        _ => Image.Topology.FindQueue(target.Id) is not null,
+    };
+
+    /// <summary>Whether a call has failed because its queue is deleted. Only a topic's leader can lag.</summary>
+    public bool IsGone(Destination target, RouteError error) =>
+        !Exists(target) || (target.Owner is not null && error.Code == ErrorCode.UnknownTopicOrPartition);
+
+    /// <summary>Null if the queue is deleted.</summary>
+    /// <exception cref="ReplyException">The queue is unavailable.</exception>
+    public async Task<QueueCounts?> CountAsync(CallContext call, Destination queue, bool awaitsPending = false)
+    {
+        PartResult[] parts = await leaders.RetryAsync(
+            new CountCall(call, queue.Id, ReadPosition.All(queue.Partitions), queue.Name, awaitsPending)
+            {
+                Owner = queue.Owner,
+            });
+        QueueCounts sum = default;
+        foreach (QueueResult part in parts.Cast<QueueResult>())
+        {
+            if (part.Failure is { } error)
+                return IsGone(queue, error) ? null : throw Unavailable(queue, error);
+            (long messages, long bytes, int attached) = part.Counts;
+            sum = new(sum.Messages + messages, sum.Bytes + bytes, Math.Max(sum.Consumers, attached));
+        }
+
+        return sum;
+    }
+
+    /// <summary>Spares the messages that consumers hold. Returns how many it removed.</summary>
+    public async Task<long> PurgeAsync(CallContext call, Destination queue)
+    {
+        if (queue.Owner is not null)
+        {
+            var purge = new PurgeCall(call, queue.Id, ReadPosition.All(1)) { Owner = queue.Owner };
+            var result = (QueueResult)(await leaders.RetryAsync(purge))[0];
+            long purged = Math.Max(0, result.Counts.Messages);
+            audit.Changed(call, "PurgeJobs", Resource.Group(queue.Name), result.Error, $"jobs={purged}");
+            return result.Error == ErrorCode.None ? purged : throw ReplyException.Of(result.Error, null);
+        }
+
+        try
+        {
+            return (await admin.RunAsync(call, QueueOperations.Purge, new(queue.Name))).Purged;
+        }
+        catch (AdminException failure)
+        {
+            throw ReplyException.Of(failure.Code, failure.Message);
+        }
+    }
+
+    /// <summary>
+    /// Call it once a replicated auto-delete queue has a consumer. If the last one is lost with its broker, nothing
+    /// reports that, so from now on the queue also expires. The next consumer repeats a failed attempt.
+    /// </summary>
+    public async Task ExpireWhenAbandonedAsync(QueueDeclaration queue)
+    {
+        if (Image.FindTopic(queue.Id) is not { Settings.UnusedExpiryMs: < 0 })
+            return;
+        ConfigChange expiry = new(QueueConfigs.UnusedExpiryMs, ConfigOperation.Set, AbandonedExpiryMs);
+        ConfigResource change = new(ConfigResource.Topic, queue.Topic, ReplacesAll: false, [expiry]);
+        await configs.AlterAsync(CallContext.OfBroker(leaders.Cluster.Self, default), [change], validateOnly: false);
+    }
+
+    /// <summary>Call it after a consumer of a replicated auto-delete queue is no longer listed.</summary>
+    public async Task DeleteIfUnusedAsync(QueueDeclaration queue)
+    {
+        if (consumers.HasLocal(queue.Topic) || await consumers.FindAsync(queue.Topic) is not [])
+            return;
+        var self = CallContext.OfBroker(leaders.Cluster.Self, default);
+        await Waiting.FirstAsync(CountAsync(self, DestinationOf(queue), awaitsPending: true));
+        await topology.RemoveQueueAsync(queue);
+    }
+
+    private static ReplyException Unavailable(Destination queue, RouteError error) =>
+        new(ReplyCode.InternalError, $"queue '{queue.Name}' is unavailable: {error.Message}");
+}

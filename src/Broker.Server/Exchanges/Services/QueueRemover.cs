@@ -1,0 +1,141 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Health;
+using Broker.Server.Security;
+
+namespace Broker.Server.Exchanges.Services;
+
+/// <summary>
+/// Deletes queues on the broker's behalf, and keeps trying through outages. It learns of exclusive queues from the
+/// metadata log, so it also finds one whose declaration was committed after its connection closed. Thread-safe.
+/// </summary>
+/// <param name="self">The broker's own context. Its cancellation ends the retries.</param>
+internal sealed class QueueRemover(
+    TopologyLog log, IReplicatedQueues replicated, CallContext self, ProcessIncarnation process, TimeProvider time)
+    : IMetadataSubscriber
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The exclusive queues of each open connection, and possibly some deleted ones.</summary>
+    private readonly Dictionary<long, List<QueueDeclaration>> _owned = [];
+    private readonly Dictionary<TopicId, (Task Done, long Since)> _removals = [];
+    private long _lastConnection;
+
+    public void Register(HealthConditions health) => health.Add("queue_auto_delete_stuck", Severity.Warning, () =>
+    {
+        lock (_gate)
+        {
+            return _removals.Values.Count(each => time.GetElapsedTime(each.Since) > WarningDelay) is > 0 and int count
+                ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
+                : null;
+        }
+    });
+
+    public long OpenConnection()
+    {
+        lock (_gate)
+        {
+            _owned.Add(++_lastConnection, []);
+            return _lastConnection;
+        }
+    }
+
+    public Task CloseConnectionAsync(long connection)
+    {
+        List<QueueDeclaration>? queues;
+        lock (_gate)
+            _owned.Remove(connection, out queues);
+        return Waiting.AllAsync([.. (queues ?? []).Select(RemoveAsync)]);
+    }
+
+    /// <summary>Null unless this broker is deleting the queue.</summary>
+    public Task? RemovalOf(TopicId queue)
+    {
+        lock (_gate)
+            return _removals.GetValueOrDefault(queue).Done;
+    }
+
+    /// <summary>Never fails. After a timeout it returns, and continues in the background.</summary>
+    public Task RemoveAsync(QueueDeclaration queue)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool isFirst;
+        lock (_gate)
+            isFirst = _removals.TryAdd(queue.Id, (done.Task, time.GetTimestamp()));
+        if (isFirst)
+            _ = RetryAsync(queue, done);
+        return RemovalOf(queue.Id)?.WithinAsync(self.Timeout, time, CancellationToken.None) ?? Task.CompletedTask;
+    }
+
+    void IMetadataSubscriber.Loaded(ClusterImage image) => Track(image, image.Topology.Queues);
+
+    void IMetadataSubscriber.Applied(ClusterImage image, IReadOnlyList<MetadataRecord> records) =>
+        Track(image, records.OfType<QueueDeclaration>());
+
+    void IMetadataSubscriber.LeadershipChanged(MetadataLeadership leadership)
+    {
+    }
+
+    private void Track(ClusterImage image, IEnumerable<QueueDeclaration> queues)
+    {
+        foreach (QueueDeclaration queue in queues.Where(each => each.IsExclusive && each.Process == process))
+        {
+            List<QueueDeclaration>? owned;
+            lock (_gate)
+            {
+                if (_owned.TryGetValue(queue.Connection, out owned) && owned.Count == owned.Capacity)
+                    owned.RemoveAll(each => !ReferenceEquals(image.Topology.FindQueue(each.Id), each));
+                owned?.Add(queue);
+            }
+
+            if (owned is null)
+                _ = RemoveLaterAsync(queue);
+        }
+    }
+
+    /// <summary>A subscriber must not propose on the log's thread.</summary>
+    private async Task RemoveLaterAsync(QueueDeclaration queue)
+    {
+        await Task.Yield();
+        await RemoveAsync(queue);
+    }
+
+    private async Task RetryAsync(QueueDeclaration queue, TaskCompletionSource done)
+    {
+        try
+        {
+            for (long since = time.GetTimestamp(); !await TryRemoveAsync(queue, since);)
+                await Task.Delay(RetryInterval, time, self.Cancellation);
+        }
+        catch (Exception stopped) when (stopped is OperationCanceledException or ObjectDisposedException)
+        {
+            // The broker is stopping. Its transient queues are removed when it is fenced.
+        }
+        finally
+        {
+            lock (_gate)
+                _removals.Remove(queue.Id);
+            done.SetResult();
+        }
+    }
+
+    private async Task<bool> TryRemoveAsync(QueueDeclaration queue, long since)
+    {
+        try
+        {
+            await (queue.IsTransient
+                ? log.ChangeAsync(self, new DeclarationRemoved(queue))
+                : replicated.AutoDeleteAsync(self, queue, since));
+            return true;
+        }
+        catch (ReplyException failure)
+        {
+            return failure.Code != ReplyCode.InternalError;
+        }
+    }
+}

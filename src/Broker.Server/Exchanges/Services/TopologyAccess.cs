@@ -1,0 +1,111 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Security;
+
+namespace Broker.Server.Exchanges.Services;
+
+/// <summary>
+/// Maps RabbitMQ's configure, write and read permissions to ACLs. Each check throws a <see cref="ReplyException"/>.
+/// Thread-safe.
+/// </summary>
+internal sealed class TopologyAccess(Authorizer authorizer)
+{
+    public bool IsEnabled => authorizer.IsEnabled;
+
+    public static Resource ResourceOf(string host, string exchange) =>
+        Resource.Exchange(TopologyNames.PrefixOf(host) + exchange);
+
+    /// <summary>Stands for a queue that does not exist, so that a denial does not reveal that.</summary>
+    public static QueueDeclaration Absent(string host, string name) =>
+        new(host, name) { Topic = TopologyNames.TopicsFor(host, name).First() };
+
+    public bool OwnsExchange(in CallContext call, string host, string name) =>
+        authorizer.IsEnabled && authorizer.Allows(call, AclOperation.Delete, ResourceOf(host, name));
+
+    /// <summary>Whether the caller has a permission on any name in a virtual host.</summary>
+    public bool MayEnter(in CallContext call, string host) => host == TopologyNames.DefaultHost
+        || AllowsAny(call, AclOperation.Describe, host) || AllowsAny(call, AclOperation.Create, host)
+        || authorizer.Allows(call, AclOperation.Create, Resource.Cluster);
+
+    public void RequireExchange(in CallContext call, AclOperation operation, string host, string name)
+    {
+        if (authorizer.IsEnabled && Denial(call, operation, ResourceOf(host, name)) is { } denial)
+            throw Refuse(call, operation, TopologyNames.OfExchange(host, name), denial);
+    }
+
+    /// <summary>For Read on a replicated queue, it checks the share group too.</summary>
+    public void RequireQueue(in CallContext call, AclOperation operation, QueueDeclaration queue)
+    {
+        if (!authorizer.IsEnabled || IsGranted(call, operation, queue))
+            return;
+        (ErrorCode, string?)? denial = Denial(call, operation, Resource.Topic(queue.Topic));
+        if (operation == AclOperation.Read && !queue.IsTransient && !queue.Id.IsEmpty)
+            denial ??= Denial(call, operation, Resource.Group(queue.Topic));
+        if (denial is { } found)
+            throw Refuse(call, operation, $"{queue}", found);
+    }
+
+    /// <summary>A dead-letter exchange reads the queue, and publishes on the caller's behalf.</summary>
+    public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueDeclaration queue)
+    {
+        if (queue is not { VirtualHost: var host, Settings.DeadLetterExchange: { } exchange })
+            return;
+        RequireQueue(call, AclOperation.Read, queue);
+        if (exchange != "")
+            RequireExchange(call, AclOperation.Write, host, exchange);
+        else if (queue.Settings.DeadLetterRoutingKey is { } key)
+            RequireQueue(call, AclOperation.Write, image.FindQueue(host, key) ?? Absent(host, key));
+    }
+
+    public void Require(in CallContext call, AclOperation operation, Resource resource)
+    {
+        if (authorizer.Denial(call, operation, resource) is { } denial)
+            throw ReplyException.Of(denial.Code, denial.Message);
+    }
+
+    /// <summary>A binding was authorized when it was made, but the default exchange reaches any queue.</summary>
+    public void RequireTargets(in CallContext call, string host, RouteTarget[] targets)
+    {
+        foreach (RouteTarget target in authorizer.IsEnabled ? targets : [])
+        {
+            if (target.IsByName)
+                RequireQueue(call, AclOperation.Write, target.Queue ?? Native(target.Topic!));
+        }
+
+        QueueDeclaration Native(TopicImage topic) =>
+            new(host, topic.Name[TopologyNames.PrefixOf(host).Length..]) { Id = topic.Id, Topic = topic.Name };
+    }
+
+    private static ReplyException Refuse(
+        in CallContext call, AclOperation operation, string subject, (ErrorCode Code, string? Message) denial)
+    {
+        string kind = operation switch { AclOperation.Read => "read", AclOperation.Write => "write", _ => "configure" };
+        return ReplyException.Of(
+            denial.Code, $"{kind} access to {subject} refused for user '{call.Principal.Name}'. {denial.Message}");
+    }
+
+    /// <summary>
+    /// No ACL can foresee a generated name. The creator may do anything with such a queue, and a user who was given
+    /// its random name may reply to it. Both must be allowed to read or write something else in its virtual host.
+    /// </summary>
+    private bool IsGranted(in CallContext call, AclOperation operation, QueueDeclaration queue) =>
+        queue.Name.StartsWith(TopologyNames.GeneratedPrefix, StringComparison.Ordinal)
+        && (queue.Id.IsEmpty || (queue.IsTransient && (operation is AclOperation.Write or AclOperation.Describe
+            || (queue.Principal ?? $"{Principal.Anonymous}") == $"{call.Principal}")))
+        && (AllowsAny(call, AclOperation.Read, queue.VirtualHost)
+            || AllowsAny(call, AclOperation.Write, queue.VirtualHost));
+
+    private bool AllowsAny(in CallContext call, AclOperation operation, string host) =>
+        authorizer.AllowsAny(call, operation, Resource.Topic(TopologyNames.PrefixOf(host)))
+        || authorizer.AllowsAny(call, operation, ResourceOf(host, ""));
+
+    // As for topics, Create or Delete on the cluster covers every name. Any permission allows a passive declaration.
+    private (ErrorCode, string?)? Denial(in CallContext call, AclOperation operation, Resource resource) =>
+        (operation is AclOperation.Create or AclOperation.Delete
+            && authorizer.Allows(call, operation, Resource.Cluster))
+        || (operation == AclOperation.Describe && authorizer.Allows(call, AclOperation.Create, resource))
+            ? null
+            : authorizer.Denial(call, operation, resource);
+}

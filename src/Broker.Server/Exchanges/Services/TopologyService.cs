@@ -1,0 +1,79 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Security;
+
+namespace Broker.Server.Exchanges.Services;
+
+/// <summary>A broker's entry point to virtual hosts, exchanges, declared queues and bindings. Thread-safe.</summary>
+internal sealed class TopologyService(
+    TopologyLog log, TopologyAccess access, QueueDeclarer queues, QueueRemover cleanup)
+{
+    /// <summary>Whether the image may be used for routing. Otherwise call <see cref="RefreshAsync"/> first.</summary>
+    public bool IsCurrent => log.IsCurrent;
+
+    /// <summary>It must follow the metadata log before a connection declares an exclusive queue.</summary>
+    public IMetadataSubscriber ExclusiveQueues => cleanup;
+
+    /// <exception cref="ReplyException">The broker cannot reach the metadata leader. A later call may work.</exception>
+    public ValueTask RefreshAsync(CallContext call) => log.RefreshAsync(call);
+
+    /// <summary>Checks the feature level, and refreshes the image.</summary>
+    public async Task PrepareAsync(CallContext call)
+    {
+        if (log.Image.Level < FeatureLevel.Exchanges)
+            await log.CatchUpAsync(call);
+        if (TopologyPlanner.RequireLevel(log.Image) is { } tooOld)
+            throw ReplyException.Of(tooOld);
+        await log.RefreshAsync(call);
+    }
+
+    /// <summary>For a connection, whose user needs a permission on some name in the virtual host.</summary>
+    public async Task<TopologySession> OpenAsync(CallContext call, string host) => access.MayEnter(call, host)
+        ? await OpenForAdminAsync(call, host)
+        : throw new ReplyException(
+            ReplyCode.NotAllowed,
+            $"access to vhost '{host}' refused for user '{call.Principal.Name}'; grant it names that start with "
+            + $"'{TopologyNames.PrefixOf(host)}' with 'broker acl add'");
+
+    /// <param name="validateOnly">The session's declarations are checked, and change nothing.</param>
+    /// <exception cref="ReplyException">The virtual host does not exist, or the feature level is too low.</exception>
+    public async Task<TopologySession> OpenForAdminAsync(CallContext call, string host, bool validateOnly = false)
+    {
+        await PrepareAsync(call);
+        return log.Image.Topology.Hosts.ContainsKey(host)
+            ? new(call, host, log, access, queues, cleanup) { ValidateOnly = validateOnly }
+            : throw new ReplyException(
+                ReplyCode.NotAllowed, $"vhost {host} not found; create it with 'broker vhost create'");
+    }
+
+    /// <summary>
+    /// Deletes a queue whose last consumer has left, or that has expired. It never fails, and continues in the
+    /// background after a timeout. A replicated queue that may be in use is left to expire.
+    /// </summary>
+    public Task RemoveQueueAsync(QueueDeclaration queue) => cleanup.RemoveAsync(queue);
+
+    /// <summary>Routes a message through the dead-letter exchange, which the queue must have.</summary>
+    /// <exception cref="ReplyException">
+    /// The queue's creator may not write to the exchange, or to a queue that the default exchange selects.
+    /// </exception>
+    public RouteTarget[] RouteDeadLetter(QueueDeclaration queue, string routingKey, FieldTable headers)
+    {
+        (string host, string exchange) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
+        RouteTarget[] targets = new RouteMatcher().Match(log.Image, host, exchange, routingKey, headers);
+
+        // A queue from before logins were required keeps the destination that its arguments name.
+        if (access.IsEnabled && DeadLetterOwner.Decode(queue.Creator) is var user
+            && user.Principal != Principal.Anonymous)
+        {
+            access.RequireDeadLetters(user, log.Image, queue);
+        }
+
+        QueueDeclaration? named =
+            exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindQueue(host, key) : null;
+        if (Array.FindAll(targets, each => each.IsByName && each.Id != named?.Id) is [_, ..] others)
+            access.RequireTargets(DeadLetterOwner.Decode(queue.Creator), host, others);
+        return targets;
+    }
+}

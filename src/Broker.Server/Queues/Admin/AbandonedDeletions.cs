@@ -1,0 +1,75 @@
+using Broker.Metadata;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Health;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// On the metadata leader, ends the queue deletions whose broker has failed or is too slow. One that has not deleted
+/// its topics is rolled back, so producers resume. Any other is finished.
+/// </summary>
+internal sealed class AbandonedDeletions(
+    IClusterView cluster, MetadataWatch watch, QueueDeleter deleter, TimeProvider time)
+{
+    /// <summary>The longest that a deletion pauses producers, as long as the metadata quorum has a leader.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(2);
+
+    // When this broker first saw each deletion in progress, by its index. Replaced as a whole.
+    private volatile Dictionary<long, long> _seen = [];
+
+    // Only the code, because a message may name a group that the reader of the health must not see.
+    private volatile ErrorCode _lastError;
+
+    public void Register(HealthConditions health) => health.Add("queue_deletion_stuck", Severity.Warning, () =>
+        _seen.Values.Count(since => time.GetElapsedTime(since) > 3 * Limit) is > 0 and int count
+            ? $"{count} queue deletion(s) wait for the metadata quorum or a group coordinator; restart stopped brokers"
+                + (_lastError is not ErrorCode.None and var code ? $" (last error: {ErrorText.NameOf(code)})" : "")
+            : null);
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        CallContext self = CallContext.OfBroker(cluster.Self, stop) with { Timeout = StepTimeout };
+        while (true)
+        {
+            ClusterImage image = watch.Image;
+            _seen = image.QueueDeletions.Values
+                .ToDictionary(each => each.Index, each => _seen.GetValueOrDefault(each.Index, time.GetTimestamp()));
+            if (watch.Leadership.Leader == cluster.Self)
+            {
+                Task[] ending = [.. image.QueueDeletions.Where(each => IsAbandoned(image, each.Value))
+                    .Select(each => EndAsync(self, each.Key, each.Value))];
+                await Waiting.AllAsync(ending).OrCancelledAsync(stop);
+            }
+
+            if (_seen.Count == 0)
+                await watch.UntilAsync(next => !next.QueueDeletions.IsEmpty, Timeout.InfiniteTimeSpan, stop);
+            await Task.Delay(Interval, time, stop);
+        }
+    }
+
+    private bool IsAbandoned(ClusterImage image, QueueDeletion deletion) => !cluster.IsAlive(deletion.Broker)
+        || image.Brokers.GetValueOrDefault(deletion.Broker)?.Process != deletion.Process
+        || time.GetElapsedTime(_seen[deletion.Index]) > Limit;
+
+    private async Task EndAsync(CallContext self, string name, QueueDeletion deletion)
+    {
+        try
+        {
+            await deleter.RollBackAsync(self, name, deletion);
+            await deleter.FinishAsync(self, name);
+            _lastError = ErrorCode.None;
+        }
+        catch (AdminException failure)
+        {
+            // The next round tries again, and health reports a deletion that stays.
+            _lastError = failure.Code;
+        }
+    }
+}

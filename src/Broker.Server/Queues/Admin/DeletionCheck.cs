@@ -1,0 +1,127 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// Decides whether a queue may be deleted, and whether its dead-letter topic goes with it. Force gives up the queue's
+/// topic and its own dead letters, but never those of another group. The caller authorizes. Thread-safe.
+/// </summary>
+internal sealed class DeletionCheck(
+    IClusterView cluster,
+    QueueContents contents,
+    ShareSubscriptions subscriptions,
+    QueueRequests groups,
+    Authorizer authorizer,
+    TimeProvider time)
+{
+    /// <summary>Null if the queue has no topic with the default name for its dead letters.</summary>
+    public DeadLetterScan? BeginScan(CallContext call, ClusterImage image, TopicImage queue, bool force)
+    {
+        if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(queue.Name)) is not { } topic)
+            return null;
+
+        // A declared queue was created without one, so the name alone does not make the topic its own.
+        bool isConfigured = DeadLetterReferences.TopicOf(image, queue.Name) == topic.Name;
+        if (!isConfigured && image.Topology.FindQueue(queue.Id) is not null)
+            return null;
+
+        return new(queue.Name, topic, contents, groups, time)
+        {
+            IsForced = force,
+            IsConfigured = isConfigured,
+            ReasonToKeep = topic.Settings.IsQueue ? "it is a queue"
+                : IsRestoring(topic) && !IsRestoring(queue) ? "it is being restored"
+                : ProtectedNames.Covering(image, topic.Name).Any() ? "it is protected"
+                : DescribeUser(call, topic, queue),
+        };
+    }
+
+    /// <summary>Throws if the group has members or, without force, unfinished jobs or dead letters.</summary>
+    /// <param name="deletion">If it has begun, the topics are fenced first, so that the result stays true.</param>
+    public async Task RequireUnusedAsync(
+        CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, QueueDeletion? deletion = null)
+    {
+        if (!force && IsRestoring(queue))
+            throw Refusal("it is being restored; wait for that, or cancel it");
+        if (!force && deletion is not null)
+            await contents.FenceAsync(call, queue, deletion);
+
+        (string[] topics, bool hasMembers, RouteError? error) = await subscriptions.DescribeAsync(call, queue.Name);
+        if (error is { Code: not ErrorCode.GroupIdNotFound })
+            throw new AdminException(error.Code, error.Message);
+        await ScanAsync(call, letters, deletion);
+        if (!force)
+            await RequireEmptyAsync(call, queue, letters, topics.Where(topic => topic != queue.Name));
+        if (hasMembers)
+            throw QueueRequests.Failure(ErrorCode.NonEmptyGroup, null);
+    }
+
+    /// <summary>What the deletion of the queue has left behind; null for nothing.</summary>
+    public string? NoteOf(CallContext call, TopicImage queue, DeadLetterScan? letters)
+    {
+        string? kept = letters?.ReasonToKeep is { } reason ? $"Topic '{letters.Topic.Name}' was kept: {reason}." : null;
+        return DeadLetterReferences.FindUser(cluster.Image, queue.Name, queue.Name) is { } group
+            ? ($"The dead letters of {NameOf(call, group)} stay pending until '{queue.Name}' exists again, or you "
+                + $"change its {ShareConfigTable.DeadLetterTopic}. {kept}").TrimEnd()
+            : kept;
+    }
+
+    private static AdminException Refusal(string text) =>
+        new(ErrorCode.PolicyViolation, $"{text} with the force option");
+
+    private async Task ScanAsync(CallContext call, DeadLetterScan? letters, QueueDeletion? deletion)
+    {
+        // A topic that is being restored has only what its backup has.
+        if (letters is null || letters.Topic.Settings.IsQueue || IsRestoring(letters.Topic))
+            return;
+
+        // The deletion must still have time after a scan that gives up.
+        call = call with { Timeout = (deletion is null ? call.Timeout : AbandonedDeletions.Limit) / 3 };
+        try
+        {
+            if (deletion is not null && letters.ReasonToKeep is null)
+                await contents.FenceAsync(call, letters.Topic, deletion);
+            await letters.ContinueAsync(call);
+        }
+        catch (AdminException failure) when (letters.IsForced)
+        {
+            letters.GiveUp($"it could not be checked for other groups' dead letters ({failure.Message})");
+        }
+    }
+
+    // A record is written to its new topic before it leaves the old one. So that none is missed without fences, the
+    // dead letters are read both before and after the jobs.
+    private async Task RequireEmptyAsync(
+        CallContext call, TopicImage queue, DeadLetterScan? letters, IEnumerable<string> otherTopics)
+    {
+        long jobs = 0;
+        foreach (TopicImage topic in otherTopics.Select(cluster.Image.FindTopic).OfType<TopicImage>().Append(queue))
+            jobs += await contents.CountJobsAsync(call, queue.Name, topic);
+        await ScanAsync(call, letters, null);
+        if (jobs > 0 || letters?.Own > 0)
+        {
+            throw Refusal(
+                $"it has {jobs} unfinished jobs and {letters?.Own ?? 0} dead letters that were not redriven; "
+                + "finish them, or discard them");
+        }
+    }
+
+    private bool IsRestoring(TopicImage topic) => cluster.Image.TopicRestores.ContainsKey(topic.Id);
+
+    private string? DescribeUser(CallContext call, TopicImage topic, TopicImage queue) =>
+        DeadLetterReferences.FindUser(cluster.Image, topic.Name, queue.Name) is { } group
+            ? $"it is the dead-letter topic of {NameOf(call, group)}"
+            : null;
+
+    private string NameOf(CallContext call, string group) =>
+        authorizer.Allows(call with { IsAuthorized = false }, AclOperation.Describe, Resource.Group(group))
+            ? $"group '{group}'"
+            : "another group";
+}

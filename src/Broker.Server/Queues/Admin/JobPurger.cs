@@ -1,0 +1,66 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Queues.Services;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Protecting;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>Discards the jobs of a share group that no worker holds. Thread-safe.</summary>
+internal sealed class JobPurger(
+    IClusterView cluster, JobTopics topics, ShareGroupService groups, ShareStates states, ProtectionGuard protection,
+    AuditLog audit)
+{
+    public async Task<PurgeJobsResponse> PurgeAsync(CallContext call, PurgeJobsRequest request)
+    {
+        string group = request.Group;
+        TopicImage[] found = await topics.FindAsync(call, AclOperation.Read, group, request.Topic);
+        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.QueuePolicies, "Purging jobs") is { } old)
+            throw new AdminException(ErrorCode.UnsupportedVersion, old.Message);
+
+        if (request.Before < 0)
+            throw new AdminException(ErrorCode.InvalidRequest, "The time of a purge must not be before 1970.");
+
+        if (Array.Exists(found, topic => topic.Name == group))
+            AdminException.ThrowIfFailed(await protection.CheckJobsAsync(call, "PurgeJobs", group));
+
+        // The group of a dead-letter topic may not exist yet. Its state must not outlive its deletion.
+        if (found is [{ Settings.IsQueue: false } letters] && letters.Name == group)
+        {
+            (ErrorCode code, string? message) = await groups.RegisterAsync(call, group, letters.Name);
+            AdminException.ThrowIfFailed(code, message);
+        }
+
+        PartitionId[] partitions = [.. found.SelectMany(QueueContents.IdsOf)];
+        ShareStateResult[] results =
+            await states.PurgeAsync(group, partitions, request.Before, call.Timeout, AuditLog.Uncancelled);
+        long purged = results.Sum(each => each.Purged);
+        int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
+        if (purged == 0 && found is [var watched] && watched.Name == group
+            && Array.TrueForAll(results, each => each.Error == ErrorCode.PolicyViolation))
+        {
+            throw new AdminException(
+                ErrorCode.PolicyViolation,
+                $"The group '{group}' only watches its topic. Delete that group with `broker queue delete {group}`, "
+                + "and purge again.");
+        }
+
+        audit.Changed(
+            call, "PurgeJobs", Resource.Group(group), failed < 0 ? ErrorCode.None : ErrorCode.RequestTimedOut,
+            $"topics={string.Join(',', found.Select(topic => topic.Name))} jobs={purged}");
+        if (failed < 0)
+            return new(purged);
+
+        string name = found.First(topic => topic.Id == partitions[failed].Topic).Name;
+        throw new AdminException(
+            results[failed].Error,
+            $"{purged} job(s) were purged, but {name}-{partitions[failed].Index} did not confirm its purge "
+            + $"({ErrorText.NameOf(results[failed].Error)}). Purge again; to keep jobs with later timestamps, "
+            + "give the time of this attempt (--before).");
+    }
+}

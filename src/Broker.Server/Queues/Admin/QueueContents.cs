@@ -1,0 +1,129 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>Fences a queue and counts what its deletion would discard. The caller authorizes. Thread-safe.</summary>
+internal sealed class QueueContents(IClusterView cluster, ShareStates states, QueueRequests groups, IRouter router)
+{
+    public DeadLetterStates Letters { get; } = new(cluster, states);
+
+    /// <summary>On return, the topic accepts no more records until the deletion has ended.</summary>
+    public async Task FenceAsync(CallContext call, TopicImage topic, QueueDeletion deletion) =>
+        Require(topic, await states.FenceAsync(deletion.Index, IdsOf(topic), call.Timeout, call.Cancellation));
+
+    /// <summary>The waiting ones. An upper bound if the topic has other records too.</summary>
+    public async Task<long> CountDeadLettersAsync(CallContext call, string group, TopicImage topic)
+    {
+        long[] firsts = await FindAsync(call, topic, ReadPosition.Earliest);
+        long[] ends = await FindAsync(call, topic, ReadPosition.Latest);
+        if (firsts.SequenceEqual(ends))
+            return 0;
+
+        var redriven = await groups.FetchOffsetsAsync(call, Redriver.IdOf(group));
+        long waiting = 0;
+        foreach ((int index, long first) in firsts.Index())
+        {
+            long position = redriven.GetValueOrDefault(new(topic.Name, index)).Offset;
+            waiting += await CountLettersAsync(call, topic, index, new(Math.Max(first, position), ends[index]));
+        }
+
+        return waiting;
+    }
+
+    /// <summary>The offsets of a range that a redrive would examine.</summary>
+    public async Task<long> CountLettersAsync(CallContext call, TopicImage topic, int partition, LetterRange range)
+    {
+        Destination destination = DestinationOf(topic);
+        long count = (await Letters.SendAsync(call, destination, partition, LetterAction.Count, range)).Unsettled;
+        return count > 0 && await FindReceiversAsync(call, destination, partition) is { } receivers
+            ? Math.Min(count, receivers.Backlog)
+            : count;
+    }
+
+    /// <summary>A page of dead letters without the settled ones, and the offset after it.</summary>
+    public async Task<(IReadOnlyList<IncomingRecord> Records, long Next)> ReadLettersAsync(
+        CallContext call, Destination topic, ReadPosition from, FetchOptions limits)
+    {
+        // The caller needs no ACL on the group that receives from the topic.
+        using ICallerSession session = router.Open(call with { IsAuthorized = true });
+        ReadPosition[] next = [from];
+        FetchResult? page = await FindReceiversAsync(call, topic, from.Partition) is not null
+            ? await session.BrowseAsync(topic, topic.Name, next, limits)
+            : null;
+
+        // The group may have discarded a record, or been reset, just before the read.
+        if (page is null || await FindReceiversAsync(call, topic, from.Partition) is null)
+            page = await session.ReadAsync(topic, next = [from], limits, CancellationToken.None);
+
+        IReadOnlyList<IncomingRecord> records = RecordsOf(page);
+        var read = new LetterRange(from.Offset, next[0].Offset);
+        LetterReport report = await Letters.SendAsync(call, topic, from.Partition, LetterAction.List, read);
+        return ([.. records.Where(record => !report.IsSettled(record.Offset))], next[0].Offset);
+    }
+
+    public static Destination DestinationOf(TopicImage topic) =>
+        new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue);
+
+    public static IReadOnlyList<IncomingRecord> RecordsOf(FetchResult page) =>
+        page.Error is { } error ? throw new AdminException(error.Code, error.Message) : page.Records;
+
+    /// <summary>
+    /// Without <see cref="Letters"/>, as at feature level 10 or in a queue: the state of the group with the topic's
+    /// name, if the dead letters that it has finished count as handled.
+    /// </summary>
+    private async Task<ShareStateResult?> FindReceiversAsync(CallContext call, Destination topic, int partition)
+    {
+        if (!DeadLetterTopics.IsDefaultName(topic.Name) || cluster.Image.Level < FeatureLevel.QueueSemantics
+            || Letters.AreKeptFor(topic))
+        {
+            return null;
+        }
+
+        return await states.DescribeAsync(topic.Name, [new(topic.Id, partition)], call.Timeout, call.Cancellation)
+            is [{ Error: ErrorCode.None } state]
+            ? (state.TakesDeadLetters ? state : null)
+            : throw NoLeader(topic.Name, partition);
+    }
+
+    public static PartitionId[] IdsOf(TopicImage topic) =>
+        [.. Enumerable.Range(0, topic.Partitions.Count).Select(index => new PartitionId(topic.Id, index))];
+
+    private static ShareStateResult[] Require(TopicImage topic, ShareStateResult[] results) =>
+        Array.FindIndex(results, result => result.Error != ErrorCode.None) is >= 0 and int index
+            ? throw NoLeader(topic.Name, index)
+            : results;
+
+    private static AdminException NoLeader(string topic, int partition) =>
+        new(ErrorCode.LeaderNotAvailable, $"{topic}-{partition} has no reachable leader");
+
+    public async Task<long> CountJobsAsync(CallContext call, string group, TopicImage topic)
+    {
+        ShareStateResult[] found =
+            Require(topic, await states.DescribeAsync(group, IdsOf(topic), call.Timeout, call.Cancellation));
+        if (topic.Name != group || found.All(each => each.Backlog >= 0))
+            return found.Sum(each => Math.Max(0, each.Backlog));
+
+        // A leader with stale metadata reports no backlog for a converted topic. All of its records are jobs.
+        long[] records = await CountFromAsync(call, topic, await FindAsync(call, topic, ReadPosition.Earliest));
+        return found.Zip(records, (each, all) => each.Backlog < 0 ? all : each.Backlog).Sum();
+    }
+
+    private async Task<long[]> CountFromAsync(CallContext call, TopicImage topic, long[] starts) =>
+        [.. (await FindAsync(call, topic, ReadPosition.Latest)).Zip(starts, (end, start) => Math.Max(0, end - start))];
+
+    public async Task<long[]> FindAsync(CallContext call, TopicImage topic, long timestamp)
+    {
+        using ICallerSession session = router.Open(call);
+        Destination destination = DestinationOf(topic);
+        ReadPosition[] found = (await session.FindOffsetsAsync(destination, timestamp, readCommitted: false)).OrThrow();
+        return [.. found.Select(each => each.Offset)];
+    }
+}

@@ -1,0 +1,274 @@
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Configs;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// Creates a queue, or gives another share group a queue's safe defaults. Everything is validated first, and then the
+/// topics and configs are committed as one metadata change. A repeated creation that has nothing to restore succeeds
+/// without other brokers. Thread-safe.
+/// </summary>
+internal sealed class QueueCreator(
+    IClusterView cluster,
+    QueueChanges changes,
+    QueueDeleter deleter,
+    QueueRequests groups,
+    ShareSubscriptions subscriptions,
+    TopicService topics,
+    ConfigAlteration configs,
+    LiveOptions options,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    private const string DeadLetterConfig = ShareConfigTable.DeadLetterTopic;
+
+    /// <summary>A body of 4 MiB and its headers.</summary>
+    private const int MaxMessageBytes = 5 << 20;
+
+    /// <summary>An attempt fails if a client has created one of its two topics meanwhile.</summary>
+    private const int MaxAttempts = 3;
+
+    public Task<CreateQueueResponse> CreateAsync(CallContext call, CreateQueueRequest request) =>
+        RetryAsync(() => TryCreateAsync(call, request));
+
+    public Task<SafeDefaultsResponse> ApplySafeDefaultsAsync(CallContext call, SafeDefaultsRequest request) =>
+        RetryAsync(() => TryApplySafeDefaultsAsync(call, request.Group));
+
+    /// <summary>Hash order differs between processes, and would change the trace of a simulation.</summary>
+    public static Dictionary<string, string?> InOrder(IReadOnlyDictionary<string, string> defaults) => defaults
+        .OrderBy(each => each.Key, StringComparer.Ordinal).ToDictionary(each => each.Key, string? (each) => each.Value);
+
+    /// <summary>Whether a reader has created the dead-letter topic, which then has the cluster's retention.</summary>
+    private static bool IsAutoCreated(TopicImage deadLetters, string group) =>
+        deadLetters.Configs.IsEmpty && deadLetters.Name == QueueConfigs.DeadLetterTopicOf(group);
+
+    private static async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
+    {
+        for (int left = MaxAttempts; ; left--)
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (AdminException e) when (e.Code == ErrorCode.TopicAlreadyExists && left > 1)
+            {
+                // The next attempt plans on an image that has the topic.
+            }
+        }
+    }
+
+    private async Task<CreateQueueResponse> TryCreateAsync(CallContext call, CreateQueueRequest request)
+    {
+        string name = request.Name;
+        Dictionary<string, string?> ofGroup = [];
+        var ofTopic = InOrder(QueueConfigs.TopicDefaults);
+        if (request.MaxBytes is { } limit)
+            ofTopic[QueueConfigs.MaxBacklogBytes] = limit.ToString(CultureInfo.InvariantCulture);
+        foreach ((string key, string? value) in request.Configs?.Where(each => each.Value is not null) ?? [])
+            (key.Split('.')[0] is "share" or "errors" ? ofGroup : ofTopic)[key] = value;
+        if (!ofTopic.TryAdd(QueueConfigs.IsQueue, "true"))
+            throw new AdminException(ErrorCode.InvalidConfig, $"leave out {QueueConfigs.IsQueue}; it is always true");
+        if (ofGroup.Remove(DeadLetterConfig, out string? deadLetters)
+            && (deadLetters == "" || deadLetters == name || deadLetters!.StartsWith("__", StringComparison.Ordinal)))
+        {
+            throw new AdminException(ErrorCode.InvalidConfig, $"'{deadLetters}' can't take dead letters");
+        }
+
+        int replicas = request.ReplicationFactor ?? -1;
+
+        // A length limit applies to each partition, so it is exact only with one.
+        string? length = ofTopic.GetValueOrDefault(QueueConfigs.MaxBacklogRecords);
+        bool hasLength = long.TryParse(length, CultureInfo.InvariantCulture, out long jobs) && jobs >= 0;
+        var spec = new TopicWish(name, default, request.Partitions ?? (hasLength ? 1 : -1), replicas, [], [.. ofTopic]);
+        AdminException.ThrowIfFailed(topics.CheckCreation(call, spec, isNamedTwice: false));
+
+        // An operator may have switched the dead letters off.
+        bool needsDeadLetters = deadLetters is not null;
+        bool lacksGroup = false;
+        if (IsComplete(name, needsDeadLetters))
+        {
+            lacksGroup = !request.IsTemporary && await LacksGroupAsync(call, name);
+            await changes.RefreshAsync(call);
+        }
+
+        if (IsComplete(name, needsDeadLetters))
+        {
+            Validate(call, ConfigResource.Group, name, ofGroup);
+            Validate(call, ConfigResource.Topic, name, ofTopic);
+            if (!request.IsTemporary)
+                AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
+            if (lacksGroup)
+                await groups.CreateShareGroupAsync(call, name);
+            return new(Created: false);
+        }
+
+        await changes.AwaitDeletionAsync(call, name);
+        await ValidateAsync(call, spec);
+        await changes.CatchUpAsync(call);
+        Validate(call, ConfigResource.Group, name, ofGroup);
+        ClusterImage image = cluster.Image;
+        TopicImage? topic = image.FindTopic(name);
+        bool exists = topic is { Settings.IsQueue: true };
+        if (topic is not null && !exists && !request.ConvertTopic)
+        {
+            throw new AdminException(
+                ErrorCode.TopicAlreadyExists,
+                "a topic that is not a queue has this name; choose another, or convert the topic with "
+                + $"`broker queue create {name} --convert-topic`");
+        }
+
+        if (topic is not null)
+            Validate(call, ConfigResource.Topic, name, ofTopic);
+        if (exists)
+            ofGroup.Clear();
+        if (!exists && image.Level >= FeatureLevel.QueueSemantics)
+        {
+            foreach ((string key, string value) in QueueConfigs.NewGroupConfigs)
+                ofGroup.TryAdd(key, image.ConfigsOfGroup(name).GetValueOrDefault(key, value));
+        }
+
+        // A limit that an operator has chosen for the brokers also applies to new queues.
+        if (!exists && image.Level >= FeatureLevel.QueuePolicies
+            && !image.ConfigsOfGroup(name).ContainsKey(ShareConfigTable.MaxRecordLocks)
+            && options.Own.Groups.Share.HasDefaultLockLimits)
+        {
+            ofGroup.TryAdd(ShareConfigTable.MaxRecordLocks, ShareConfigTable.LocksByMemory);
+        }
+
+        string? current = image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) is [_, ..] set ? set : null;
+
+        // The group's config can be older than the queue, which would discard what it dead-letters to itself.
+        if (!exists && current == name)
+            current = null;
+        deadLetters = (exists ? current ?? deadLetters : deadLetters ?? current)
+            ?? (request.IsTemporary ? "" : QueueConfigs.DeadLetterTopicOf(name));
+        if (deadLetters != current)
+            ofGroup[DeadLetterConfig] = deadLetters;
+
+        // Below the feature level the steps are separate. The queue's topic is last, so a retry completes them.
+        List<ControllerRequest> steps = await PlanGroupAsync(call, name, ofGroup, deadLetters, replicas);
+        if (topic is null)
+            steps.Add(changes.Create(call, WithSizeLimit(spec)));
+        else if (!exists)
+            steps.Add(QueueChanges.Configure(topic, ofTopic));
+        await topics.CheckTeamLimitsAsync(call, [.. steps.OfType<CreateTopics>().SelectMany(step => step.Wishes)]);
+        if (!request.IsTemporary)
+        {
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name)));
+            await deleter.FinishAsync(call, name);
+            await groups.CreateShareGroupAsync(call, name);
+        }
+
+        await changes.CommitAsync(call, steps);
+        if (!exists)
+            audit.Changed(call, "CreateQueue", $"{Resource.Topic(name)}");
+        return new(Created: !exists);
+    }
+
+    /// <summary>False if the coordinator does not respond. The first worker then creates a missing group.</summary>
+    private async Task<bool> LacksGroupAsync(CallContext call, string name)
+    {
+        // Outlasts an election, and leaves time to respond before the client gives up.
+        CallContext lookup = call with { IsAuthorized = true, Timeout = call.Timeout / 3 };
+        return !cluster.MayMissChanges
+            && (await subscriptions.FindAsync(lookup, name)).Error is { Code: ErrorCode.GroupIdNotFound };
+    }
+
+    /// <summary>Whether this broker's image has the queue and its dead-letter topic, and no deletion of them.</summary>
+    private bool IsComplete(string name, bool needsDeadLetters)
+    {
+        ClusterImage image = cluster.Image;
+        return image.FindTopic(name) is { Settings.IsQueue: true } && !image.QueueDeletions.ContainsKey(name)
+            && image.ConfigsOfGroup(name).GetValueOrDefault(DeadLetterConfig) switch
+            {
+                null => false,
+                "" => !needsDeadLetters,
+                var letters => image.FindTopic(letters) is { } topic && !IsAutoCreated(topic, name),
+            };
+    }
+
+    /// <summary>Raises only Kafka's default limit, and none that the request or an operator has chosen.</summary>
+    private TopicWish WithSizeLimit(TopicWish queue) =>
+        options.At(cluster.Image).Topics.MaxMessageBytes != TopicSettings.Default.MaxMessageBytes
+        || queue.Configs.Any(each => each.Key == TopicConfigTable.MaxMessageBytes)
+            ? queue
+            : queue with { Configs = [.. queue.Configs, new(TopicConfigTable.MaxMessageBytes, $"{MaxMessageBytes}")] };
+
+    private async Task<SafeDefaultsResponse> TryApplySafeDefaultsAsync(CallContext call, string group)
+    {
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.DescribeConfigs, Resource.Group(group)));
+
+        // Workers call this at every start. If nothing is missing, they need no metadata quorum and no other ACL.
+        if (MissingDefaults(group).Count > 0)
+            await changes.CatchUpAsync(call);
+        if (MissingDefaults(group) is { Count: > 0 } missing)
+        {
+            // A caller who may not create the dead-letter topic still gets the other defaults.
+            missing.Remove(DeadLetterConfig, out string? topic);
+            Validate(call, ConfigResource.Group, group, missing);
+            await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, "", -1));
+            missing = topic is null ? [] : new() { [DeadLetterConfig] = topic };
+            await changes.CommitAsync(call, await PlanGroupAsync(call, group, missing, topic ?? "", -1));
+        }
+
+        return new(cluster.Image.ConfigsOfGroup(group).GetValueOrDefault(DeadLetterConfig) != "");
+    }
+
+    private Dictionary<string, string?> MissingDefaults(string group)
+    {
+        ClusterImage image = cluster.Image;
+        return QueueConfigs.SafeGroupDefaults.Add(DeadLetterConfig, QueueConfigs.DeadLetterTopicOf(group))
+            .RemoveRange([.. image.ConfigsOfGroup(group).Keys, .. QueueConfigs.GroupDefaults(group, image).Keys])
+            .ToDictionary(each => each.Key, string? (each) => each.Value);
+    }
+
+    /// <summary>Authorizes and returns the steps that provide the dead-letter topic, if any, and the configs.</summary>
+    private async Task<List<ControllerRequest>> PlanGroupAsync(
+        CallContext call, string group, Dictionary<string, string?> ofGroup, string deadLetters, int replicas)
+    {
+        List<ControllerRequest> steps = [];
+        var defaults = InOrder(QueueConfigs.DeadLetterDefaults);
+        TopicImage? existing = cluster.Image.FindTopic(deadLetters);
+        if (existing is null && deadLetters != "")
+        {
+            var spec = new TopicWish(deadLetters, default, 1, replicas, [], [.. defaults]);
+            await ValidateAsync(call, spec);
+            steps.Add(changes.Create(call, spec));
+        }
+        else if (existing is not null && IsAutoCreated(existing, group))
+        {
+            Validate(call, ConfigResource.Topic, deadLetters, defaults);
+            steps.Add(QueueChanges.Configure(existing, defaults));
+        }
+
+        // The broker writes dead letters on behalf of the user who configured the topic.
+        if (deadLetters != "" && ofGroup.ContainsKey(DeadLetterConfig))
+            AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Write, Resource.Topic(deadLetters)));
+        if (ofGroup.Count > 0)
+            steps.Add(changes.Configure(call, group, ofGroup));
+        return steps;
+    }
+
+    /// <summary>Throws unless the caller could create the topic, or it exists.</summary>
+    private async Task ValidateAsync(CallContext call, TopicWish topic)
+    {
+        (ErrorCode code, string? message) = (await topics.CreateAsync(call, [topic], validateOnly: true))[0];
+        if (code != ErrorCode.TopicAlreadyExists)
+            AdminException.ThrowIfFailed(code, message);
+    }
+
+    /// <summary>Throws unless the caller could set the configs.</summary>
+    private void Validate(CallContext call, sbyte type, string name, Dictionary<string, string?> values) =>
+        AdminException.ThrowIfFailed(
+            configs.Validate(call, new ConfigResource(type, name, ReplacesAll: false, QueueChanges.Set(values))));
+}

@@ -1,0 +1,242 @@
+using System.Collections.Immutable;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Server.Services.Protecting;
+
+namespace Broker.Server.Queues.Admin;
+
+// The steps of a deletion:
+//   1. record it in the metadata
+//   2. commit a write fence in every partition of the queue and of its dead-letter topic
+//   3. check that both are empty, and whether another group needs the dead-letter topic, which then stays
+//   4. delete the topics and the group's configs in one metadata change, if the record of step 1 still stands
+//   5. delete the share groups of the queue and of its dead letters, and remove the record
+// A failure before step 4 rolls back by removing the record, which lifts the fences. If this broker cannot finish or
+// roll back, AbandonedDeletions does.
+
+/// <summary>Deletes a queue, or another share group. Thread-safe.</summary>
+internal sealed class QueueDeleter(
+    IClusterView cluster,
+    QueueChanges changes,
+    DeletionCheck check,
+    ShareSubscriptions subscriptions,
+    QueueRequests groups,
+    GroupRequests offsets,
+    TopicService topics,
+    LegacyOptions legacy,
+    ProtectionGuard protection,
+    Authorizer authorizer,
+    AuditLog audit)
+{
+    public async Task<DeleteQueueResponse> DeleteAsync(CallContext call, DeleteQueueRequest request)
+    {
+        string name = request.Name;
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
+        await changes.CatchUpAsync(call);
+        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue
+            || (legacy.DeletesGroupOnly
+                && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
+        {
+            return await DeleteGroupAsync(call, request);
+        }
+
+        try
+        {
+            return await DeleteQueueAsync(call, queue, request.Force);
+        }
+        catch (AdminException e)
+            when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed)
+        {
+            throw new AdminException(e.Code, $"{e.Message} To delete only the share group, use `broker group delete`.");
+        }
+    }
+
+    /// <summary>The caller has authorized Delete on the group.</summary>
+    /// <param name="confirm">For an expiry. Runs just before step 4, and throws to keep the queue.</param>
+    public async Task<DeleteQueueResponse> DeleteQueueAsync(
+        CallContext call, TopicImage queue, bool force, Func<Task>? confirm = null)
+    {
+        (string name, ClusterImage image) = (queue.Name, cluster.Image);
+        DeadLetterScan? letters = check.BeginScan(call, image, queue, force);
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
+        foreach (TopicImage topic in TopicsOf(queue, letters))
+            AdminException.ThrowIfFailed(topics.Denial(call, AclOperation.Delete, topic.Name));
+
+        if (confirm is null)
+            AdminException.ThrowIfFailed(await protection.CheckAsync(call, "DeleteQueue", name, ProtectedNames.Stays));
+
+        // Checked before the fences too, so that a refused deletion does not pause a busy queue's producers.
+        call = call with { IsAuthorized = true, Cancellation = AuditLog.Uncancelled };
+        await check.RequireUnusedAsync(call, queue, letters, force);
+        if (image.Level >= FeatureLevel.AtomicQueues)
+        {
+            await DeleteAtomicallyAsync(call, queue, letters, force, confirm);
+        }
+        else
+        {
+            // Older brokers know no fences. The topics come last, so that a retry completes the deletion.
+            if (await subscriptions.DeleteAsync(call, name) is { Code: not ErrorCode.GroupIdNotFound } error)
+                throw QueueRequests.Failure(error.Code, error.Message);
+            var delete = new DeleteTopics(IdsOf(TopicsOf(queue, letters)));
+            await changes.CommitAsync(call, changes.ClearConfigs(name), delete);
+            if (letters?.ReasonToKeep is null)
+                await DeleteDeadLetterGroupAsync(call, name);
+        }
+
+        string? kept = letters?.ReasonToKeep is null ? null : letters.Topic.Name;
+        string detail = (force ? "force" : "") + (kept is null ? "" : $" kept={kept}");
+        audit.Changed(call, "DeleteQueue", $"{Resource.Topic(name)}", detail.TrimStart());
+        string? note = check.NoteOf(call, queue, letters);
+        bool discards = kept is not null && force && !ProtectedNames.Covering(cluster.Image, kept).Any();
+        if (discards && !await TryDiscardAsync(call, name, letters!))
+            note += $" So that no redrive returns the queue's own dead letters, reset group '{Redriver.IdOf(name)}'.";
+        await LeaveFailureAsync(FinishAsync(call, name));
+        return new(WasQueue: true) { KeptTopic = kept, Note = note };
+    }
+
+    /// <summary>Runs the last step of a deletion. False if no deletion of this name has got that far.</summary>
+    public async Task<bool> FinishAsync(CallContext call, string name)
+    {
+        ClusterImage image = cluster.Image;
+        if (image.QueueDeletions.GetValueOrDefault(name) is not { } deletion
+            || image.FindTopic(deletion.Topic) is not null)
+        {
+            return false;
+        }
+
+        // The group stays if a member has joined it, or if it belongs to a new queue by now.
+        RouteError? error = image.FindTopic(name) is { Settings.IsQueue: true }
+            ? null
+            : await subscriptions.DeleteAsync(call with { IsAuthorized = true }, name);
+        Check(error);
+        if (image.FindTopic(QueueConfigs.DeadLetterTopicOf(name)) is null)
+            Check(await DeleteDeadLetterGroupAsync(call with { IsAuthorized = true }, name));
+        await changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: false));
+        return true;
+
+        static void Check(RouteError? error)
+        {
+            if (error is { Code: not (ErrorCode.GroupIdNotFound or ErrorCode.NonEmptyGroup) })
+                throw new AdminException(error.Code, error.Message);
+        }
+    }
+
+    /// <summary>Changes nothing if the topics are already deleted.</summary>
+    public Task RollBackAsync(CallContext call, string name, QueueDeletion deletion) =>
+        changes.CommitAsync(call, new EndQueueDeletion(name, deletion.Index, IsRollback: true));
+
+    private static TopicImage[] TopicsOf(TopicImage queue, DeadLetterScan? letters) =>
+        letters is { ReasonToKeep: null } ? [letters.Topic, queue] : [queue];
+
+    private static ImmutableArray<TopicId> IdsOf(TopicImage[] topics) => [.. topics.Select(topic => topic.Id)];
+
+    private static async Task LeaveFailureAsync(Task step)
+    {
+        try
+        {
+            await step;
+        }
+        catch (AdminException)
+        {
+            // The deletion's record remains, so AbandonedDeletions repeats the step.
+        }
+    }
+
+    /// <summary>
+    /// Moves the queue's redrive position past the letters in a kept topic, or a new queue of that name would inherit
+    /// them. The offsets are from before the deletion, so they pass no letter of such a queue.
+    /// </summary>
+    private async Task<bool> TryDiscardAsync(CallContext call, string queue, DeadLetterScan letters)
+    {
+        if (letters.Ends is not { } ends)
+            return false;
+        if (ends.All(end => end == 0))
+            return true;
+
+        try
+        {
+            await offsets.CommitAsync(
+                call with { Timeout = call.Timeout / 6 }, Redriver.IdOf(queue), letters.Topic.Name,
+                ends.Select((end, index) => new ReadPosition(index, end)), letters.Topic.Id);
+            return true;
+        }
+        catch (AdminException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The caller needs no ACL on this group, so it stays if it has state in another topic.</summary>
+    private async Task<RouteError?> DeleteDeadLetterGroupAsync(CallContext call, string queue)
+    {
+        string group = QueueConfigs.DeadLetterTopicOf(queue);
+        (string[]? read, RouteError? error) = await subscriptions.FindAsync(call, group);
+        return read?.All(topic => topic == group) == true ? await subscriptions.DeleteAsync(call, group) : error;
+    }
+
+    private async Task<DeleteQueueResponse> DeleteGroupAsync(CallContext call, DeleteQueueRequest request)
+    {
+        if (await FinishAsync(call, request.Name))
+            return new(WasQueue: true);
+        try
+        {
+            await groups.DeleteShareGroupAsync(call with { IsAuthorized = true }, request.Name);
+            return new(WasQueue: false);
+        }
+        catch (AdminException e) when (request.IsRetry && e.Code == ErrorCode.GroupIdNotFound)
+        {
+            // A consumer group of this name gives the same error, and still exists.
+            if (await groups.IsConsumerGroupAsync(call with { IsAuthorized = true }, request.Name))
+                throw;
+            return new(WasQueue: cluster.Image.FindTopic(request.Name) is null);
+        }
+    }
+
+    private async Task DeleteAtomicallyAsync(
+        CallContext call, TopicImage queue, DeadLetterScan? letters, bool force, Func<Task>? confirm)
+    {
+        var own = new QueueDeletion(queue.Id, cluster.Self, cluster.Image.Brokers[cluster.Self].Process);
+        await changes.CommitAsync(call, new BeginQueueDeletion(queue.Name, own));
+        if (cluster.Image.QueueDeletions.GetValueOrDefault(queue.Name) is { } deletion && deletion.Topic == queue.Id)
+        {
+            try
+            {
+                await check.RequireUnusedAsync(call, queue, letters, force, deletion);
+                if (confirm is not null)
+                    await confirm();
+                TopicImage[] deleted = TopicsOf(queue, letters);
+                int count = deleted.Sum(topic => topic.Partitions.Count);
+                await changes.CommitAsync(
+                    call, new CommitQueueDeletion(queue.Name, deletion.Index, IdsOf(deleted), count));
+            }
+            catch (AdminException) when (IsDeleted())
+            {
+                // A concurrent call has deleted it.
+            }
+            finally
+            {
+                if (!IsDeleted())
+                    await LeaveFailureAsync(RollBackAsync(call, queue.Name, deletion));
+            }
+        }
+
+        if (!IsDeleted())
+        {
+            throw new AdminException(
+                ErrorCode.RequestTimedOut, "the deletion took too long or met a concurrent change; try again");
+        }
+
+        bool IsDeleted() => cluster.Image.FindTopic(queue.Id) is null;
+    }
+}

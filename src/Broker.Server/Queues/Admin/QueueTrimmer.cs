@@ -1,0 +1,38 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// Deletes the finished jobs that only other groups keep in a queue. It never deletes an unfinished job, so a
+/// protection does not prevent it. Thread-safe.
+/// </summary>
+internal sealed class QueueTrimmer(IClusterView cluster, ShareStates states, Authorizer authorizer, AuditLog audit)
+{
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(1);
+
+    public async Task<TrimQueueResponse> TrimAsync(CallContext call, TrimQueueRequest request)
+    {
+        string name = request.Name;
+        AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Topic(name)));
+        await cluster.BarrierAsync(CatchUpTimeout, call.Cancellation);
+        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.Protections, "Trimming a queue") is { } tooOld)
+            throw new AdminException(ErrorCode.UnsupportedVersion, tooOld.Message);
+        if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue)
+            throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"No queue is named '{name}'.");
+
+        ShareStateResult[] results =
+            await states.TrimAsync(name, QueueContents.IdsOf(queue), call.Timeout, AuditLog.Uncancelled);
+        long deleted = results.Sum(each => each.Purged);
+        int failed = Array.FindIndex(results, each => each.Error != ErrorCode.None);
+        ErrorCode error = failed < 0 ? ErrorCode.None : results[failed].Error;
+        audit.Changed(call, "TrimQueue", Resource.Topic(name), error, $"jobs={deleted}");
+        AdminException.ThrowIfFailed($"Trimming {name}-{failed} failed", error);
+        return new(deleted);
+    }
+}

@@ -1,0 +1,183 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Routing;
+using Broker.Server.Routing;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Admin;
+
+/// <summary>
+/// Creates a declared queue with RabbitMQ's defaults: one partition, immediate requeue and no dead-letter topic. The
+/// topic, the group's configs and the declaration are one metadata change. Thread-safe.
+/// </summary>
+internal sealed class ReplicatedQueues(
+    TopologyLog log, TopologyAccess access, QueueChanges changes, QueueDeleter deleter, QueueRequests groups,
+    ShareSubscriptions subscriptions, TopicService topics, ConsumerRegistry consumers, LiveOptions options,
+    TimeProvider time) : IReplicatedQueues
+{
+    /// <summary>RabbitMQ's limit of 16 MiB for a body, and the properties.</summary>
+    private const int MaxMessageBytes = 17 << 20;
+
+    /// <summary>A broker counts a new expiry as a use, and may apply it just after a brief consumer has left.</summary>
+    private const long UseToleranceMs = 250;
+    private const string AbandonedExpiryMs = "60000";
+
+    public void Touch(QueueDeclaration queue) => consumers.Uses.Touch(queue.Topic);
+
+    public async Task CreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
+    {
+        try
+        {
+            int longest = options.At(log.Image).Topics.MaxNameLength;
+            foreach (string name in TopologyNames.TopicsFor(queue.VirtualHost, queue.Name, longest))
+            {
+                if (await TryCreateAsync(call, queue with { Topic = name }, validateOnly))
+                    return;
+            }
+        }
+        catch (AdminException failure)
+        {
+            throw ReplyException.Of(failure.Code, $"cannot declare {queue}: {failure.Message}");
+        }
+
+        ReplyException.ThrowIfInvalid($"all topic names for {queue} are taken; choose another name");
+    }
+
+    public async Task DeleteAsync(CallContext call, QueueDeclaration queue, bool ifEmpty)
+    {
+        access.Require(call, AclOperation.Delete, Resource.Group(queue.Topic));
+        try
+        {
+            if (log.Image.FindTopic(queue.Id) is { } topic)
+                await deleter.DeleteQueueAsync(call, topic, force: !ifEmpty);
+        }
+        catch (AdminException failure) when (log.Image.FindTopic(queue.Id) is not null)
+        {
+            throw ReplyException.Of(failure.Code, failure.Code switch
+            {
+                ErrorCode.PolicyViolation when ifEmpty && !failure.IsProtection => $"{queue} not empty",
+                ErrorCode.NonEmptyGroup => $"{queue} in use: {failure.Message}",
+                _ => $"cannot delete {queue}: {failure.Message}",
+            });
+        }
+        catch (AdminException)
+        {
+            // Another client has deleted it.
+        }
+
+        await log.PublishAsync(call);
+    }
+
+    public async Task AutoDeleteAsync(CallContext self, QueueDeclaration queue, long since)
+    {
+        if (log.Image.FindTopic(queue.Id) is not { } topic)
+            return;
+        try
+        {
+            if (topic.Settings.UnusedExpiryMs < 0)
+            {
+                await changes.CommitAsync(
+                    self, QueueChanges.Configure(topic, new() { [QueueConfigs.UnusedExpiryMs] = AbandonedExpiryMs }));
+            }
+
+            await deleter.DeleteQueueAsync(self, topic, force: true, RequireUnusedAsync);
+            await log.PublishAsync(self);
+        }
+        catch (AdminException failure)
+        {
+            if (log.Image.FindTopic(queue.Id) is { Settings.UnusedExpiryMs: < 0 })
+                throw ReplyException.Of(failure.Code, failure.Message);
+        }
+
+        async Task RequireUnusedAsync()
+        {
+            // Uses have a resolution of 1 ms, and 0 means that the queue has a consumer.
+            await Task.Delay(TimeSpan.FromMilliseconds(2), time, self.Cancellation);
+            double requiredMs = Math.Max(1, time.GetElapsedTime(since).TotalMilliseconds - UseToleranceMs);
+            if (((await consumers.IdleMsAsync([queue.Topic], self.Cancellation))?[0] ?? 0) < requiredMs)
+                throw new AdminException(ErrorCode.NonEmptyGroup, null);
+        }
+    }
+
+    /// <summary>The configs of a declared queue stay if only its topic is deleted, and may be replaced.</summary>
+    private static bool IsFree(ClusterImage image, string name) =>
+        image.FindTopic(name) is null && TopicNames.CheckCollision(image, name) is null
+        && (!image.GroupConfigs.TryGetValue(name, out var configs)
+            || configs.GetValueOrDefault(ShareConfigTable.DeadLetterTopic) == "");
+
+    /// <summary>Returns false if another topic or group has the topic's name.</summary>
+    private async Task<bool> TryCreateAsync(CallContext call, QueueDeclaration queue, bool validateOnly)
+    {
+        (string name, ClusterImage image) = (queue.Topic, log.Image);
+        if (image.FindQueue(queue.VirtualHost, queue.Name) is not null)
+            throw new AdminException(ErrorCode.TopicAlreadyExists, null);
+        if (!IsFree(image, name))
+            return false;
+
+        access.RequireQueue(call, AclOperation.Create, queue);
+        access.Require(call, AclOperation.AlterConfigs, Resource.Group(name));
+        CallContext authorized = call with { IsAuthorized = true };
+        (Dictionary<string, string?> ofTopic, Dictionary<string, string?> ofGroup) = ConfigsOf(queue.Settings);
+        var spec = new TopicWish(name, queue.Id, 1, -1, [], [.. ofTopic]) { Principal = queue.Principal };
+        try
+        {
+            // Validated first, so that a refusal leaves no share group behind.
+            (ErrorCode code, string? message) = (await topics.CreateAsync(authorized, [spec], validateOnly: true))[0];
+            AdminException.ThrowIfFailed(code, message);
+            if (validateOnly)
+                return true;
+
+            await deleter.FinishAsync(call, name);
+            (string[] read, _, RouteError? error) = await subscriptions.DescribeAsync(authorized, name);
+            if (error is { Code: not ErrorCode.GroupIdNotFound })
+                throw new AdminException(error.Code, error.Message);
+            if (Array.Exists(read, other => other != name && image.FindTopic(other) is not null))
+                return false;
+
+            await groups.CreateShareGroupAsync(authorized, name);
+            await changes.CommitAsync(
+                call, new CreateTopics([spec], ValidateOnly: false), changes.ReplaceConfigs(name, ofGroup),
+                ChangeTopology.Of(queue));
+        }
+        catch (AdminException failure) when (failure.Code == ErrorCode.GroupIdNotFound
+            || (failure.Code == ErrorCode.InvalidTopicException && !IsFree(log.Image, name)))
+        {
+            return false;
+        }
+
+        await log.PublishAsync(call);
+        return true;
+    }
+
+    private (Dictionary<string, string?> Topic, Dictionary<string, string?> Group) ConfigsOf(QueueArguments arguments)
+    {
+        // As in RabbitMQ, only its arguments, the disk and its team limit the backlog.
+        var topic = QueueCreator.InOrder(
+            QueueConfigs.TopicDefaults.Remove(QueueConfigs.MaxBacklogBytes).Add(QueueConfigs.IsQueue, "true"));
+        Dictionary<string, string?> group = new()
+        {
+            [ShareConfigTable.DeadLetterTopic] = "",
+            [ShareConfigTable.RetryBackoffMs] = "0",
+        };
+
+        // Limits that an operator has chosen for the brokers apply to these queues too.
+        if (options.At(log.Image).Topics.MaxMessageBytes == TopicSettings.Default.MaxMessageBytes)
+            topic[TopicConfigTable.MaxMessageBytes] = $"{MaxMessageBytes}";
+        if (options.Own.Groups.Share.HasDefaultLockLimits)
+            group[ShareConfigTable.MaxRecordLocks] = ShareConfigTable.LocksByMemory;
+
+        // A quorum queue has priorities without an argument.
+        if (arguments.IsQuorum)
+            group[ShareConfigTable.PriorityEnable] = "true";
+        foreach ((_, string config, string value) in arguments.ToConfigs())
+            (GroupConfigTable.Find(config) is null ? topic : group)[config] = value;
+        return (topic, group);
+    }
+}

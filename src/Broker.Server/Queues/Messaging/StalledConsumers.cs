@@ -1,0 +1,109 @@
+using Broker.Server.Health;
+using Broker.Server.Queues.Services;
+using Broker.Server.Security;
+
+namespace Broker.Server.Queues.Messaging;
+
+/// <param name="Group">Null for all groups.</param>
+/// <param name="Releases">Also evicts the consumers that match.</param>
+internal sealed record StallQuery(string? Group, long HeldMs, bool Releases);
+
+/// <param name="Longest">Some of the consumers, the longest stall first.</param>
+internal sealed record StallReport(int Consumers, long Jobs, StalledConsumer[] Longest);
+
+internal sealed record StalledConsumer(string Group, string ClientId, string Host, int Jobs, long HeldMs);
+
+/// <summary>How long each of this broker's consumers has left its oldest message unsettled. Thread-safe.</summary>
+/// <param name="timeoutOf">Returns a group's consumer timeout, or zero for none.</param>
+/// <param name="renewals">Adds the consumers that renew timed locks in the partitions that this broker leads.</param>
+internal sealed class StalledConsumers(
+    TimeProvider time, Func<string, TimeSpan> timeoutOf, RenewalWatch? renewals = null)
+{
+    public const string Condition = "queue_consumer_stalled";
+
+    /// <summary>Selects the consumers of which health warns.</summary>
+    public static readonly StallQuery Unhealthy = new(null, 600_000, Releases: false);
+
+    private const int MaxReported = 100;
+
+    private readonly HashSet<Stall> _stalls = [];
+
+    public void Register(HealthConditions health) => health.Add(
+        Condition, Severity.Warning, () => Query(Unhealthy) is { Consumers: > 0 } found
+            ? $"{found.Consumers} consumer(s) have not settled their oldest job for 10 minutes, and hold {found.Jobs} "
+                + "job(s); restart them, or run `broker queue release`"
+            : null);
+
+    public Stall Begin(string group, in CallContext caller)
+    {
+        var stall = new Stall(group, caller.ClientId, caller.Address, time.GetTimestamp());
+        lock (_stalls)
+            _stalls.Add(stall);
+        return stall;
+    }
+
+    public void End(Stall stall)
+    {
+        lock (_stalls)
+            _stalls.Remove(stall);
+    }
+
+    /// <summary>Notes how many jobs the consumer holds. Returns why it must be evicted, or null.</summary>
+    /// <param name="own">Replaces the timeout of the group.</param>
+    public string? Check(Stall stall, int jobs, TimeSpan? own = null)
+    {
+        lock (_stalls)
+        {
+            stall.Jobs = jobs;
+            if (stall.IsReleased)
+                return "An operator released this consumer's unsettled messages. Open a new consumer.";
+        }
+
+        return (own ?? timeoutOf(stall.Group)) is { Ticks: > 0 } timeout && time.GetElapsedTime(stall.Since) >= timeout
+            ? $"The consumer did not settle its oldest message within {(long)timeout.TotalMilliseconds} ms. Open a new "
+                + "consumer, and raise share.consumer.timeout.ms if jobs take that long."
+            : null;
+    }
+
+    public StallReport Query(StallQuery query)
+    {
+        List<StalledConsumer> found =
+        [
+            .. from partition in renewals?.Find(query.Group, query.HeldMs, query.Releases) ?? []
+               group partition by (partition.Group, partition.Member) into member
+               let any = member.First()
+               select new StalledConsumer(
+                   any.Group, any.ClientId, any.Host, member.Sum(each => each.Jobs), member.Max(each => each.HeldMs)),
+        ];
+        lock (_stalls)
+        {
+            foreach (Stall stall in _stalls)
+            {
+                long heldMs = (long)time.GetElapsedTime(stall.Since).TotalMilliseconds;
+                if (stall.IsReleased || heldMs < query.HeldMs || (query.Group ?? stall.Group) != stall.Group)
+                    continue;
+                stall.IsReleased = query.Releases;
+                found.Add(new(stall.Group, stall.ClientId, stall.Host, stall.Jobs, heldMs));
+            }
+        }
+
+        StalledConsumer[] longest = [.. found.OrderByDescending(each => each.HeldMs).Take(MaxReported)];
+        return new(found.Count, found.Sum(each => (long)each.Jobs), longest);
+    }
+
+    /// <summary>The time during which one message is a consumer's oldest. The owner's lock guards it.</summary>
+    public sealed class Stall(string group, string clientId, string host, long since)
+    {
+        public string Group => group;
+
+        public string ClientId => clientId;
+
+        public string Host => host;
+
+        public long Since => since;
+
+        public int Jobs { get; set; }
+
+        public bool IsReleased { get; set; }
+    }
+}

@@ -1,0 +1,85 @@
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Messages;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Requests;
+using Broker.Server.Security;
+
+namespace Broker.Server.Queues.Routing;
+
+/// <summary>Like <see cref="GroupRequests"/>, for share groups.</summary>
+internal sealed class ShareGroupRequests(BrokerRequests requests)
+{
+    public async Task<GroupMembership> DescribeAsync(CallContext call, string group)
+    {
+        var reply = await requests.TryCoordinatorAsync(
+            call, group, new ShareGroupDescribeRequest { GroupIds = { group } }, 1, each => each.Groups[0].ErrorCode);
+        var found = reply.OrThrow().Groups[0];
+        GroupRequests.Check(group, found.ErrorCode, found.ErrorMessage);
+        IEnumerable<AssignedMember> members =
+            from member in found.Members.OrderBy(each => each.MemberId, StringComparer.Ordinal)
+            let assigned = member.Assignment.TopicPartitions
+                .SelectMany(topic => topic.Partitions, (topic, index) => new TopicPartition(topic.TopicName, index))
+            select new AssignedMember(member.MemberId, null, member.ClientId, member.ClientHost, [.. assigned]);
+        return new(found.GroupState, "share", "", reply.Broker, [.. members]);
+    }
+
+    /// <summary>Ordered by topic and partition.</summary>
+    public async Task<PartitionBacklog[]> FetchBacklogAsync(CallContext call, string group)
+    {
+        var request = new DescribeShareGroupOffsetsRequest();
+        request.Groups.Add(new() { GroupId = group, Topics = null });
+        var reply = await requests.TryCoordinatorAsync(call, group, request, 1, each => each.Groups[0].ErrorCode);
+        var found = reply.OrThrow().Groups[0];
+        GroupRequests.Check(group, found.ErrorCode, found.ErrorMessage);
+        return
+        [
+            .. from topic in found.Topics.OrderBy(each => each.TopicName, StringComparer.Ordinal)
+            from partition in topic.Partitions.OrderBy(each => each.PartitionIndex)
+            select BacklogOf(topic.TopicName, partition),
+        ];
+    }
+
+    /// <summary>Sets the start offsets of an empty group. The coordinator audits the change.</summary>
+    public async Task ResetAsync(CallContext call, string group, string topic, IEnumerable<ReadPosition> offsets)
+    {
+        var request = new AlterShareGroupOffsetsRequest { GroupId = group };
+        request.Topics.Add().TopicName = topic;
+        foreach ((int partition, long offset) in offsets)
+            request.Topics[0].Partitions.Add(new() { PartitionIndex = partition, StartOffset = offset });
+        var response = await requests.ToCoordinatorAsync(call, group, request, 0, each => each.ErrorCode);
+        GroupRequests.Check(group, response.ErrorCode, response.ErrorMessage);
+        foreach (var each in response.Responses.SelectMany(result => result.Partitions))
+        {
+            string cause = each.ErrorMessage ?? ErrorText.MessageFor(each.ErrorCode);
+            GroupRequests.Check(group, each.ErrorCode, $"resetting {topic}-{each.PartitionIndex} failed. {cause}");
+        }
+    }
+
+    private static PartitionBacklog BacklogOf(string topic, DescribeShareGroupOffsetsResponse.ResponsePartition found)
+    {
+        bool isKnown = found.ErrorCode == ErrorCode.None;
+        return new(
+            new(topic, found.PartitionIndex), Known(found is { StartOffset: < 0, Lag: 0 } ? 0 : found.StartOffset),
+            Known(found.Lag), Known(found.InFlight), Known(found.Delayed), Known(found.OldestAgeMs))
+        {
+            Error = found.ErrorMessage is { Length: > 0 } message ? message
+                : isKnown ? null : ErrorText.MessageFor(found.ErrorCode),
+            PendingDeadLetters = found.PendingDeadLetters,
+            DeadLetterError = found.DeadLetterError,
+        };
+
+        long? Known(long value) => isKnown && value >= 0 ? value : null;
+    }
+}
+
+/// <summary>A share group's unfinished records in one partition. Unknown values are null.</summary>
+internal sealed record PartitionBacklog(
+    TopicPartition Partition, long? StartOffset, long? Backlog, long? InFlight, long? Delayed, long? OldestAgeMs)
+{
+    public string? Error { get; init; }
+
+    public long PendingDeadLetters { get; init; }
+
+    public string? DeadLetterError { get; init; }
+}

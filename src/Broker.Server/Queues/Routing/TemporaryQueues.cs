@@ -1,0 +1,107 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Server.Controller;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Calls;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Queues.Routing;
+
+/// <summary>
+/// Tracks the queues and topics that end with their session. A name holds the id of its broker, so a sweep can delete
+/// those of a broker that has restarted or is gone, and those whose deletion failed. Thread-safe.
+/// </summary>
+internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, TopicService topics, RandomIds ids)
+{
+    private const long MaxBytes = 256 << 20;
+
+    private static readonly ImmutableArray<KeyValuePair<string, string?>> TopicRetention =
+        [new(TopicConfigTable.RetentionBytes, $"{MaxBytes}"), new(TopicConfigTable.SegmentBytes, $"{MaxBytes / 4}")];
+
+    private readonly HashSet<string> _inUse = [];
+
+    // Only the sweep uses it.
+    private HashSet<string> _orphans = [];
+
+    public async Task<Routed<Destination>> CreateAsync(CallerAccess access, bool isQueue)
+    {
+        string name = TemporaryNames.Create(cluster.Self, ids.NewGuid(), access.Caller.Principal);
+        if (access.AuthorizeCreation(name) is { } denial)
+            return denial;
+
+        lock (_inUse)
+            _inUse.Add(name);
+        CreateQueueRequest queue = new(name, Partitions: 1, MaxBytes: MaxBytes, IsTemporary: true);
+        RouteError? error = isQueue
+            ? await ErrorOf(admin.RunAsync(access.Authorized, QueueOperations.Create, queue))
+            : await CreateTopicAsync(access.Authorized, name);
+        if (error is null && cluster.Image.FindTopic(name) is { } topic)
+            return new(new Destination(name, topic.Id, 1, isQueue), null);
+
+        lock (_inUse)
+            _inUse.Remove(name);
+        return error ?? new RouteError(ErrorCode.UnknownTopicOrPartition, $"Queue '{name}' was deleted at once.");
+    }
+
+    /// <summary>If it fails, a sweep repeats it.</summary>
+    public async Task DeleteAsync(CallContext caller, string name)
+    {
+        if (cluster.Image.FindTopic(name) is { Settings.IsQueue: true })
+            await ErrorOf(admin.RunAsync(caller, QueueOperations.Delete, new(name, Force: true)));
+        else
+            await topics.DeleteAsync(caller, [name]);
+        lock (_inUse)
+            _inUse.Remove(name);
+    }
+
+    /// <summary>Deletes the queues that had no owner in the previous sweep either.</summary>
+    public async Task SweepAsync(CancellationToken stop)
+    {
+        HashSet<string> before = _orphans;
+        _orphans = [.. cluster.Image.Topics.Values.Where(IsOrphan).Select(topic => topic.Name)];
+        var self = CallContext.OfBroker(cluster.Self, stop);
+        foreach (string name in _orphans.Where(before.Contains).TakeWhile(_ => !stop.IsCancellationRequested))
+            await DeleteAsync(self, name);
+    }
+
+    private static async Task<RouteError?> ErrorOf(Task operation)
+    {
+        try
+        {
+            await operation;
+            return null;
+        }
+        catch (AdminException failure)
+        {
+            return new PartResult(-1, failure.Code, failure.Message).Failure;
+        }
+    }
+
+    private async Task<RouteError?> CreateTopicAsync(CallContext caller, string name)
+    {
+        var spec = new TopicWish(name, TopicId.Empty, 1, -1, [], TopicRetention);
+        ChangeResult created = (await topics.CreateAsync(caller, [spec], validateOnly: false))[0];
+        return new PartResult(-1, created.Code, created.Message).Failure;
+    }
+
+    private bool IsOrphan(TopicImage topic)
+    {
+        if (!topic.Name.StartsWith(Destination.TemporaryPrefix, StringComparison.Ordinal)
+            || topic.Settings is { IsQueue: false, RetentionBytes: not MaxBytes }
+            || topic.Name.Split('.') is not [_, var broker, var random] || !Guid.TryParseExact(random, "N", out _)
+            || !int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out int owner))
+        {
+            return false;
+        }
+
+        if (owner != cluster.Self.Value)
+            return cluster.Controller == cluster.Self && !cluster.WasAliveLately(new BrokerId(owner));
+        lock (_inUse)
+            return !_inUse.Contains(topic.Name);
+    }
+}

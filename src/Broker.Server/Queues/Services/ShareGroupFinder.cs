@@ -1,0 +1,40 @@
+using Broker.Metadata;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Server.Controller;
+using Broker.Server.Groups;
+using Broker.Server.Groups.Share;
+using Broker.Server.Security;
+
+namespace Broker.Server.Queues.Services;
+
+/// <summary>The checks that precede every share group operation, and the lookup of its local coordinator.</summary>
+internal sealed class ShareGroupFinder(IClusterView cluster, GroupCoordinators groups, Authorizer authorizer)
+{
+    /// <summary>For ids that are stored once per member.</summary>
+    public const int MaxIdLength = 1_000;
+
+    /// <returns>Null if the feature level, the ACLs and the group id allow the operation.</returns>
+    public ShareResult? Reject(in CallContext call, AclOperation operation, string group)
+    {
+        if (FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.ShareGroups, "A share group") is { } tooOld)
+            return ShareResult.Failed(group, ErrorCode.UnsupportedVersion, tooOld.Message);
+        if (authorizer.Denial(call, operation, Resource.Group(group)) is { } denial)
+            return ShareResult.Failed(group, denial.Code, denial.Message);
+        return string.IsNullOrWhiteSpace(group) || group.Length > MaxIdLength
+            ? ShareResult.Failed(group, ErrorCode.InvalidGroupId, $"A group id needs 1 to {MaxIdLength} characters.")
+            : null;
+    }
+
+    public ShareResult Describe(string group)
+    {
+        ErrorCode error = groups.Find(group, out GroupCoordinator? coordinator);
+        return coordinator?.DescribeShare(group) ?? ShareResult.Failed(group, error);
+    }
+
+    public Task<ShareResult> CallAsync(string group, Func<GroupCoordinator, Task<ShareResult>> operation)
+    {
+        ErrorCode error = groups.Find(group, out GroupCoordinator? coordinator);
+        return coordinator is null ? Task.FromResult(ShareResult.Failed(group, error)) : operation(coordinator);
+    }
+}

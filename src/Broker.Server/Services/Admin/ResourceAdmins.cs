@@ -1,5 +1,0 @@
-namespace Broker.Server.Services.Admin;
-
-/// <summary>The services with which other protocols administer what Kafka clients route themselves.</summary>
-internal sealed record ResourceAdmins(
-    TopicAdmin Topics, GroupAdmin Groups, ConfigAdmin Configs, PlacementAdmin Placement);

@@ -1,0 +1,54 @@
+using System.Text.Json;
+using Broker.Model;
+using Broker.Protocol.Admin.Health;
+using Broker.Server.Routing;
+using Broker.Server.Routing.Inspection;
+using Broker.Server.Security;
+using Broker.Server.Services;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Admin.Checks;
+
+[Trait("Tier", "Default")]
+public sealed class HealthCheckTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private static CallContext Call => new(Principal.Anonymous, "127.0.0.1", "", BrokerAddresses.TunnelListener, Token);
+
+    [Fact]
+    public async Task A_broker_that_is_cut_off_approves_nothing_even_before_it_notices()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
+        AdminService admin = cluster[3].Node.Services!.Admin;
+        await cluster[3].IsolateAsync();
+
+        Task<HealthResponse> health = admin.RunAsync(Call, HealthOperations.Check, new());
+        Assert.NotEmpty((await admin.RunAsync(Call, HealthOperations.CanStop, new([new(1)]))).Blockers);
+        Assert.Equal(FindingSeverity.Error, (await health).Severity);
+        Assert.Equal("minority_view", (await health).Problems[0].Condition);
+        Assert.DoesNotMatch("quorum lost|recover|decommission|remove", string.Join(' ', (await health).Problems));
+    }
+
+    [Fact]
+    public async Task The_requests_for_older_brokers_return_the_same_reports()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await cluster.CreateTopicAsync("t", 1, Token);
+        var router = (Router)cluster[1].Node.Host!.Router;
+        var older = new TunnelInspection(router.Requests);
+        (BrokerId broker, ReplicaQuery query) = (new(1), new([new("t", 0), new("missing", 0)], AbnormalOnly: false));
+
+        Assert.Equal(
+            StablePart(Assert.Single(await router.Inspector.DescribeReplicasAsync(Call, broker, query))),
+            StablePart(Assert.Single(await older.DescribeReplicasAsync(Call, broker, query))));
+        cluster[1].Node.Services!.Health.Add("test", Server.Health.Severity.Failure, () => "failed");
+        Assert.Contains(
+            (await older.DescribeHealthAsync(Call, broker)).Conditions,
+            each => each is ("test", Server.Health.Severity.Failure, "failed"));
+
+        static string StablePart(ReplicaReport each) =>
+            JsonSerializer.Serialize(new { each.Partition, each.Role, each.Leader, each.Term, each.Voters });
+    }
+}

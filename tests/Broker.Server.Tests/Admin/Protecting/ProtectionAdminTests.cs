@@ -1,0 +1,234 @@
+using Broker.Client;
+using Broker.Client.Administration;
+using Broker.Client.Health;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Protocol.Messages;
+using Broker.Server.Services;
+using Broker.Server.Tests.Budgets;
+using Broker.Testing;
+using Xunit;
+
+namespace Broker.Server.Tests.Admin.Protecting;
+
+[Trait("Tier", "Default")]
+public sealed class ProtectionAdminTests
+{
+    private const string Extension = "log.retention.extension.ms";
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Nothing_discards_data_of_a_protected_name_until_the_protection_is_lifted()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(3);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Protections.AddAsync(new("red.", IsPrefix: true), token: Token);
+        await cluster.CreateTopicAsync("red.log", 1, Token);
+        await cluster.CreateTopicAsync("blue.log", 1, Token);
+        await client.Queues.CreateAsync(
+            "red.jobs", new() { Partitions = 1, Configs = Set("share.record.ttl.ms", "9000000") }, Token);
+        await WriteAsync(client, "red.log", "red.jobs");
+        await SetDefaultAsync(client, "", "60000", Extension);
+
+        Func<Task>[] destructive =
+        [
+            () => client.Admin.DeleteTopicAsync("red.log", Token),
+            () => client.Admin.DeleteTopicAsync("red.jobs.dlq", Token),
+            () => client.Admin.DeleteRecordsAsync(new("red.log", 0), null, Token),
+            () => client.Admin.AlterTopicConfigsAsync("red.log", Set("retention.ms", "1"), [], Token),
+            () => client.Admin.AlterTopicConfigsAsync("red.log", Set("cleanup.policy", "compact"), [], Token),
+            () => client.Admin.AlterTopicConfigsAsync("red.jobs", Set("broker.queue", "false"), [], Token),
+            () => client.Queues.CreateAsync("red.log", new() { ConvertTopic = true }, Token),
+            () => client.Queues.DeleteAsync("red.jobs", force: true, Token),
+            () => client.Queues.DeleteOffsetsAsync("red.jobs", "red.jobs", Token),
+            () => client.Queues.PurgeAsync("red.jobs", token: Token),
+            () => client.Queues.PurgeAsync("red.jobs.dlq", token: Token),
+            () => client.Queues.ConfigureAsync("red.jobs", Set("share.record.ttl.ms", "1000"), Token),
+            () => client.Queues.ConfigureAsync("red.jobs", Set("errors.deadletterqueue.topic.name", ""), Token),
+            () => client.Queues.ConfigureAsync("red.jobs", Set("broker.queue.unused.expiry.ms", "1000"), Token),
+            () => ResetAsync(StartPosition.Latest),
+            () => SetDefaultAsync(client, "", "1"),
+            () => SetDefaultAsync(client, "2", "1"),
+            () => SetDefaultAsync(client, "", "0", Extension),
+        ];
+        foreach ((int index, Func<Task> change) in destructive.Index())
+        {
+            var refusal = await Record.ExceptionAsync(change) as RequestException;
+            Assert.Equal((index, ErrorCode.PolicyViolation), (index, refusal?.Code));
+        }
+
+        await ResetAsync(StartPosition.Earliest);
+        await client.Admin.AlterTopicConfigsAsync("red.log", Set("retention.ms", "-1"), [], Token);
+        await client.Admin.DeleteTopicAsync("blue.log", Token);
+        Assert.Single((await client.Queues.PeekAsync("red.jobs", token: Token)).Jobs);
+        Assert.Equal(3, Assert.Single(await client.Protections.ListAsync(Token)).Topics);
+
+        Assert.True((await client.Protections.RemoveAsync(new("red.", IsPrefix: true), Token)).Changed);
+        Assert.Equal(1, (await client.Admin.DeleteRecordsAsync(new("red.log", 0), null, Token)).Value);
+        await client.Queues.DeleteAsync("red.jobs", force: true, Token);
+
+        async Task ResetAsync(StartPosition to) => await client.Queues.ResetAsync(
+            "red.jobs", await client.Queues.PlanResetAsync("red.jobs", "red.jobs", to, Token), Token);
+    }
+
+    [Fact]
+    public async Task A_protected_queue_keeps_its_dead_letters_in_whichever_topic_they_go_to()
+    {
+        const string Target = "errors.deadletterqueue.topic.name";
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        foreach (string topic in (string[])["failed", "other", "bin"])
+            await cluster.CreateTopicAsync(topic, 1, Token);
+        await client.Admin.AlterTopicConfigsAsync("bin", Set("retention.ms", "1000"), [], Token);
+        await client.Queues.CreateAsync("jobs", new() { Configs = Set(Target, "failed") }, Token);
+        Assert.Equal(2, (await client.Protections.AddAsync(new("jobs"), token: Token)).Topics);
+
+        await RefusedAsync(client.Admin.DeleteTopicAsync("failed", Token), "`broker protection remove jobs`");
+        await RefusedAsync(client.Admin.DeleteRecordsAsync(new("failed", 0), null, Token), "");
+        await RefusedAsync(client.Admin.AlterTopicConfigsAsync("failed", Set("retention.ms", "1"), [], Token), "1ms");
+        await RefusedAsync(RedirectAsync("bin"), "dead letters go to 'bin', where records older than 1s");
+        await RefusedAsync(RedirectAsync("other"), "until 'failed' has a protection");
+
+        await client.Protections.AddAsync(new("failed"), token: Token);
+        await RefusedAsync(client.Admin.DeleteTopicAsync("failed", Token), "remove failed` and `broker protection");
+        await RedirectAsync("other");
+        await RefusedAsync(client.Admin.DeleteTopicAsync("other", Token), "'other' is protected");
+        await client.Protections.RemoveAsync(new("failed"), Token);
+        await client.Admin.DeleteTopicAsync("failed", Token);
+
+        Task RedirectAsync(string topic) => client.Queues.ConfigureAsync("jobs", Set(Target, topic), Token);
+
+        static async Task RefusedAsync(Task change, string cause)
+        {
+            RequestException refusal = await Assert.ThrowsAnyAsync<RequestException>(() => change);
+            Assert.Equal(ErrorCode.PolicyViolation, refusal.Code);
+            Assert.Contains(cause, refusal.Message);
+        }
+    }
+
+    [Fact]
+    public async Task An_expiry_that_was_set_before_the_protection_still_deletes_the_queue_but_not_its_dead_letters()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Protections.AddAsync(new("jobs"), token: Token);
+        await client.Queues.CreateAsync(
+            "jobs", new() { Configs = Set("broker.queue.unused.expiry.ms", "1000") }, Token);
+
+        await UntilAsync(async () => (await client.Admin.ListTopicsAsync(Token)).All(each => each.Name != "jobs"));
+
+        var refusal =
+            await Assert.ThrowsAsync<RequestException>(() => client.Admin.DeleteTopicAsync("jobs.dlq", Token));
+        Assert.Equal(ErrorCode.PolicyViolation, refusal.Code);
+    }
+
+    [Fact]
+    public async Task A_dry_run_sees_the_other_changes_of_its_request_and_the_groups_of_a_topic()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        foreach (string topic in (string[])["log", "app-counts-changelog", "db-changelog"])
+            await cluster.CreateTopicAsync(topic, 1, Token);
+        await CommitAsync(client, "app", "log");
+        await client.Protections.AddAsync(new("log"), token: Token);
+        ProposedChange shorter = new("configure", "broker", "", Set("log.retention.ms", "1000"));
+
+        var alone = await client.Protections.ReviewAsync([shorter], Token);
+        var pinned = await client.Protections.ReviewAsync(
+            [shorter, new("configure", "topic", "log", Set("retention.ms", "-1"))], Token);
+        var deleted = await client.Protections.ReviewAsync(
+            [.. ((string[])["log", "app-counts-changelog", "db-changelog"]).Select(Delete)], Token);
+
+        Assert.Contains("'log' is protected", alone[0].Refusal);
+        Assert.Equal("records older than 1s are deleted", Assert.Single(pinned[0].Discards).Description);
+        Assert.All(pinned, review => Assert.Null(review.Refusal));
+        Assert.Equal("it is read by group 'app'", Assert.Single(deleted[0].Warnings));
+        Assert.Equal([null, "the Kafka Streams application of group 'app'", null], deleted.Select(each => each.Owner));
+
+        var mistyped = await client.Protections.ReviewAsync(
+            [new("configure", "topic", "log", new Dictionary<string, string?> { ["retention.ms"] = "1h", ["x"] = "" })],
+            Token);
+        Assert.Equal(2, mistyped[0].Warnings.Count(each => each.EndsWith("not reviewed", StringComparison.Ordinal)));
+
+        static ProposedChange Delete(string topic) => new("delete", "topic", topic);
+    }
+
+    [Fact]
+    public async Task An_idle_reader_of_a_full_teams_queue_is_named_and_a_trim_frees_the_space()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(1, "log.retention.check.interval.ms=100");
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Queues.CreateAsync("red.jobs", new() { Partitions = 1 }, Token);
+        await CommitAsync(client, "blue.audit", "red.jobs");
+        await WriteAsync(client, "red.jobs", "red.jobs");
+        await client.Queues.PurgeAsync("red.jobs", token: Token);
+        await client.Protections.AddAsync(new("red.jobs"), token: Token);
+        await WriteAsync(client, "red.jobs");
+        long used = (await client.Teams.SetAsync(new("red."), Token)).Bytes;
+        await client.Teams.SetAsync(new("red.") { MaxBytes = used }, Token);
+
+        await UntilAsync(async () => (await ClusterHealthCheck.RunAsync(client, Token)).Warnings
+            .Any(each => each.Cause.Contains("'blue.audit' keeps those of 'red.jobs'", StringComparison.Ordinal)));
+        Assert.Equal(
+            new QueueReader("blue.audit", 2),
+            Assert.Single((await client.Queues.DescribeUsageAsync("red.jobs", Token))!.Readers!));
+        Assert.Equal(2, await client.Queues.TrimAsync("red.jobs", Token));
+
+        Assert.Equal(2, Assert.Single((await client.Queues.PeekAsync("red.jobs", token: Token)).Jobs).Offset);
+        await UntilAsync(async () => Assert.Single(await client.Teams.ListAsync(Token)).Bytes < used);
+        await WriteAsync(client, "red.jobs");
+    }
+
+    [Fact]
+    public async Task A_team_cannot_change_the_protection_of_a_prefix_that_reaches_into_another_team()
+    {
+        await using TestCluster cluster = await BudgetCluster.StartAsync(
+            1, "authorizer.class.name=StandardAuthorizer", "super.users=User:ANONYMOUS");
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.Acls.CreateAsync([new("User:shop", AclOperation.All, AclResourceType.Topic, "vhost:shop")], Token);
+        Assert.True((await AddAsync("shop.")).Changed);
+
+        await client.Exchanges.DeclareVirtualHostAsync("shop.eu", token: Token);
+
+        await Assert.ThrowsAsync<AdminException>(() => AddAsync("shop."));
+        await Assert.ThrowsAsync<AdminException>(() => AddAsync("shop.eu.x"));
+        Assert.True((await AddAsync("shop.us.")).Changed);
+
+        Task<ChangeProtectionResponse> AddAsync(string prefix) => cluster[1].Node.Services!.Admin.RunAsync(
+            new(new("shop"), "127.0.0.1", "", "", Token), ProtectionOperations.Add, new(new Protection(prefix, true)));
+    }
+
+    private static Dictionary<string, string?> Set(string key, string value) => new() { [key] = value };
+
+    /// <summary>A team's bytes are counted from the log's index, so each record is larger than its spacing.</summary>
+    private static async Task WriteAsync(BrokerClient client, params string[] topics)
+    {
+        await using var producer = client.CreateProducer<string, string>();
+        foreach (string topic in topics)
+            await producer.SendAsync(new(topic, "k", new string('v', 64 << 10)), Token);
+    }
+
+    private static Task CommitAsync(BrokerClient client, string group, string topic) =>
+        client.Groups.ResetAsync(group, [new(new(topic, 0), null, new(0))], Token);
+
+    private static async Task SetDefaultAsync(
+        BrokerClient client, string broker, string value, string key = "log.retention.ms")
+    {
+        IncrementalAlterConfigsRequest request = new();
+        request.Resources.Add(new() { ResourceType = (sbyte)ConfigResourceType.Broker, ResourceName = broker });
+        request.Resources[0].Configs.Add(new() { Name = key, Value = value });
+        var result = (await client.SendToControllerAsync(request, Token)).Responses[0];
+        if (result.ErrorCode != ErrorCode.None)
+            throw new RequestException(result.ErrorCode, "refused", result.ErrorMessage);
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> holds)
+    {
+        using var expiry = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!await holds())
+            await Task.Delay(TimeSpan.FromMilliseconds(50), expiry.Token);
+    }
+}
