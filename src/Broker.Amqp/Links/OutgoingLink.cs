@@ -9,7 +9,7 @@ using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
-using Delivery = Broker.Server.Messaging.Delivery;
+using Delivery = Broker.Server.Queues.Messaging.Delivery;
 
 namespace Broker.Amqp.Links;
 
