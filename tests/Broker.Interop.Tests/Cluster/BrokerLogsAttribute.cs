@@ -16,6 +16,15 @@ internal sealed class BrokerLogsAttribute : BeforeAfterTestAttribute
     /// <summary>The brokers of the running test and of the fixtures.</summary>
     private static readonly List<BrokerProcess> Brokers = [];
 
+    /// <summary>Log files of the running test whose folders have been deleted.</summary>
+    private static readonly List<(string Name, string Text)> Files = [];
+
+    public static void AddFile(string path)
+    {
+        lock (Brokers)
+            Files.Add((Path.GetFileName(path), File.ReadAllText(path)));
+    }
+
     public static void Add(BrokerProcess broker)
     {
         lock (Brokers)
@@ -28,12 +37,16 @@ internal sealed class BrokerLogsAttribute : BeforeAfterTestAttribute
         lock (Brokers)
         {
             string? folder = null;
-            foreach ((int index, BrokerProcess broker) in Brokers.Index().Where(_ => result == TestResult.Failed))
+            var logs = Brokers.Where(_ => result == TestResult.Failed)
+                .Select(broker => ($"broker-{broker.Id}.log", broker.Printed))
+                .Concat(Files.Where(_ => result == TestResult.Failed));
+            foreach ((int index, (string name, string text)) in logs.Index())
             {
                 folder ??= Directory.CreateTempSubdirectory("failed-test-").FullName;
-                File.WriteAllText(Path.Combine(folder, $"{index}-broker-{broker.Id}.log"), broker.Printed);
+                File.WriteAllText(Path.Combine(folder, $"{index}-{name}"), text);
             }
 
+            Files.Clear();
             Brokers.RemoveAll(broker => broker.IsDisposed);
             return folder;
         }

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using Broker.Chaos.Clusters;
 using Broker.Interop.Tests.Clients;
+using Broker.Interop.Tests.Cluster;
 
 namespace Broker.Interop.Tests.Platforms;
 
@@ -55,6 +56,8 @@ internal abstract class Emulator : IAsyncDisposable
 
     public virtual ValueTask DisposeAsync()
     {
+        foreach (string log in Directory.GetFiles(Folder, "*.log"))
+            BrokerLogsAttribute.AddFile(log);
         Directory.Delete(Folder, recursive: true);
         return ValueTask.CompletedTask;
     }

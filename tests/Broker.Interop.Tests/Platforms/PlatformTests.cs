@@ -204,7 +204,7 @@ public sealed class PlatformTests
             using HttpResponseMessage response =
                 await (body is null ? http.GetAsync(url, Token) : http.PostAsJsonAsync(url, body, Token));
             text = await response.Content.ReadAsStringAsync(Token);
-            Assert.True(response.IsSuccessStatusCode || text.Contains("50002"), text);
+            Assert.True(response.IsSuccessStatusCode || text.Contains("50002"), $"{response.StatusCode}: {text}");
             return response.IsSuccessStatusCode;
         });
         return text;
