@@ -322,7 +322,8 @@ internal sealed class ConnectionHost
         (TimeProvider time, long start) = (Services.Time, Services.Time.GetTimestamp());
         while (!await _inputEnded.Task.WithinAsync(Linger, time, CancellationToken.None))
         {
-            bool isSilent = time.GetElapsedTime(Math.Max(Stream.ReceivingSince ?? start, start)) >= silence * 0.9;
+            bool isSilent =
+                Stream.ReceivingSince is { } since && time.GetElapsedTime(Math.Max(since, start)) >= silence * 0.9;
             if (isSilent || _isShuttingDown || _protocol is not { IsOpen: true }
                 || time.GetElapsedTime(start) >= MaxLinger)
             {

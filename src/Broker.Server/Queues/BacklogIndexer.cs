@@ -23,7 +23,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     private const int SweepBytesPerMs = 4 << 10;
     private const int MinSweepPauseMs = 1_000;
 
-    /// <summary>The cleaner's next pass schedules a later expiry.</summary>
+    /// <summary>The cleaner's next pass schedules a later expiry. It does not visit a local store.</summary>
     private const int MaxTimerMs = 30_000;
 
     /// <summary>After waiting so long for a new leader's index, fetches use the part that exists.</summary>
@@ -138,6 +138,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         {
             lock (_gate)
                 (_isRunning, HasFailed) = (false, hasFailed);
+            if (!share.IsReplicated && (hasFailed || !Reaches(share.Limit)))
+                Schedule(MinSweepPauseMs);
         }
     }
 
@@ -226,8 +228,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             share.RefreshSoon();
         }
 
-        if (wait <= MaxTimerMs)
-            Schedule(wait + FollowMs);
+        if (wait <= MaxTimerMs || (!share.IsReplicated && expiry < long.MaxValue))
+            Schedule(Math.Min(wait, MaxTimerMs) + FollowMs);
     }
 
     private IndexBlock? FindExpired(BacklogIndex index, long from)

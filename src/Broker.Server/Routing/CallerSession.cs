@@ -322,9 +322,10 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
             _ = CloseAsync();
     }
 
-    private bool MayBeSole(Destination topic, string group) => topic.Owner is null
-        && (_member.Traits.HasFlag(ConsumerTraits.Exclusive)
-            || router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer);
+    private bool MayBeSole(Destination topic, string group) => _member.Traits.HasFlag(ConsumerTraits.Exclusive)
+        || (topic.Owner is null
+            ? router.Options.Own.Groups.Share.For(group, Image).HasSingleActiveConsumer
+            : Image.Topology.FindQueue(topic.Id) is { Settings.HasSingleActiveConsumer: true });
 
     /// <summary>A transient queue cannot recognize a repeated batch, so a lost response can duplicate one.</summary>
     private async Task<ProduceResult[]> AppendAsync(Destination queue, IReadOnlyList<OutgoingRecord> records)
@@ -374,7 +375,7 @@ internal sealed class CallerSession(Router router, CallerAccess access, IHeldRec
         _member.Close();
 
         // If the leader has just failed, the next one would wait for this consumer.
-        if (_attached is var (topic, group) && MayBeSole(topic, group))
+        if (_attached is ({ Owner: null } topic, var group) && MayBeSole(topic, group))
             _ = Leaders.RetryAsync(_member.Detach(topic, group));
         _transactions.ForEach(static transaction => _ = transaction.EndAsync(commit: false));
         foreach (string queue in _temporaryQueues)

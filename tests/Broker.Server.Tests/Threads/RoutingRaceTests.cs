@@ -64,7 +64,8 @@ public sealed class RoutingRaceTests
         Assert.NotNull(await EnterAsync());
         Assert.Null(await EnterAsync());
 
-        Task<IDisposable?> EnterAsync() => lines.EnterAsync("g", default, LeaderBench.Timeout, CancellationToken.None);
+        Task<IDisposable?> EnterAsync() =>
+            lines.EnterAsync(new("g", default), LeaderBench.Timeout, CancellationToken.None);
     }, seeds: 100);
 
     internal static async Task ClosingAsync(Run run)

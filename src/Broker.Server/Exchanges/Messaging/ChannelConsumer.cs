@@ -68,7 +68,7 @@ internal sealed class ChannelConsumer(
         {
             AutoAccepts = noAck,
             IsExclusive = isExclusive,
-            Priority = priority,
+            Priority = IsForReplies ? 0 : priority,
             IsSequential = false,
             IsPassive = tag is null,
             StaysAttached = true,
@@ -88,6 +88,8 @@ internal sealed class ChannelConsumer(
         catch (MessagingException failure)
         {
             _memory.Set(0);
+            if (IsForReplies)
+                Flow.Transient.Remove(queue.Id);
             throw Translate(failure.Error);
         }
 

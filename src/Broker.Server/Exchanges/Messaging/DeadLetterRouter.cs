@@ -27,7 +27,7 @@ internal sealed class DeadLetterRouter(
     public async Task<string?> SendAsync(ExchangeLetters letters)
     {
         var self = CallContext.OfBroker(router.Leaders.Cluster.Self, CancellationToken.None);
-        int width = Math.Max(1, MaxBytesInFlight / letters.Batches.Sum(each => each.Batch.Length));
+        int width = Math.Max(1, MaxBytesInFlight / letters.Batch.Length);
         using ICallerSession session = router.Open(self);
         List<Letter>? pending = null;
         string? cause = "The queue was deleted.";
@@ -78,22 +78,19 @@ internal sealed class DeadLetterRouter(
         MessageKeyCreated? signer = Topology.MessageKey;
         long now = router.Leaders.Deadlines.Time.GetUtcNow().ToUnixTimeSeconds();
         using var reader = new RecordBatchReader(4 * router.Options.Own.Resources.DecompressionBytes);
-        foreach ((byte[] batch, string? reason) in letters.Batches)
+        reader.Open(letters.Batch);
+        while (reader.TryRead(out RecordView view))
         {
-            reader.Open(batch);
-            while (reader.TryRead(out RecordView view))
-            {
-                // The queue has counted a letter without content as lost.
-                var dead = IncomingRecord.Of(view, 0);
-                if (reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
-                    continue;
-                string cause = reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
-                BasicMessage message =
-                    DeathHistory.Add(BasicRecord.Read(dead, queue.Name, signer: signer), queue, cause, now);
-                var properties = BasicProperties.Parse(message.Properties);
-                OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
-                decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
-            }
+            // The queue has counted a letter without content as lost.
+            var dead = IncomingRecord.Of(view, 0);
+            if (letters.Reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
+                continue;
+            string cause = letters.Reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
+            BasicMessage message =
+                DeathHistory.Add(BasicRecord.Read(dead, queue.Name, signer: signer), queue, cause, now);
+            var properties = BasicProperties.Parse(message.Properties);
+            OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
+            decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
         }
 
         return decoded;

@@ -171,7 +171,7 @@ internal sealed class Outbox(
         foreach (OutgoingRecord record in refused)
             builder.Append(0, record.Key, record.Value, record.Headers);
         ExchangeLetters letters =
-            new(target.Id.Value, [(builder.Build().ToArray(), ExchangeLetters.Overflow)], Retries: static _ => false);
+            new(target.Id.Value, builder.Build().ToArray(), Retries: static _ => false, ExchangeLetters.Overflow);
         if (await Serial.Outside(() => connection.Flow.DeadLetters.SendAsync(letters)) is not null)
             connection.Flow.Monitor.ReportLoss("a full queue's dead-letter queue refused its overflow; drain both");
     }

@@ -155,8 +155,6 @@ internal sealed class PartitionConsumers(SharePartition share, SoleConsumer? inh
         {
             if (_present.TryGetValue(member, out Presence? presence))
                 presence.SeenAt = share.Uptime;
-            if (_hasPriorities)
-                presence?.ReadyUntil = share.Uptime + QueueRules.CreditGraceMs;
             _isWorking &= _sole?.Member != member;
         }
     }

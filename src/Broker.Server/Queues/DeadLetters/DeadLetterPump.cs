@@ -143,7 +143,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private Task<string?> RepublishAsync(Guid queue, byte[] batch)
     {
         int failures = 0;
-        return resources.DeadLetters.Republish(new(queue, [(batch, null)], error =>
+        return resources.DeadLetters.Republish(new(queue, batch, error =>
         {
             (Error, IsBlocked) = (error, ++failures >= FailuresBeforeWarning);
             if (failures == FailuresBeforeWarning)

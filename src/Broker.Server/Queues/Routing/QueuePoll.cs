@@ -33,7 +33,7 @@ internal sealed class QueuePoll(
     /// <summary>
     /// A session that holds records skips the line: it may have to wait for its fair share of the locks, and would
     /// block other receives meanwhile. So does one with a selector, which waits for other records than they do.
-    /// Standbys and outranked consumers would fill the line, and keep the active consumer waiting.
+    /// Standbys would fill the line, and keep the active consumer waiting.
     /// </summary>
     protected override async Task PollAsync(long end, CancellationToken stop)
     {
@@ -49,8 +49,9 @@ internal sealed class QueuePoll(
 
         TimeSpan wait = Remaining(end);
         bool skipsLine = wait == TimeSpan.Zero || member.HasRecords || Options.Selector is not null
-            || member.Priority != 0 || destination.Owner is not null || HasStandbys();
-        using IDisposable? place = skipsLine ? null : await lines.EnterAsync(group, destination.Id, wait, stop);
+            || HasStandbys();
+        using IDisposable? place =
+            skipsLine ? null : await lines.EnterAsync(new(group, destination.Id, member.Priority), wait, stop);
         await base.PollAsync(end, stop);
     }
 

@@ -14,21 +14,21 @@ internal sealed class ReceiveLines(TimeProvider time)
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Group, TopicId Topic), Line> _lines = [];
+    private readonly Dictionary<Key, Line> _lines = [];
     private uint _rotations;
 
     /// <summary>Scrambled, so that workers polling in turn do not each keep the same first partition.</summary>
     public uint NextRotation() => unchecked(Interlocked.Increment(ref _rotations) * 2_654_435_761) >> 8;
 
     /// <summary>Returns the turn, which ends when it is disposed; or null if the wait ended first.</summary>
-    public async Task<IDisposable?> EnterAsync(string group, TopicId topic, TimeSpan wait, CancellationToken stop)
+    public async Task<IDisposable?> EnterAsync(Key key, TimeSpan wait, CancellationToken stop)
     {
         Line? line;
         bool isFree;
         lock (_gate)
         {
-            if (!_lines.TryGetValue((group, topic), out line))
-                _lines[(group, topic)] = line = new Line(this, group, topic);
+            if (!_lines.TryGetValue(key, out line))
+                _lines[key] = line = new Line(this, key);
             isFree = ++line.Receives <= Width;
         }
 
@@ -46,7 +46,10 @@ internal sealed class ReceiveLines(TimeProvider time)
         }
     }
 
-    private sealed class Line(ReceiveLines owner, string group, TopicId topic) : IDisposable
+    /// <param name="Priority">Each has its own line, or outranked consumers could fill it.</param>
+    public readonly record struct Key(string Group, TopicId Topic, int Priority = 0);
+
+    private sealed class Line(ReceiveLines owner, Key key) : IDisposable
     {
         public Turns Turns { get; } = new(Width);
 
@@ -64,7 +67,7 @@ internal sealed class ReceiveLines(TimeProvider time)
             lock (owner._gate)
             {
                 if (--Receives == 0)
-                    owner._lines.Remove((group, topic));
+                    owner._lines.Remove(key);
             }
         }
     }

@@ -9,7 +9,8 @@ namespace Broker.Server.Queues.Transient;
 
 /// <summary>
 /// The records of a transient queue: batches in memory, and older ones in files if memory is short. A batch or file is
-/// freed once all its records are finished, so one message that a consumer holds keeps no others. Thread-safe.
+/// freed once all its records are finished, so a message that a consumer holds keeps only its own.
+/// Thread-safe.
 /// </summary>
 internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budget, SpillFiles files) : IQueueStore
 {
@@ -95,14 +96,16 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
     }
 
     /// <summary>Moves the oldest batches in memory to a file. One call at a time.</summary>
-    /// <returns>False if there are none, and null if the write failed.</returns>
-    public async Task<bool?> SpillAsync()
+    /// <param name="end">No batch from this offset on is moved.</param>
+    /// <param name="heldByUser">What the user's other queues have on disk.</param>
+    /// <returns>False if there are none, or the write failed.</returns>
+    public async Task<bool> SpillAsync(long end, long heldByUser)
     {
         List<Chunk> batches = [];
         long bytes = 0;
         lock (_gate)
         {
-            foreach ((_, _, Chunk chunk) in _chunks.Within(_filesEnd, long.MaxValue))
+            foreach ((_, _, Chunk chunk) in _chunks.Within(_filesEnd, end))
             {
                 if ((bytes += chunk.Batch!.Length) > FileBytes && batches.Count > 0)
                     break;
@@ -110,14 +113,16 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
             }
         }
 
-        if (batches is [])
+        if (batches is []
+            || await files.WriteAsync(batches.ConvertAll(each => each.Batch!), DiskBytes + heldByUser) is not { } file)
+        {
             return false;
-        if (await files.WriteAsync(batches.ConvertAll(each => each.Batch!)) is not { } file)
-            return null;
+        }
+
         lock (_gate)
         {
             // Batches may have finished during the write.
-            (long first, long end) = (long.MaxValue, 0);
+            (long first, end) = (long.MaxValue, 0);
             foreach ((_, _, Chunk chunk) in _chunks.Within(batches[0].First, _filesEnd = batches[^1].End))
             {
                 (first, end) = (Math.Min(first, chunk.First), chunk.End);

@@ -32,6 +32,9 @@ internal sealed partial class SpillFiles(
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>The number of writes that have failed. Writes do not overlap.</summary>
+    public long Refusals { get; private set; }
+
     /// <summary>Raised when a file cannot be read back.</summary>
     public event Action? Lost;
 
@@ -42,35 +45,37 @@ internal sealed partial class SpillFiles(
             files.DeleteFile(Path.Combine(directory, name));
     }
 
+    /// <param name="held">What the same owner has on disk. It counts twice, so that other owners find space.</param>
     /// <returns>Null if there is not enough disk space, or the write failed.</returns>
-    public Task<SpillFile?> WriteAsync(List<byte[]> batches) => disk.RunAsync(() =>
+    public Task<SpillFile?> WriteAsync(List<byte[]> batches, long held) => disk.RunAsync(() =>
     {
         SharedBuffer buffer = SharedBuffer.Rent(batches.Sum(each => each.Length));
-        for (int i = 0, at = 0; i < batches.Count; at += batches[i++].Length)
-            batches[i].CopyTo(buffer.Span[at..]);
-        SpillFile file = new(Interlocked.Increment(ref _lastNumber), buffer.Length, Crc32C.Compute(buffer.Span));
-        long total = Interlocked.Add(ref _bytes, SizeOf(file));
+        SpillFile? file = null;
         try
         {
             files.CreateDirectory(directory);
-            if (total <= files.AvailableBytes(directory) - (files.TotalBytes(directory) / FreeDivisor))
-            {
-                using IFile written = files.Open(PathOf(file), FileMode.CreateNew);
-                written.Write(buffer.Span, 0);
-                return file;
-            }
+            long free = files.AvailableBytes(directory) - (files.TotalBytes(directory) / FreeDivisor);
+            if (Bytes + held + (2L * buffer.Length) > free)
+                return Refuse();
+            for (int i = 0, at = 0; i < batches.Count; at += batches[i++].Length)
+                batches[i].CopyTo(buffer.Span[at..]);
+            file = new(Interlocked.Increment(ref _lastNumber), buffer.Length, Crc32C.Compute(buffer.Span));
+            Interlocked.Add(ref _bytes, SizeOf(file));
+            using IFile written = files.Open(PathOf(file), FileMode.CreateNew);
+            written.Write(buffer.Span, 0);
+            return file;
         }
         catch (IOException failure)
         {
             LogFailure(failure.Message);
+            if (file is not null)
+                Delete(file);
+            return Refuse();
         }
         finally
         {
             buffer.Release();
         }
-
-        Delete(file);
-        return null;
     });
 
     /// <returns>The content, which the caller must release; or else whether it is lost for good.</returns>
@@ -123,6 +128,12 @@ internal sealed partial class SpillFiles(
     }
 
     private static long SizeOf(SpillFile file) => (file.Bytes + BlockBytes - 1L) / BlockBytes * BlockBytes;
+
+    private SpillFile? Refuse()
+    {
+        Refusals++;
+        return null;
+    }
 
     private string PathOf(SpillFile file) => Path.Combine(directory, $"{file.Number}.spill");
 

@@ -14,12 +14,14 @@ namespace Broker.Server.Queues.Transient;
 /// </summary>
 internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles files, QueueResources resources)
 {
+    private static readonly TimeSpan SpillPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningTime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicId, TransientQueue> _queues = [];
     private Task _spilling = Task.CompletedTask;
+    private bool _hasSpillFailed;
     private bool _isClosed;
     private long _fullUntil = long.MinValue;
 
@@ -126,15 +128,21 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     private async Task SpillAsync()
     {
         await Task.Yield();
-        foreach (LocalStore store in All().Select(each => each.Store).OrderByDescending(each => each.MemoryBytes))
+        if (_hasSpillFailed)
+            await Task.Delay(SpillPause, resources.Deadlines.Time);
+        (TransientQueue[] all, long refusals) = (All(), files.Refusals);
+        var byUser = all.Where(each => each.Store.DiskBytes > 0).ToLookup(each => each.User);
+        foreach (TransientQueue queue in all.OrderByDescending(each => each.Store.MemoryBytes))
         {
-            for (bool hasMore = true; hasMore && Memory.Used > Memory.Capacity / 4;)
-            {
-                if (await store.SpillAsync() is not { } wasMoved)
-                    return;
-                hasMore = wasMoved;
-            }
+            if (Memory.Used <= Memory.Capacity / 4 || queue.Store.MemoryBytes == 0)
+                break;
+            long end = queue.Store.EndOf(readCommitted: false);
+            long others = queue.User is null ? 0 : byUser[queue.User].Except([queue]).Sum(each => each.Store.DiskBytes);
+            for (bool continues = true; continues && Memory.Used > Memory.Capacity / 4;)
+                continues = await queue.Store.SpillAsync(end, others);
         }
+
+        _hasSpillFailed = files.Refusals != refusals;
     }
 
     private async Task DeleteAsync(TransientQueue queue)

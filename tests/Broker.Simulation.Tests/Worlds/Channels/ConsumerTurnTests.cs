@@ -47,6 +47,29 @@ public sealed class ConsumerTurnTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public void A_busy_consumer_with_a_higher_priority_does_not_keep_a_backlog_from_the_others(bool isDurable)
+    {
+        ChannelClient spare = new(_world, 0), preferred = new(_world, 1);
+        ChannelClient[] workers = [preferred, spare];
+        spare.Declare("q", isDurable);
+        spare.Send("q", string.Join(' ', Enumerable.Range(0, 50)));
+        Array.ForEach(workers, each => each.Do(channel => channel.SetPrefetch(1, isShared: false)));
+        preferred.Consume("q", priority: 1);
+        spare.Consume("q");
+        for (ulong job = 1; job <= 10; job++)
+        {
+            foreach (ChannelClient worker in workers)
+            {
+                _world.World.RunFor(TimeSpan.FromMilliseconds(100));
+                Assert.Equal((int)job, worker.Received.Count);
+                worker.Do(channel => channel.Ack(job, multiple: false));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public void A_higher_priority_becomes_the_single_active_consumer_once_the_other_has_finished(bool isDurable)
     {
         ChannelClient first = new(_world, 0), preferred = new(_world, 1);

@@ -67,6 +67,21 @@ public sealed class QueueArgumentTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_long_TTL_expires_in_a_queue_that_no_client_touches(bool isDurable)
+    {
+        _owner.Declare("dead", isDurable);
+        _owner.Declare("wait", isDurable, [("x-message-ttl", 70_000), .. DeadLettersTo("dead")]);
+        _client.Consume("dead");
+        _client.Send("wait", "a");
+        _world.World.RunFor(TimeSpan.FromSeconds(69));
+        Assert.Empty(_client.Received);
+        _world.World.RunFor(TimeSpan.FromSeconds(2));
+        Assert.Single(_client.Received);
+    }
+
     [Fact]
     public void A_declared_queue_has_no_backlog_limit_of_its_own()
     {

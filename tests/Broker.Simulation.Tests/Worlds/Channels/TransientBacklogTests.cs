@@ -82,9 +82,9 @@ public sealed class TransientBacklogTests : IDisposable
     }
 
     [Fact]
-    public void A_backlog_leaves_half_of_the_free_disk_and_then_refuses_only_its_own_messages()
+    public void A_backlog_takes_a_third_of_the_free_disk_and_then_refuses_only_its_own_messages()
     {
-        Disk.Capacity = Disk.UsedBytes + (4 << 20);
+        Disk.Capacity = Disk.UsedBytes + (6 << 20);
         _owner.Declare("q", isDurable: false);
         _owner.Declare("other", isDurable: false);
         Fill("q");
@@ -93,8 +93,8 @@ public sealed class TransientBacklogTests : IDisposable
         Assert.InRange(stored, 50, Messages - 1);
         Assert.InRange(Queues.Files.Bytes, 1 << 20, 2 << 20);
         Assert.True(_owner.Warns("transient_queues_full"));
-        _client.Send("other", "a");
-        Assert.Equal("a", _client.Drain("other"));
+        Fill("other", messages: 15);
+        Assert.Equal(stored + 15, _client.Confirmed.Count(each => each.Value));
         _client.Consume("q", noAck: true);
         _world.Until(() => _client.Received.Count == stored);
     }
@@ -128,10 +128,10 @@ public sealed class TransientBacklogTests : IDisposable
     private static IEnumerable<int> NumbersOf(ChannelClient client) =>
         client.Received.Select(each => int.Parse(each.Message.Body.Span[..4], provider: null));
 
-    /// <summary>Sends 10 MB.</summary>
-    private void Fill(string key, string exchange = "")
+    /// <summary>Sends messages of 50 kB.</summary>
+    private void Fill(string key, string exchange = "", int messages = Messages)
     {
-        for (int i = 0; i < Messages; i++)
+        for (int i = 0; i < messages; i++)
         {
             int confirmed = _client.Confirmed.Count;
             _client.Send(key, $"{i:0000}{new string('x', 50_000)}", exchange: exchange);
