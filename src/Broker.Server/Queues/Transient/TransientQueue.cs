@@ -100,7 +100,7 @@ internal sealed class TransientQueue : Deadline
         Expired();
     }
 
-    /// <summary>Waits until the dead letters are written or blocked, because deleting the queue discards them.</summary>
+    /// <summary>Waits until the dead letters are written or blocked, because a deletion discards them.</summary>
     public async Task AwaitLettersAsync(TimeSpan timeout)
     {
         Deadlines deadlines = _resources.Deadlines;
