@@ -7,22 +7,22 @@ using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Copies;
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Extensions;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Recovery;
 using Broker.Server.Recovery.Rollbacks;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Services;
-using Broker.Server.Services.Exchanges;
 using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
@@ -473,7 +473,8 @@ public sealed class BrokerNode
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
-        MessageFlow flow = NodeFlow.Start(services, parts, control, replicas.Queues, router, consumers, topology);
+        Lazy<MessageFlow> flow =
+            NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)
             .ForClients(services, router, consumers, tunnels, Reports, topology, flow);

@@ -4,12 +4,12 @@ using Broker.Amqp.Selectors;
 using Broker.Amqp.Wire;
 using Broker.Metadata;
 using Broker.Model.Acls;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Microsoft.Azure.Amqp;
 using Microsoft.Azure.Amqp.Framing;
 using Microsoft.Azure.Amqp.Transaction;
-using Delivery = Broker.Server.Messaging.Delivery;
+using Delivery = Broker.Server.Queues.Messaging.Delivery;
 
 namespace Broker.Amqp.Links;
 

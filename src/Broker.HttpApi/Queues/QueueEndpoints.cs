@@ -6,7 +6,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Routing.Requests;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
@@ -210,6 +210,9 @@ internal sealed record QueueInfo(
 
     [Description("The AMQP and HTTP consumers, which are not members.")]
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
+
+    [Description("The consumers of all protocols.")]
+    public int ConsumerCount => Members.Count + Consumers.Sum(each => Math.Max(1, each.Receivers));
 
     [Description("Those that were neither redriven nor received. Null if unknown.")]
     public required long? DeadLetters { get; init; }

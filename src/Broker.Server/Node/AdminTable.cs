@@ -5,22 +5,23 @@ using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
+using Broker.Server.Admin;
+using Broker.Server.Admin.Checks;
+using Broker.Server.Admin.Protecting;
+using Broker.Server.Admin.Restoring;
 using Broker.Server.Controller;
-using Broker.Server.Messaging;
+using Broker.Server.Exchanges.Admin;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Admin;
+using Broker.Server.Queues.Messaging;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Routing.Schemas;
 using Broker.Server.Security;
 using Broker.Server.Services;
-using Broker.Server.Services.Admin;
-using Broker.Server.Services.Admin.Checks;
-using Broker.Server.Services.Admin.Exchanges;
-using Broker.Server.Services.Admin.Protecting;
-using Broker.Server.Services.Admin.Queues;
-using Broker.Server.Services.Admin.Restoring;
-using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Node;
 
@@ -113,11 +114,9 @@ internal static class AdminTable
         NodeWork work)
     {
         parts.Log.Subscribe(services.QueueUses);
-        QueueUsePeers peers = new(services.Cluster, parts.Peers.Mesh, services.QueueUses, consumers);
-        peers.Serve();
         QueueExpiry expiry = new(
-            services.Cluster, control.Watch, services.QueueUses, peers, services.ShareStates!, deleter, services.Audit,
-            services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+            services.Cluster, control.Watch, services.QueueUses, consumers, services.ShareStates!, deleter,
+            services.Audit, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         expiry.Register(parts.Health);
         work.Add(expiry.RunAsync);
         return expiry;
@@ -133,12 +132,10 @@ internal static class AdminTable
         QueueChanges changes = new(cluster, control.Client, services.LiveOptions, services.Ids, services.Audit);
         ReplicatedQueues replicated = new(
             log, access, changes, deleter, new(router.Requests), router.Subscriptions, services.TopicService,
-            new(cluster, parts.Peers.Mesh, services.QueueUses, consumers), services.QueueUses, services.LiveOptions,
-            time);
+            consumers, services.LiveOptions, time);
         QueueRemover cleanup =
             new(log, replicated, CallContext.OfBroker(cluster.Self, work.Stopping), parts.Identity.Process, time);
         cleanup.Register(services.Health);
-        parts.Log.Subscribe(cleanup);
         QueueDeclarer queues =
             new(cluster, control.Watch, log, access, replicated, cleanup, parts.Identity.Process, services.Ids, time);
         TopologyService topology = new(log, access, queues, cleanup);

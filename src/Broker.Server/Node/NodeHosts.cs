@@ -1,11 +1,11 @@
+using Broker.Server.Exchanges.Messaging;
+using Broker.Server.Exchanges.Services;
 using Broker.Server.Extensions;
-using Broker.Server.Messaging;
-using Broker.Server.Messaging.Channels;
 using Broker.Server.Monitoring;
 using Broker.Server.Network.Tunnels;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Schemas;
-using Broker.Server.Services.Exchanges;
 
 namespace Broker.Server.Node;
 
@@ -35,7 +35,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
 
     public ExtensionHost ForClients(
         NodeServices services, Router router, ConsumerRegistry consumers, ClientTunnels tunnels,
-        BrokerReports reports, TopologyService topology, MessageFlow flow) => new()
+        BrokerReports reports, TopologyService topology, Lazy<MessageFlow> flow) => new()
         {
             Context = parts.Extensions.Context,
             Cluster = control.View,
@@ -47,7 +47,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             Router = router,
             Consumers = consumers,
             Topology = topology,
-            Flow = flow,
+            LazyFlow = flow,
             StoredState = control.Budgets.Stored,
             Admin = services.Admin,
             Authorizer = services.Authorizer,

@@ -9,14 +9,13 @@ using Broker.Server.Groups.Share;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
 using Broker.Server.Services.Configs;
 using Broker.Server.Services.Fetching;
 using Broker.Server.Services.Protecting;
-using Broker.Server.Services.Queues;
-using Broker.Server.Services.Share;
 using Broker.Server.Services.Streams;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
@@ -48,7 +47,7 @@ internal sealed class NodeServices
 
     public required TransactionCoordinators Transactions { get; init; }
 
-    public IShareStates? ShareStates { get; init; }
+    public ShareStates? ShareStates { get; init; }
 
     public ShareReplicas ShareReplicas { get; init; } = new();
 

@@ -23,7 +23,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     private const int SweepBytesPerMs = 4 << 10;
     private const int MinSweepPauseMs = 1_000;
 
-    /// <summary>The cleaner's next pass schedules a later expiry.</summary>
+    /// <summary>The cleaner's next pass schedules a later expiry. It does not visit a local store.</summary>
     private const int MaxTimerMs = 30_000;
 
     /// <summary>After waiting so long for a new leader's index, fetches use the part that exists.</summary>
@@ -87,7 +87,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         return true;
     }
 
-    protected internal override void Expired() => share.Partition.Guard(static indexer => indexer.OnTimer(), this);
+    protected internal override void Expired() => share.Guard(static indexer => indexer.OnTimer(), this);
 
     private void OnTimer()
     {
@@ -132,12 +132,14 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         catch (Exception error)
         {
             hasFailed = true;
-            QueueLog.CleanupFailed(resources.Logger, error, share.Partition.Id);
+            QueueLog.CleanupFailed(resources.Logger, error, share.Store.Id);
         }
         finally
         {
             lock (_gate)
                 (_isRunning, HasFailed) = (false, hasFailed);
+            if (!share.IsReplicated && (hasFailed || !Reaches(share.Limit)))
+                Schedule(MinSweepPauseMs);
         }
     }
 
@@ -169,7 +171,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             {
                 (index, from) = (machine?.Index, machine?.Index?.End ?? limit);
                 if (index is null || from >= limit || !CanGrow(index)
-                    || (from < share.Partition.Replica.LocalStart.Value && from >= index.Demand && !HasPolicy))
+                    || (from < share.Store.LocalStart && from >= index.Demand && !HasPolicy))
                 {
                     return false;
                 }
@@ -226,8 +228,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             share.RefreshSoon();
         }
 
-        if (wait <= MaxTimerMs)
-            Schedule(wait + FollowMs);
+        if (wait <= MaxTimerMs || (!share.IsReplicated && expiry < long.MaxValue))
+            Schedule(Math.Min(wait, MaxTimerMs) + FollowMs);
     }
 
     private IndexBlock? FindExpired(BacklogIndex index, long from)

@@ -2,8 +2,8 @@ using Broker.Metadata;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
-using Broker.Server.Services.Share;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Routing;
@@ -75,6 +75,17 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
         authorizer.Allows(caller, AclOperation.Create, Resource.Cluster)
             ? null
             : Authorize(AclOperation.Create, Resource.Topic(topic));
+
+    /// <summary>Authorizes, and adds the partitions that a topic has gained.</summary>
+    public Routed<Destination> Refresh(Destination destination, AclOperation operation)
+    {
+        if (destination.Owner is not null)
+            return Authorize(operation, Resource.Topic(destination.Name)) ?? new Routed<Destination>(destination, null);
+        (TopicImage? topic, RouteError? error) = Find(destination, operation);
+        int count = topic?.Partitions.Count ?? 0;
+        return error ?? new Routed<Destination>(
+            count == destination.Partitions ? destination : destination with { Partitions = count }, null);
+    }
 
     /// <summary>Authorizes, and returns the topic's current metadata.</summary>
     public Routed<TopicImage> Find(Destination topic, AclOperation operation) =>

@@ -1,7 +1,7 @@
 using Broker.Amqp.Messages;
 using Broker.Model.Acls;
 using Broker.Protocol;
-using Broker.Server.Messaging;
+using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
@@ -126,7 +126,7 @@ internal sealed class MemoryRouter(TimeProvider time) : IRouter
         public Task<RouteError?> WhenRevokedAsync(AclOperation operation, string topic, string? group) =>
             Task.FromResult<RouteError?>(null);
 
-        public RouteError? Identify(ConsumerTraits traits, string? name) => null;
+        public RouteError? Identify(ConsumerTraits traits, string? name, int priority) => null;
 
         public Task DetachAsync(Destination topic, string group) => Task.CompletedTask;
 

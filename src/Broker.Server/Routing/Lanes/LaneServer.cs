@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
+using Broker.Server.Queues.Routing;
 using Broker.Server.Routing.Calls;
 using Broker.Server.Routing.Operations;
 using Broker.Server.Security;
@@ -53,7 +54,7 @@ internal sealed class LaneServer(BrokerId self, LocalCalls local, EntryChecks ow
 
     private async Task RespondAsync(long id, RoutedCall call, EntryChecks checks, ReceivedFrame frame)
     {
-        if (call is ReadCall or ReceiveCall or TransientCall)
+        if (call is ReadCall or ReceiveCall)
             call = call with { Caller = call.Caller with { Cancellation = (_waits[id] = new()).Token } };
         bool isBusy = Interlocked.Increment(ref _calls) > MaxCalls && call is not ReleaseLocksCall;
         bool needsLogin = own.Authenticates && !checks.Authenticates && call is not DeadLettersCall;
@@ -65,6 +66,6 @@ internal sealed class LaneServer(BrokerId self, LocalCalls local, EntryChecks ow
         frame.Release();
         _waits.TryRemove(id, out _);
         Interlocked.Decrement(ref _calls);
-        _lane.Send(PeerFrameKind.Response, id, CallCodec.Write(result));
+        _lane.Send(PeerFrameKind.Response, id, CallCodec.Write(TransientWire.Encode(call, result)));
     }
 }

@@ -1,0 +1,224 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Replication;
+using Broker.Server.Controller;
+using Broker.Server.Partitions.Fencing;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Queues.State;
+using Broker.Server.Timing;
+using static Broker.Server.Queues.StateOperation;
+using Step = (Broker.Model.PartitionId Partition, Broker.Server.Queues.StateOperation Operation);
+
+namespace Broker.Server.Queues;
+
+/// <summary>
+/// Administers a share group's delivery state on the partition leaders, local or remote. Calls retry until the timeout
+/// and return one result per partition, in order. The caller authorizes. Thread-safe.
+/// </summary>
+internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareReplicas replicas, TimeProvider time)
+{
+    public static readonly PeerCall<ShareStateCall, ShareStateResult[]> Call = new(
+        PeerMethods.ShareState,
+        PeerCodec.Json(ShareStateJson.Default.ShareStateCall),
+        PeerCodec.Json(ShareStateJson.Default.ShareStateResultArray))
+    {
+        RequiredLevel = FeatureLevel.ShareGroups,
+    };
+
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
+    private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
+
+    public void Serve() => mesh.Serve(Call, (_, call, _) => new(RunLocallyAsync(call.Group, call.Steps())));
+
+    public Task<ShareStateResult[]> DescribeAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(group, partitions, new Describe(), timeout, cancellation);
+
+    /// <summary>Discards the state and starts at the given offsets, which are clamped to the log's range.</summary>
+    public Task<ShareStateResult[]> ResetAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long StartOffset)> offsets,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            group, [.. offsets.Select(each => (each.Partition, new Reset(each.StartOffset)))], timeout, cancellation);
+
+    /// <summary>Starts the group at the first offset wherever it has no state. From level 11.</summary>
+    public Task<ShareStateResult[]> StartAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(group, partitions, new Start(), timeout, cancellation);
+
+    /// <summary>Discards the state, if there is any.</summary>
+    public Task<ShareStateResult[]> DeleteAsync(
+        string group, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(group, partitions, new Delete(), timeout, cancellation);
+
+    /// <summary>Commits a write fence for the queue deletion that has this metadata index.</summary>
+    public Task<ShareStateResult[]> FenceAsync(
+        long deletion, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync("", partitions, new Fence(deletion), timeout, cancellation);
+
+    /// <summary>Sets <see cref="ShareStateResult.Jobs"/> where there is state. From feature level 11.</summary>
+    public Task<ShareStateResult[]> DescribeJobsAsync(
+        string group,
+        IReadOnlyList<(PartitionId Partition, long[] Offsets)> jobs,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            group, [.. jobs.Select(each => (each.Partition, new DescribeJobs(each.Offsets)))], timeout, cancellation);
+
+    /// <summary>Finishes all records that are not locked, held or pending dead letters. From level 11.</summary>
+    /// <param name="before">Ends at the first record with at least this timestamp.</param>
+    public Task<ShareStateResult[]> PurgeAsync(
+        string group,
+        IReadOnlyList<PartitionId> partitions,
+        long? before,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(group, partitions, new Purge(before), timeout, cancellation);
+
+    /// <summary>Deletes the records of a queue that precede its first unfinished job. From level 12.</summary>
+    public Task<ShareStateResult[]> TrimAsync(
+        string queue, IReadOnlyList<PartitionId> partitions, TimeSpan timeout, CancellationToken cancellation) =>
+        RouteAsync(queue, partitions, new Trim(), timeout, cancellation);
+
+    /// <summary>Sets <see cref="ShareStateResult.Letters"/> for a topic NAME.dlq. From level 11.</summary>
+    public Task<ShareStateResult[]> LettersAsync(
+        IReadOnlyList<(PartitionId Partition, LetterRequest Request)> requests,
+        TimeSpan timeout,
+        CancellationToken cancellation) => RouteAsync(
+            "", [.. requests.Select(each => (each.Partition, new Letters(each.Request)))], timeout, cancellation);
+
+    private static ShareStateResult JobsOf(SharePartition share, long[] offsets)
+    {
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            return machine is null ? new(ErrorCode.None) : new(ErrorCode.None)
+            {
+                Jobs = Array.ConvertAll(
+                    offsets, at => machine.Locks.HolderOf(at) is null ? machine.Ledger.At(at).Value.NotBefore : -1),
+            };
+        }
+    }
+
+    private static async Task<ShareStateResult> TrimAsync(ShareReplica replica, SharePartition share)
+    {
+        (long first, long end) = (replica.Partition.Replica.LogStart.Value, share.Start ?? 0);
+        if (!replica.Partition.Settings.IsQueue || end <= first)
+            return new(ErrorCode.None);
+        if (!await share.Flush()
+            || (await replica.Partition.DeleteRecordsAsync(new Offset(end), AttemptTimeout, default)).Fault != default)
+        {
+            return NotLeader;
+        }
+
+        replica.SlowestReader = null;
+        return new(ErrorCode.None) { Purged = end - first };
+    }
+
+    private static async Task<ShareStateResult> DescribeAsync(ShareReplica replica, SharePartition share)
+    {
+        await share.Reader.FindOldestAsync(awaitsDownload: true);
+        ShareStateResult described = share.Describe();
+        if (share.IsQueue && replica.SlowestReader is { } reader)
+            described = described with { SlowestReader = reader };
+
+        // A redrive that has not seen level 11 yet would browse, and pass parked dead letters for good.
+        if (share.ReceivesDeadLetters)
+            described = described with { TakesDeadLetters = false };
+        return await share.Flush() && await share.ConfirmLeadershipAsync() ? described : NotLeader;
+    }
+
+    /// <param name="start">Null deletes the state.</param>
+    private static async Task<ShareStateResult> ReplaceAsync(ShareReplica replica, SharePartition share, long? start)
+    {
+        (long first, long end) = (share.Store.LogStart, share.Store.EndOf(readCommitted: false));
+        if (!await share.Replace(start is { } wanted ? Math.Max(first, Math.Min(wanted, end)) : null))
+            return NotLeader;
+
+        ShareStateResult result = share.Describe();
+        replica.Forget(share);
+        return result;
+    }
+
+    private Task<ShareStateResult[]> RouteAsync(
+        string group, IEnumerable<PartitionId> ids, StateOperation operation, TimeSpan limit, CancellationToken stop) =>
+        RouteAsync(group, [.. ids.Select(id => (id, operation))], limit, stop);
+
+    private async Task<ShareStateResult[]> RouteAsync(
+        string group, Step[] steps, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (cluster.Image.Level < Call.RequiredLevel)
+            return [.. steps.Select(_ => new ShareStateResult(ErrorCode.UnsupportedVersion))];
+        ShareStateResult[] results = await new Retries(time, timeout, cancellation).RunAsync(
+            steps, each => LeaderOf(each) ?? BrokerId.None, SendAsync, each => each.Error == NotLeader.Error);
+        cancellation.ThrowIfCancellationRequested();
+        return Array.ConvertAll(results, each => each.Error == NotLeader.Error ? new(ErrorCode.RequestTimedOut) : each);
+
+        async Task<ShareStateResult[]> SendAsync(BrokerId leader, Step[] led)
+        {
+            var call = ShareStateCall.Of(group, led);
+            ShareStateResult[]? received = leader == cluster.Self ? await RunLocallyAsync(group, led)
+                : leader == BrokerId.None ? null
+                : (await mesh.SendAsync(leader, Call, call, AttemptTimeout * 1.5, cancellation)).Value;
+            return received?.Length == led.Length ? received
+                : [.. led.Select(each => LeaderOf(each) is null ? new(ErrorCode.UnknownTopicOrPartition) : NotLeader)];
+        }
+    }
+
+    private BrokerId? LeaderOf(Step step) =>
+        cluster.Image.FindTopic(step.Partition.Topic) is { } topic && !InternalTopics.IsInternal(topic.Name)
+        && (uint)step.Partition.Index < topic.Partitions.Count
+            ? cluster.LeaderOf(topic, step.Partition.Index).Leader
+            : null;
+
+    private async Task<ShareStateResult[]> RunLocallyAsync(string group, Step[] steps)
+    {
+        Task<ShareStateResult>[] running = [.. steps.Select(step => RunLocallyAsync(group, step))];
+        await Waiting.AllAsync(running).WithinAsync(AttemptTimeout, time, CancellationToken.None);
+        var results = new ShareStateResult[running.Length];
+        for (int i = 0; i < results.Length; i++)
+            results[i] = running[i].IsCompleted ? await running[i] : NotLeader;
+        return results;
+    }
+
+    private async Task<ShareStateResult> RunLocallyAsync(string group, Step step)
+    {
+        if (replicas.Find(step.Partition) is not { } replica)
+            return NotLeader;
+
+        switch (step.Operation)
+        {
+            case Fence(long deletion):
+                return replica.IsLeading && await new FenceProposal(deletion).ProposeAsync(replica.Partition.Replica)
+                    ? new(ErrorCode.None)
+                    : NotLeader;
+            case Letters(LetterRequest request):
+                return await LetterService.ServeAsync(replica, request) is { } report
+                    ? new(ErrorCode.None) { Letters = report }
+                    : NotLeader;
+
+            // New state records that this broker's group config is current.
+            case Start when !await cluster.BarrierAsync(AttemptTimeout / 2, CancellationToken.None):
+                return NotLeader;
+        }
+
+        ErrorCode error = replica.Find(group, step.Operation is Reset or Purge or Start, out SharePartition? share);
+        if (share is null)
+        {
+            // A deposed leader does not know whether its successor has state to delete.
+            bool isStale = error == ErrorCode.None && step.Operation is Reset or Delete
+                && !await replica.Partition.Replica.ReadBarrierAsync(CancellationToken.None);
+            return isStale ? NotLeader : new ShareStateResult(error);
+        }
+
+        return step.Operation switch
+        {
+            DescribeJobs(long[] offsets) => JobsOf(share, offsets),
+            Start => await share.Replace(0, onlyIfMissing: true) ? new(ErrorCode.None) : NotLeader,
+            Purge(var before) => await (share.Purge = BacklogTrimmer.PurgeAsync(share, before, share.Purge)),
+            Trim => await TrimAsync(replica, share),
+            Reset(long start) => await ReplaceAsync(replica, share, start),
+            Delete => await ReplaceAsync(replica, share, null),
+            _ => await DescribeAsync(replica, share),
+        };
+    }
+}
