@@ -2,6 +2,7 @@ using System.Text.Json;
 using Broker.Model;
 using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
+using Xunit;
 using static Broker.Server.Queues.StateOperation;
 
 namespace Broker.Server.Tests.Queues;
