@@ -6,7 +6,7 @@ using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Server.Queues.Routing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;

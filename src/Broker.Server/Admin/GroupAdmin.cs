@@ -6,6 +6,7 @@ using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Groups.Streams;
 using Broker.Server.Queues.Routing;
+using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;

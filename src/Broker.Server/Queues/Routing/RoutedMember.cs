@@ -10,7 +10,7 @@ using Broker.Server.Timing;
 
 namespace Broker.Server.Queues.Routing;
 
-/// <summary>A session as a queue's consumer: it attaches to the leaders, and follows their changes. Thread-safe.</summary>
+/// <summary>A session as a queue's consumer: it attaches to the leaders and follows changes. Thread-safe.</summary>
 /// <param name="held">Null with timed locks, which can be settled through any broker.</param>
 internal sealed class RoutedMember(Guid id, IHeldRecords? held, LeaderCalls leaders, CallerAccess access)
 {

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
+using Broker.Server.Queues.Services;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Security;
@@ -71,15 +72,4 @@ internal sealed class ShareGroupRequests(BrokerRequests requests)
 
         long? Known(long value) => isKnown && value >= 0 ? value : null;
     }
-}
-
-/// <summary>A share group's unfinished records in one partition. Unknown values are null.</summary>
-internal sealed record PartitionBacklog(
-    TopicPartition Partition, long? StartOffset, long? Backlog, long? InFlight, long? Delayed, long? OldestAgeMs)
-{
-    public string? Error { get; init; }
-
-    public long PendingDeadLetters { get; init; }
-
-    public string? DeadLetterError { get; init; }
 }
