@@ -44,6 +44,7 @@ public sealed class LargeMessageTests : IAsyncLifetime
     {
         using RawClient worker = await ConnectAsync(_cluster.PortOf(1));
         await worker.DeclareAsync("full", bits: 4);
+        SpillFailure.Inject(_cluster.Brokers[1]);
 
         // The memory for transient queues and the budget for large messages each take only a few.
         Task sent = Task.WhenAll(_clients.Select(client => client.PublishAsync("", "full", _body)));
@@ -54,6 +55,24 @@ public sealed class LargeMessageTests : IAsyncLifetime
         for (int i = 0; i < Publishers; i++)
             Assert.Equal(_body.Length, (await worker.ReadAsync()).Body.Length);
         await sent;
+    }
+
+    [Fact]
+    public async Task Those_beyond_the_budget_move_to_disk_and_all_arrive()
+    {
+        using RawClient worker = await ConnectAsync(_cluster.PortOf(1));
+        await worker.DeclareAsync("backlog", bits: 4);
+
+        await Task.WhenAll(_clients.Select(async client =>
+        {
+            await client.CallAsync(Method.ConfirmSelect, NoBits);
+            await client.PublishAsync("", "backlog", _body);
+            Assert.Equal(Method.BasicAck, (await client.ReadAsync()).Method);
+        }));
+
+        await worker.ConsumeAsync("backlog", bits: 2);
+        for (int i = 0; i < Publishers; i++)
+            Assert.Equal(_body.Length, (await worker.ReadAsync()).Body.Length);
     }
 
     public ValueTask DisposeAsync()

@@ -117,6 +117,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
         await using BrokerClient admin = await _cluster.ConnectAsync(Token);
         await admin.Acls.CreateAsync([new("User:*", AclOperation.All, AclResourceType.Topic, "*")], Token);
         RawClient greedy = await LogInAsync("greedy"), other = await LogInAsync("other");
+        SpillFailure.Inject(_cluster[1]);
 
         foreach (int size in (int[])[500_000, 50_000])
         {
