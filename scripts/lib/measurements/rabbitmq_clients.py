@@ -41,6 +41,7 @@ def measure(system: str, rig: Rig, pids: list[int], port: int, rounds: int) -> F
         "temporary queue with one message, CPU ms": lambda: cpu_ms("temporary", 100),
         "p99 of a confirm at 1,000 messages/s, ms": lambda: load("paced-consumed", 4000, "p99_ms"),
         "one queue, messages/s": lambda: load("end-to-end", 60_000, "msgs_s"),
+        "one transient queue, messages/s": lambda: load("transient", 120_000, "msgs_s"),
         "fan-out to ten queues, published messages/s": lambda: load("fan-out", 8000, "msgs_s"),
     }
     figures = {}

@@ -3,7 +3,7 @@ using RabbitMQ.Client.Events;
 
 namespace Broker.Benchmarks.Rabbit;
 
-/// <summary>A quorum queue, over AMQP with publisher confirms and consumer acknowledgements.</summary>
+/// <summary>A quorum or transient queue, over AMQP with publisher confirms and consumer acknowledgements.</summary>
 internal sealed class QuorumQueue : IRabbitQueue
 {
     private const int Window = 2000;
@@ -18,12 +18,14 @@ internal sealed class QuorumQueue : IRabbitQueue
 
     /// <param name="leaderPort">The node that declares a queue becomes its leader.</param>
     /// <param name="copies">Above 1, a fanout exchange feeds this many queues.</param>
-    public QuorumQueue(int leaderPort, int port, string name, int copies, Action<int> confirmed)
+    public QuorumQueue(int leaderPort, int port, string name, int copies, bool isTransient, Action<int> confirmed)
     {
         (_port, _exchange) = (port, copies > 1 ? name : "");
         _names = [.. Enumerable.Range(0, copies).Select(copy => $"{name}-{copy}")];
         IModel leader = Connect(leaderPort);
-        Array.ForEach(_names, queue => Declare(leader, queue));
+        Array.ForEach(_names, isTransient
+            ? queue => leader.QueueDeclare(queue, durable: false, exclusive: false, autoDelete: true)
+            : queue => Declare(leader, queue));
         if (copies > 1)
         {
             leader.ExchangeDeclare(_exchange, ExchangeType.Fanout, durable: true);

@@ -36,11 +36,11 @@ internal sealed class RabbitLoad(int count, int copies)
             string name = $"bench-{Guid.NewGuid():N}";
             IRabbitQueue queue = arguments[0] == "stream"
                 ? await RabbitStream.CreateAsync(numbers[1], name, load.Confirmed)
-                : new QuorumQueue(numbers[1], numbers[2], name, queues, load.Confirmed);
+                : new QuorumQueue(numbers[1], numbers[2], name, queues, mode == "transient", load.Confirmed);
             return await (mode switch
             {
                 "bulk" => load.BulkAsync(queue),
-                "end-to-end" or "fan-out" => load.EndToEndAsync(queue),
+                "end-to-end" or "fan-out" or "transient" => load.EndToEndAsync(queue),
                 "paced" => load.PacedAsync(queue),
                 "paced-consumed" => load.PacedWithConsumerAsync(queue),
                 "failover" => load.FailoverAsync(queue, numbers[3]),
