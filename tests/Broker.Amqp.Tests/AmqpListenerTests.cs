@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Transactions;
 using Amqp;
@@ -23,6 +25,23 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     private int Port => _ports[1];
+
+    [Fact]
+    public async Task An_orderly_close_ends_the_stream_without_a_reset()
+    {
+        await using var cluster = new AmqpCluster { Size = 1 };
+        await cluster.InitializeAsync();
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, cluster.PortOf(1), Token);
+        using var received = new MemoryStream();
+
+        // The protocol header, an open frame and a close frame.
+        const string Open = "0000001102000000005310C00401A10163", Close = "0000000C0200000000531845";
+        await client.GetStream().WriteAsync(Convert.FromHexString("414D515000010000" + Open + Close), Token);
+        await client.GetStream().CopyToAsync(received, Token).WaitAsync(Limit, Token);
+
+        Assert.Contains("005318", Convert.ToHexString(received.ToArray()));
+    }
 
     [Fact]
     public async Task TLS_logins_ACLs_and_audit_apply_to_AMQP()

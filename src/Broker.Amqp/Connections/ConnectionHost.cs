@@ -309,6 +309,9 @@ internal sealed class ConnectionHost
         // An AMQP 0-9-1 client closes the socket itself, and some report an error if the broker is first.
         if (fault is not null || _protocol is RabbitConnection)
             await LingerAsync(fault is null ? OrderlyLinger : Linger);
+
+        // A reset would discard the frames that a slow client has not received yet.
+        _transport.BeginLast();
         Abort();
         await stopped;
     }

@@ -31,8 +31,8 @@ public interface IClientTransport : IDisposable
     void AcknowledgeNow();
 
     /// <summary>
-    /// Announces that <see cref="Abort"/> follows the next send. If the network allows it, the client gets the data and
-    /// the close together, and so sends no request in between.
+    /// Announces that <see cref="Abort"/> follows at most one more send, and must not discard what was sent. If the
+    /// network allows it, the client gets that data and the close together, and so sends no request in between.
     /// </summary>
     void BeginLast();
 

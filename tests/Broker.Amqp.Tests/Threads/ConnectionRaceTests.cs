@@ -156,7 +156,9 @@ public sealed class ConnectionRaceTests
 
         public void AcknowledgeNow() => throw new NotSupportedException();
 
-        public void BeginLast() => throw new NotSupportedException();
+        public void BeginLast()
+        {
+        }
 
         public void Abort() => _aborted.TrySetResult(0);
 
