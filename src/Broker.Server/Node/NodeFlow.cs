@@ -31,7 +31,8 @@ internal static class NodeFlow
             var watch = new QueueWatch(services.Cluster, queues.Exists, shares.Transient, services.Time);
             shares.Transient.Delete = topology.RemoveQueueAsync;
             control.Watch.Changed += watch.OnMetadataChanged;
-            parts.Log.Subscribe(topology.ExclusiveQueues);
+            topology.Remover.AwaitLetters = shares.Transient.AwaitLettersAsync;
+            parts.Log.Subscribe(topology.Remover);
             return new(router, queues, shares.Transient, watch, deadLetters.Value, monitor, NewFullTeams(), unwritten)
             {
                 LargeMessages = HeapShare.AmqpLargeMessages.NewBudget(services.Options.Resources),

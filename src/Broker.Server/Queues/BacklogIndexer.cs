@@ -19,8 +19,9 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     /// <summary>An index may always grow to this size, so that its oldest groups proceed.</summary>
     private const int GuaranteedEntries = 512;
 
-    /// <summary>Expiry rereads whole blocks, so it pauses in proportion to their size.</summary>
+    /// <summary>Expiry rereads whole blocks, so it pauses in proportion to those that it must read again.</summary>
     private const int SweepBytesPerMs = 4 << 10;
+    private const int PromptSweepBytesPerMs = 64 << 10;
     private const int MinSweepPauseMs = 1_000;
 
     /// <summary>The cleaner's next pass schedules a later expiry. It does not visit a local store.</summary>
@@ -223,7 +224,8 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
 
             // Declared queues serve as timers. An expired record that is locked must not make them spin.
             bool isPrompt = share.Config.Rules is not null && index.NextExpiry > started;
-            wait = Math.Clamp(bytes / SweepBytesPerMs, isPrompt ? 0 : MinSweepPauseMs, MaxTimerMs);
+            wait = isPrompt ? bytes / PromptSweepBytesPerMs : Math.Max(bytes / SweepBytesPerMs, MinSweepPauseMs);
+            wait = Math.Min(wait, MaxTimerMs);
             _nextSweep = resources.Deadlines.After(TimeSpan.FromMilliseconds(wait));
             share.RefreshSoon();
         }
@@ -238,7 +240,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             return machine?.Index == index ? index.FindExpired(from, resources.Now) : null;
     }
 
-    /// <summary>Expires a block's records and finds its next expiry. Returns the bytes that it read.</summary>
+    /// <summary>Expires a block's records and finds its next expiry. Returns the bytes read, if it has one.</summary>
     private async Task<long> ExpireAsync(BacklogIndex index, IndexBlock block)
     {
         long from, end, bytes = 0;
@@ -259,7 +261,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
                 block.Expiry = from < end ? 0 : block.Expiry;
         }
 
-        return bytes;
+        return block.Expiry < long.MaxValue ? bytes : 0;
 
         async ValueTask<long> ReadAsync(LogSlices read)
         {

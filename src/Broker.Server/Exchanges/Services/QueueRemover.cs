@@ -26,6 +26,9 @@ internal sealed class QueueRemover(
     private readonly Dictionary<TopicId, (Task Done, long Since)> _removals = [];
     private long _lastConnection;
 
+    /// <summary>Waits until a transient queue has sent its dead letters, or for a timeout.</summary>
+    public Func<TopicId, TimeSpan, Task> AwaitLetters { private get; set; } = static (_, _) => Task.CompletedTask;
+
     public void Register(HealthConditions health) => health.Add("queue_auto_delete_stuck", Severity.Warning, () =>
     {
         lock (_gate)
@@ -109,6 +112,7 @@ internal sealed class QueueRemover(
     {
         try
         {
+            await AwaitLetters(queue.Id, WarningDelay);
             for (long since = time.GetTimestamp(); !await TryRemoveAsync(queue, since);)
                 await Task.Delay(RetryInterval, time, self.Cancellation);
         }

@@ -14,7 +14,7 @@ internal sealed class TopologyService(
     public bool IsCurrent => log.IsCurrent;
 
     /// <summary>It must follow the metadata log before a connection declares an exclusive queue.</summary>
-    public IMetadataSubscriber ExclusiveQueues => cleanup;
+    public QueueRemover Remover => cleanup;
 
     /// <exception cref="ReplyException">The broker cannot reach the metadata leader. A later call may work.</exception>
     public ValueTask RefreshAsync(CallContext call) => log.RefreshAsync(call);

@@ -205,6 +205,9 @@ internal sealed class LocalQueues(
         if (Find(new(call.Topic, index), call.Group, queue, out ErrorCode error) is not { } share)
             return new(index, error);
 
+        // A count applies the length limit and expiry, which can add dead letters.
+        if (call.AwaitsPending && share.Config.HasDeadLetters)
+            await BacklogTrimmer.CountAsync(share);
         long end = share.Store.EndOf(readCommitted: false);
         for (int ms = 1; call.AwaitsPending && IsPending(ms); ms *= 2)
             await Task.Delay(TimeSpan.FromMilliseconds(ms), time);

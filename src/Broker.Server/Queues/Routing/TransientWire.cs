@@ -44,7 +44,8 @@ internal static class TransientWire
             AcknowledgeCall call =>
                 (Operation.Settle, new(Holder: call.Holder, Acknowledgements: [.. Singly(call.Acknowledgements)])),
             DetachCall call => (Operation.Detach, new(Holder: call.Holder)),
-            _ => (routed is PurgeCall ? Operation.Purge : Operation.Count, new CallFields(Group: "")),
+            CountCall call => (Operation.Count, new(Group: "", ReadCommitted: call.AwaitsPending)),
+            _ => (Operation.Purge, new CallFields(Group: "")),
         };
         return ([new(0, (long)operation)], fields);
     }
@@ -54,7 +55,7 @@ internal static class TransientWire
         (var operation, ReadPosition[] only) = ((Operation)partitions[0].Offset, ReadPosition.All(1));
         RoutedCall call = operation switch
         {
-            Operation.Count => new CountCall(caller, queue, only, "", AwaitsPending: false),
+            Operation.Count => new CountCall(caller, queue, only, "", AwaitsPending: fields.ReadCommitted),
             Operation.Purge => new PurgeCall(caller, queue, only),
             Operation.Settle => new AcknowledgeCall(
                 caller, queue, only, "", fields.Holder, [.. fields.Acknowledgements.OrderBy(each => each.First)]),

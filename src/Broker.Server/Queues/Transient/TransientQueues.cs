@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Queues.Transient;
@@ -20,7 +21,7 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
 
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicId, TransientQueue> _queues = [];
-    private Task _spilling = Task.CompletedTask;
+    private Task<bool> _spilling = Task.FromResult(false);
     private bool _hasSpillFailed;
     private bool _isClosed;
     private long _fullUntil = long.MinValue;
@@ -70,6 +71,15 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         queue?.Close();
     }
 
+    /// <inheritdoc cref="TransientQueue.AwaitLettersAsync"/>
+    public Task AwaitLettersAsync(TopicId id, TimeSpan timeout)
+    {
+        TransientQueue? queue;
+        lock (_gate)
+            queue = _queues.GetValueOrDefault(id);
+        return queue?.AwaitLettersAsync(timeout) ?? Task.CompletedTask;
+    }
+
     /// <summary>Frees the queues that the metadata no longer has.</summary>
     public void RemoveDeleted()
     {
@@ -92,15 +102,23 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         if (Memory.Used + bytes <= Memory.Capacity / 2)
             return null;
 
-        Task spilling;
-        lock (_gate)
-            spilling = _spilling = _spilling.IsCompleted ? SpillAsync() : _spilling;
+        // Other writes may take the memory that one round has freed.
+        Deadlines deadlines = resources.Deadlines;
+        long end = deadlines.After(wait / 2);
+        for (bool continues = true; continues;)
+        {
+            Task<bool> round;
+            lock (_gate)
+                round = _spilling = _spilling.IsCompleted ? SpillAsync() : _spilling;
+            if (Fits(queue, bytes))
+                return null;
+            continues = deadlines.Until(end) is { Ticks: > 0 } left
+                && await round.WithinAsync(left, deadlines.Time, CancellationToken.None) && await round;
+        }
+
         if (Fits(queue, bytes))
             return null;
-        await spilling.WithinAsync(wait / 2, resources.Deadlines.Time, CancellationToken.None);
-        if (Fits(queue, bytes))
-            return null;
-        Volatile.Write(ref _fullUntil, resources.Deadlines.After(WarningTime));
+        Volatile.Write(ref _fullUntil, deadlines.After(WarningTime));
         return (ErrorCode.PolicyViolation, "Transient queues lack memory and disk space. Consume or purge them.");
     }
 
@@ -125,12 +143,13 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
     }
 
     /// <summary>The largest backlogs go first, so the queues whose consumers keep up stay in memory.</summary>
-    private async Task SpillAsync()
+    /// <returns>Whether it has written files, and no write has failed.</returns>
+    private async Task<bool> SpillAsync()
     {
         await Task.Yield();
         if (_hasSpillFailed)
             await Task.Delay(SpillPause, resources.Deadlines.Time);
-        (TransientQueue[] all, long refusals) = (All(), files.Refusals);
+        (TransientQueue[] all, long refusals, bool hasWritten) = (All(), files.Refusals, false);
         var byUser = all.Where(each => each.Store.DiskBytes > 0).ToLookup(each => each.User);
         foreach (TransientQueue queue in all.OrderByDescending(each => each.Store.MemoryBytes))
         {
@@ -138,16 +157,16 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
                 break;
             long end = queue.Store.EndOf(readCommitted: false);
             long others = queue.User is null ? 0 : byUser[queue.User].Except([queue]).Sum(each => each.Store.DiskBytes);
-            for (bool continues = true; continues && Memory.Used > Memory.Capacity / 4;)
-                continues = await queue.Store.SpillAsync(end, others);
+            while (Memory.Used > Memory.Capacity / 4 && await queue.Store.SpillAsync(end, others))
+                hasWritten = true;
         }
 
         _hasSpillFailed = files.Refusals != refusals;
+        return hasWritten && !_hasSpillFailed;
     }
 
     private async Task DeleteAsync(TransientQueue queue)
     {
-        await queue.AwaitLettersAsync(WarningTime);
         TopicId id = queue.Store.Id.Topic;
         for (TimeSpan pause = default; !_isClosed && DeclarationOf(id) is { } declared; pause = RetryDelay)
         {

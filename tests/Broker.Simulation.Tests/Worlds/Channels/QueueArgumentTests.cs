@@ -82,6 +82,32 @@ public sealed class QueueArgumentTests : IDisposable
         Assert.Single(_client.Received);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_queue_sends_its_overflow_before_it_ends(bool endsWithConnection)
+    {
+        _client.Declare("dead", isDurable: true);
+        _client.Consume("dead");
+        var arguments = FieldTable.Of(
+        [
+            ("x-max-length", FieldValue.Of(1)), ("x-dead-letter-exchange", FieldValue.Of("")),
+            ("x-dead-letter-routing-key", FieldValue.Of("dead")),
+        ]);
+        _owner.Run(() => _owner.Connection.DeclareQueueAsync(
+            new("q", false, IsExclusive: endsWithConnection, IsAutoDelete: true, Arguments: arguments)));
+        _owner.Do(channel => channel.SelectConfirms());
+        _owner.Send("q", "a b c");
+        _world.Until(() => _owner.Confirmed.Count == 3);
+        if (endsWithConnection)
+            _owner.Wait(_ => _owner.Connection.Topology.CloseAsync());
+        else
+            _client.Run(() => _client.Connection.DeleteQueueAsync("q", false, false));
+        _world.World.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Null(_client.Find("q"));
+        _client.Expect("a b");
+    }
+
     [Fact]
     public void A_declared_queue_has_no_backlog_limit_of_its_own()
     {

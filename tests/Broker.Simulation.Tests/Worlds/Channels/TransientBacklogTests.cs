@@ -82,6 +82,35 @@ public sealed class TransientBacklogTests : IDisposable
     }
 
     [Fact]
+    public void A_burst_to_many_paused_subscribers_waits_for_the_disk()
+    {
+        foreach (string queue in Enumerable.Range(0, 40).Select(i => $"q{i}"))
+        {
+            _owner.Declare(queue, isDurable: false);
+            _owner.BindFanout(queue);
+        }
+
+        _owner.Do(channel => channel.SelectConfirms());
+        _owner.Send("", string.Join(' ', Enumerable.Repeat(new string('x', 50_000), 14)), exchange: "amq.fanout");
+        _world.Until(() => _owner.Confirmed.Count == 14);
+
+        Assert.DoesNotContain(false, _owner.Confirmed.Values);
+        Assert.False(_owner.Warns("transient_queues_full"));
+    }
+
+    [Fact]
+    public void A_large_backlog_does_not_delay_its_own_expiry()
+    {
+        _owner.Declare("q", isDurable: false, ("x-message-ttl", 5000));
+        Fill("q");
+        _world.World.RunFor(TimeSpan.FromSeconds(1));
+        Fill("q", messages: 1);
+        _world.World.RunFor(TimeSpan.FromSeconds(5.5));
+
+        Assert.Equal((0, 0), (Queues.Memory.Used, Queues.Files.Bytes));
+    }
+
+    [Fact]
     public void A_backlog_takes_a_third_of_the_free_disk_and_then_refuses_only_its_own_messages()
     {
         Disk.Capacity = Disk.UsedBytes + (6 << 20);
