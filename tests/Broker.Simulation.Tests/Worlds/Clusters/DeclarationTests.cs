@@ -214,8 +214,12 @@ public sealed class DeclarationTests : IDisposable
 
     private TopologyService ServiceOf(BrokerId broker) => _world.World.Seat(broker).Node!.Host!.Topology;
 
-    private Client Connect(BrokerId broker, string host = "/") =>
-        new(broker, _world.Run(broker, () => ServiceOf(broker).OpenAsync(RoutedWorld.Caller, host)));
+    private Client Connect(BrokerId broker, string host = "/")
+    {
+        // The AMQP listener starts the flow, which tracks the exclusive queues.
+        _world.Do(broker, () => _ = _world.World.Seat(broker).Node!.Host!.Flow);
+        return new(broker, _world.Run(broker, () => ServiceOf(broker).OpenAsync(RoutedWorld.Caller, host)));
+    }
 
     private QueueDeclaration Declare(Client client, QueueSpec spec) =>
         _world.Run(client.Broker, () => client.Session.DeclareQueueAsync(spec)).Queue;
