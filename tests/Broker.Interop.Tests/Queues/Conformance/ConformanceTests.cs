@@ -9,58 +9,58 @@ public sealed class ConformanceTests(ConformanceCluster cluster) : IClassFixture
 {
     private static readonly Dictionary<string, (Limits Limits, Func<QueueUnderTest, Task> CheckAsync)> Table = new()
     {
-        ["order"] = (new(), async queue =>
+        ["order"] = new(new(), async queue =>
         {
             await queue.SendAsync("a b c");
             await queue.ExpectAsync("a b c");
         }),
-        ["priority"] = (new(), async queue =>
+        ["priority"] = new(new(), async queue =>
         {
             await queue.SendAsync("a1 b9 c5 d9");
             await queue.ExpectAsync("b9 d9 c5 a1");
         }),
-        ["release"] = (new(), async queue =>
+        ["release"] = new(new(), async queue =>
         {
             IWorker worker = await HoldAsync(queue, Outcome.Release);
             await queue.ExpectAsync("a*", worker);
         }),
-        ["reject"] = (new(), async queue =>
+        ["reject"] = new(new(), async queue =>
         {
             IWorker worker = await HoldAsync(queue, Outcome.Reject);
             await queue.ExpectDeadAsync("a");
             await queue.ExpectAsync("", worker);
         }),
-        ["expiry"] = (new(TtlMs: 50), async queue =>
+        ["expiry"] = new(new(TtlMs: 50), async queue =>
         {
             await queue.SendAsync("a b");
             await queue.ExpectDeadAsync("a b");
             await queue.UntilCountsAsync(ready: 0, consumers: 0);
         }),
-        ["refusal"] = (new(MaxLength: 2), async queue =>
+        ["refusal"] = new(new(MaxLength: 2), async queue =>
         {
             Assert.Equal("a b", await queue.SendAsync("a b c"));
             await queue.ExpectAsync("a b");
         }),
-        ["overflow"] = (new(MaxLength: 2, DropsOldest: true), async queue =>
+        ["overflow"] = new(new(MaxLength: 2, DropsOldest: true), async queue =>
         {
             Assert.Equal("a b c d", await queue.SendAsync("a b c d"));
             await queue.ExpectDeadAsync("a b");
             await queue.ExpectAsync("c d");
         }),
-        ["purge"] = (new(), async queue =>
+        ["purge"] = new(new(), async queue =>
         {
             await queue.SendAsync("a b c");
             Assert.Equal(2u, await queue.PurgeBehindFirstAsync());
             await queue.ExpectAsync("a*");
         }),
-        ["leave"] = (new(), async queue =>
+        ["leave"] = new(new(), async queue =>
         {
             // An HTTP worker has no connection, so only its lock's timeout frees its job.
             IWorker worker = await HoldAsync(queue, queue.Protocol == QueueProtocol.Http ? Outcome.Release : null);
             await queue.CloseAsync(worker);
             Assert.Equal("a", (await (await queue.ConnectAsync()).ReceiveAsync()).Text.TrimEnd('*'));
         }),
-        ["standby"] = (new(IsSingle: true), async queue =>
+        ["standby"] = new(new(IsSingle: true), async queue =>
         {
             IWorker active = await queue.ConnectAsync(), standby = await queue.ConnectAsync();
             await queue.ExpectAsync("", active);
