@@ -212,7 +212,7 @@ internal sealed record QueueInfo(
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }
 
     [Description("The consumers of all protocols.")]
-    public int ConsumerCount => Members.Count + Consumers.Sum(each => Math.Max(1, each.Receivers));
+    public int ConsumerCount => QueueReceiver.Count(Members.Count, Consumers);
 
     [Description("Those that were neither redriven nor received. Null if unknown.")]
     public required long? DeadLetters { get; init; }

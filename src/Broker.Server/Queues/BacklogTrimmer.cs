@@ -95,5 +95,14 @@ internal static class BacklogTrimmer
         }
     }
 
+    /// <summary>Applies the limits and expiry that are due, and waits for the resulting dead letters.</summary>
+    public static async Task SendDueLettersAsync(SharePartition share, TimeSpan? timeout)
+    {
+        if (!share.Config.HasDeadLetters)
+            return;
+        await CountAsync(share);
+        await share.DeadLetters.DrainAsync(timeout);
+    }
+
     private static bool IsDeclared(SharePartition share) => share.Config.Rules is not null;
 }

@@ -46,7 +46,7 @@ internal static class QueueHealth
             "cannot index, expire or delete their jobs; the broker's log has the exception");
         Add(
             "dead_letters_blocked",
-            () => replicas.Led().Count(share => share.AreDeadLettersBlocked),
+            () => replicas.Led().Count(share => share.DeadLetters.IsBlocked),
             "cannot write their dead letters; `broker queue describe` shows the cause");
         Add(
             "queue_discards",

@@ -28,7 +28,6 @@ internal sealed class SharePartition : Deadline
     private readonly QueueResources _resources;
     private readonly ShareBudget _budget;
     private readonly long _createdAt;
-    private readonly DeadLetterPump _deadLetters;
     private readonly List<PartitionWaiter> _waiters = [];
 
     // The members with a fetch in progress, by selector.
@@ -62,7 +61,7 @@ internal sealed class SharePartition : Deadline
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
         Indexer = new BacklogIndexer(this, _budget, resources);
-        _deadLetters = new DeadLetterPump(this, resources);
+        DeadLetters = new DeadLetterPump(this, resources);
         Reader = new ShareReader(this, resources);
     }
 
@@ -113,10 +112,7 @@ internal sealed class SharePartition : Deadline
 
     public bool HasFetches => Has(_ => _waiters.Count > 0);
 
-    public bool AreDeadLettersBlocked => _deadLetters.IsBlocked;
-
-    /// <summary>Whether dead letters are pending, and the last attempt to write them has not failed.</summary>
-    public bool IsWritingDeadLetters => Has(machine => machine.DeadLetters.Count > 0) && _deadLetters.Error is null;
+    public DeadLetterPump DeadLetters { get; }
 
     public bool HasDiscardedRecently => Has(machine => Uptime - machine.LastLoss < HealthWindowMs);
 
@@ -257,7 +253,7 @@ internal sealed class SharePartition : Deadline
         }
 
         if (hasDeadLetters)
-            _deadLetters.Start();
+            DeadLetters.Start();
         return committed;
     }
 
@@ -519,7 +515,7 @@ internal sealed class SharePartition : Deadline
                 IdleMs = inFlight > 0 || _waiters.Count > 0 ? 0 : Uptime - _lastUse,
                 OldestAgeMs = backlog > 0 ? Reader.OldestAgeMs : 0,
                 PendingDeadLetters = machine?.DeadLetters.Length ?? 0,
-                DeadLetterError = machine?.DeadLetters.Count > 0 ? _deadLetters.Error : null,
+                DeadLetterError = machine?.DeadLetters.Count > 0 ? DeadLetters.Error : null,
             };
         }
     }

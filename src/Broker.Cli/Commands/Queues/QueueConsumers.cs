@@ -7,8 +7,7 @@ namespace Broker.Cli.Commands.Queues;
 /// <param name="Others">The AMQP and HTTP consumers, which its coordinator does not know.</param>
 internal sealed record QueueConsumers(QueueDescription Queue, IReadOnlyList<QueueReceiver> Others)
 {
-    /// <summary>An HTTP worker has no receiver while it works on its jobs.</summary>
-    public int Count => Queue.Members.Count + Others.Sum(each => Math.Max(1, each.Receivers));
+    public int Count => QueueReceiver.Count(Queue.Members.Count, Others);
 
     public string State => Queue.State == "Empty" && Count > 0 ? "Stable" : Queue.State;
 }

@@ -68,7 +68,7 @@ internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
         health.AddDetails(() => Backlogs().OrderByDescending(each => each.DiskBytes).Select(each =>
             new HealthDetail(Backlog, each.Topic, $"'{each.Topic}' has {(each.DiskBytes >> 20) + 1} MiB there")));
         health.Add("transient_dead_letters_blocked", Severity.Warning, () =>
-            Array.Exists(transient.All(), each => each.Share.AreDeadLettersBlocked)
+            Array.Exists(transient.All(), each => each.Share.DeadLetters.IsBlocked)
                 ? "a transient queue's dead letters wait for a full, unavailable or forbidden queue; drain it"
                 : null);
         transient.Files.Lost += () => ReportLoss("a file of a transient queue was missing or corrupt; check the disk");

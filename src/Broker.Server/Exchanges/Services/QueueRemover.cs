@@ -23,17 +23,18 @@ internal sealed class QueueRemover(
 
     /// <summary>The exclusive queues of each open connection, and possibly some deleted ones.</summary>
     private readonly Dictionary<long, List<QueueDeclaration>> _owned = [];
-    private readonly Dictionary<TopicId, (Task Done, long Since)> _removals = [];
+    private readonly Dictionary<TopicId, (Task Done, long? Since)> _removals = [];
     private long _lastConnection;
 
-    /// <summary>Waits until a transient queue has sent its dead letters, or for a timeout.</summary>
-    public Func<TopicId, TimeSpan, Task> AwaitLetters { private get; set; } = static (_, _) => Task.CompletedTask;
+    /// <summary>Waits until a transient queue's dead letters are written or blocked.</summary>
+    public Func<TopicId, Task> AwaitLetters { private get; set; } = static _ => Task.CompletedTask;
 
     public void Register(HealthConditions health) => health.Add("queue_auto_delete_stuck", Severity.Warning, () =>
     {
         lock (_gate)
         {
-            return _removals.Values.Count(each => time.GetElapsedTime(each.Since) > WarningDelay) is > 0 and int count
+            int count = _removals.Values.Count(each => each.Since is { } at && time.GetElapsedTime(at) > WarningDelay);
+            return count > 0
                 ? $"{count} exclusive or auto-delete queue(s) cannot be deleted; restart stopped brokers"
                 : null;
         }
@@ -69,7 +70,7 @@ internal sealed class QueueRemover(
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         bool isFirst;
         lock (_gate)
-            isFirst = _removals.TryAdd(queue.Id, (done.Task, time.GetTimestamp()));
+            isFirst = _removals.TryAdd(queue.Id, (done.Task, null));
         if (isFirst)
             _ = RetryAsync(queue, done);
         return RemovalOf(queue.Id)?.WithinAsync(self.Timeout, time, CancellationToken.None) ?? Task.CompletedTask;
@@ -112,8 +113,11 @@ internal sealed class QueueRemover(
     {
         try
         {
-            await AwaitLetters(queue.Id, WarningDelay);
-            for (long since = time.GetTimestamp(); !await TryRemoveAsync(queue, since);)
+            await AwaitLetters(queue.Id);
+            long since = time.GetTimestamp();
+            lock (_gate)
+                _removals[queue.Id] = (done.Task, since);
+            while (!await TryRemoveAsync(queue, since))
                 await Task.Delay(RetryInterval, time, self.Cancellation);
         }
         catch (Exception stopped) when (stopped is OperationCanceledException or ObjectDisposedException)

@@ -4,6 +4,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Partitions;
 using Broker.Server.Queues.Selectors;
 using Broker.Server.Queues.State;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Queues.DeadLetters;
@@ -43,6 +44,18 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             _ = share.Store.Partition?.GuardAsync(running);
     }
 
+    /// <summary>
+    /// Waits until the dead letters of the records so far are written, or an attempt has failed. Each attempt has a
+    /// timeout of its own, so the wait ends also without one.
+    /// </summary>
+    public async Task DrainAsync(TimeSpan? timeout = null)
+    {
+        (Deadlines deadlines, long end) = (resources.Deadlines, share.Store.EndOf(readCommitted: false));
+        long deadline = timeout is { } wait ? deadlines.After(wait) : long.MaxValue;
+        for (int ms = 1; Error is null && FirstPending(0) < end && deadlines.Now < deadline; ms = Math.Min(2 * ms, 64))
+            await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
+    }
+
     private async Task RunAsync()
     {
         await Task.Yield();
@@ -72,15 +85,15 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             IsBlocked = failures >= FailuresBeforeWarning;
             if (failures == FailuresBeforeWarning)
                 QueueLog.DeadLettersPending(resources.Logger, share.Store.Id, share.Group, Error!);
-            if (failures > 0 && !(_skipped.Below > from && HasPendingFrom(_skipped.Below)))
+            if (failures > 0 && !(_skipped.Below > from && FirstPending(_skipped.Below) is not null))
                 await Task.Delay(TimeSpan.FromMilliseconds(50 << Math.Min(failures, 5)), resources.Deadlines.Time);
         }
     }
 
-    private bool HasPendingFrom(long offset)
+    private long? FirstPending(long from)
     {
         using (share.Enter(out DeliveryMachine? machine))
-            return machine is not null && machine.DeadLetters.TryFind(offset, out _);
+            return machine is not null && machine.DeadLetters.TryFind(from, out var run) ? run.First : null;
     }
 
     private (DeliveryMachine?, RangeMap<RecordState>?) TakePending()

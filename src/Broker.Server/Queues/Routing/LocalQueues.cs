@@ -18,8 +18,9 @@ internal sealed class LocalQueues(
     QueueService queues, ShareReplicas replicas, TransientQueues transient, TimeProvider time)
 {
     private const int MaxMarkerPauseMs = 256;
-    private const int MaxLetterPauseMs = 1024;
     private const string Deleted = "The queue was deleted.";
+
+    private static readonly TimeSpan LetterTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Takes effect before it first yields, unless it waits for memory or counts the queue.</summary>
     public async ValueTask<RoutedResult> RunAsync(RoutedCall call, SessionLocks locks)
@@ -162,7 +163,7 @@ internal sealed class LocalQueues(
 
         // A client may delete its queue, or leave, right after it has rejected messages.
         if (call.Acknowledgements.Any(static each => each.Type == AcknowledgeType.Reject))
-            await queue.AwaitLettersAsync(call.Caller.Timeout);
+            await queue.Share.DeadLetters.DrainAsync(call.Caller.Timeout);
         return new(0, ErrorCode.None);
     }
 
@@ -205,19 +206,18 @@ internal sealed class LocalQueues(
         if (Find(new(call.Topic, index), call.Group, queue, out ErrorCode error) is not { } share)
             return new(index, error);
 
-        // A count applies the length limit and expiry, which can add dead letters.
-        if (call.AwaitsPending && share.Config.HasDeadLetters)
-            await BacklogTrimmer.CountAsync(share);
-        long end = share.Store.EndOf(readCommitted: false);
-        for (int ms = 1; call.AwaitsPending && IsPending(ms); ms *= 2)
-            await Task.Delay(TimeSpan.FromMilliseconds(ms), time);
+        if (call.AwaitsPending)
+        {
+            long end = share.Store.EndOf(readCommitted: false);
+            for (int ms = 1; share.Limit < end && ms <= MaxMarkerPauseMs; ms *= 2)
+                await Task.Delay(TimeSpan.FromMilliseconds(ms), time);
+            await BacklogTrimmer.SendDueLettersAsync(share, LetterTimeout);
+        }
+
         (long records, long bytes) = await BacklogTrimmer.CountAsync(share);
         return share.IsClosed
             ? new(index, ErrorCode.NotLeaderOrFollower)
             : new(index, ErrorCode.None) { Counts = new(records, bytes, share.Consumers.Count()) };
-
-        bool IsPending(int ms) =>
-            (share.Limit < end && ms <= MaxMarkerPauseMs) || (ms <= MaxLetterPauseMs && share.IsWritingDeadLetters);
     }
 
     private PartResult Detach(DetachCall call, int index, TransientQueue? queue)

@@ -100,18 +100,6 @@ internal sealed class TransientQueue : Deadline
         Expired();
     }
 
-    /// <summary>Waits until the due dead letters are written or blocked, because a deletion discards them.</summary>
-    public async Task AwaitLettersAsync(TimeSpan timeout)
-    {
-        if (!_rules.HasDeadLetterExchange)
-            return;
-        await BacklogTrimmer.CountAsync(Share);
-        Deadlines deadlines = _resources.Deadlines;
-        long end = deadlines.After(timeout);
-        for (int ms = 1; Share.IsWritingDeadLetters && deadlines.Now < end; ms = Math.Min(2 * ms, 64))
-            await Task.Delay(TimeSpan.FromMilliseconds(ms), deadlines.Time);
-    }
-
     /// <summary>Discards all messages, and ends the waiting fetches.</summary>
     public void Close()
     {

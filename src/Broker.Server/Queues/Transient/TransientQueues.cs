@@ -71,13 +71,14 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
         queue?.Close();
     }
 
-    /// <inheritdoc cref="TransientQueue.AwaitLettersAsync"/>
-    public Task AwaitLettersAsync(TopicId id, TimeSpan timeout)
+    /// <summary>Waits until the due dead letters are written or blocked, because a deletion discards them.</summary>
+    public async Task AwaitLettersAsync(TopicId id)
     {
         TransientQueue? queue;
         lock (_gate)
             queue = _queues.GetValueOrDefault(id);
-        return queue?.AwaitLettersAsync(timeout) ?? Task.CompletedTask;
+        if (queue is not null)
+            await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
     }
 
     /// <summary>Frees the queues that the metadata no longer has.</summary>

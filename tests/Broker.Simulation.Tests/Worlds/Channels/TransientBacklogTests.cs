@@ -1,6 +1,7 @@
 using Broker.Server.Health;
 using Broker.Server.Queues.Transient;
 using Broker.Simulation.Disks;
+using Broker.Simulation.Network;
 using Broker.Simulation.Tests.Worlds.Clusters;
 using Xunit;
 
@@ -108,6 +109,31 @@ public sealed class TransientBacklogTests : IDisposable
         _world.World.RunFor(TimeSpan.FromSeconds(5.5));
 
         Assert.Equal((0, 0), (Queues.Memory.Used, Queues.Files.Bytes));
+    }
+
+    [Fact]
+    public void A_queue_that_ends_waits_for_its_dead_letters_while_they_progress()
+    {
+        _client.Declare("dead", isDurable: false);
+        _client.Consume("dead", noAck: true);
+        _owner.Declare(
+            "q", false, ("x-max-length", 1), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
+        _world.World.Network.Outbound[_owner.Id] = new SlowHost(_world.World.Queue, 500_000);
+        _owner.Do(channel => channel.SelectConfirms());
+        for (int i = 0; i < 3 * Messages; i++)
+        {
+            _owner.Send("q", $"{i:0000}{new string('x', 50_000)}");
+            _world.Until(() => _owner.Confirmed.Count > i);
+        }
+
+        _owner.Start(() => _owner.Host.Topology.RemoveQueueAsync(_owner.Find("q")!));
+        _world.World.RunFor(TimeSpan.FromSeconds(35));
+        Assert.InRange(_client.Received.Count, 1, (3 * Messages) - 2);
+        Assert.False(_owner.Warns("queue_auto_delete_stuck"));
+        _world.Until(() => _client.Find("q") is null);
+
+        Assert.Equal(Enumerable.Range(0, (3 * Messages) - 1), NumbersOf(_client).Distinct());
+        Assert.False(_owner.Warns("exchange_discards"));
     }
 
     [Fact]
