@@ -19,8 +19,15 @@ public sealed record ClientOptions
     /// <summary>
     /// The id of the only cluster that the client may use. By default, the client stays with the cluster that it
     /// reaches first, until that is gone and another one responds at the bootstrap addresses, as after a restore.
+    /// It never moves to an older state of its cluster, nor to a copy that runs beside it.
     /// </summary>
     public string? ClusterId { get; init; }
+
+    /// <summary>
+    /// The lineage from <c>broker site status</c>. The client then uses only that cluster and its successors, also for
+    /// its first connection. Unlike <see cref="ClusterId"/>, it stays valid after a restore or a change of site.
+    /// </summary>
+    public string? Lineage { get; init; }
 
     /// <summary>Identifies the application in brokers' logs and quotas. Default <c>broker-dotnet</c>.</summary>
     public string ClientId { get; init; } = "broker-dotnet";
@@ -120,6 +127,8 @@ public sealed record ClientOptions
 
         if (ClusterId is not null && string.IsNullOrWhiteSpace(ClusterId))
             throw new ArgumentException("ClusterId is empty; omit it, or use the id from 'broker cluster status'");
+        if (Lineage is not null && string.IsNullOrWhiteSpace(Lineage))
+            throw new ArgumentException("Lineage is empty; omit it, or use the one from 'broker site status'");
 
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(ConnectTimeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(RequestTimeout, TimeSpan.Zero);

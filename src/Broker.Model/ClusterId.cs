@@ -1,8 +1,13 @@
+using System.Buffers.Binary;
+
 namespace Broker.Model;
 
 /// <summary>A cluster's identity, minted once by its first metadata leader.</summary>
 public readonly record struct ClusterId(Guid Value)
 {
+    // A recovery keeps this many bytes, and counts itself in the next two (decision 0027).
+    private const int RootBytes = 10;
+
     public static readonly ClusterId Empty = new(Guid.Empty);
 
     public bool IsEmpty => Value == Guid.Empty;
@@ -18,6 +23,21 @@ public readonly record struct ClusterId(Guid Value)
         return parsed;
     }
 
+    /// <summary>The part of the id that stays the same when the cluster is recovered.</summary>
+    public ClusterId Root()
+    {
+        byte[] bytes = Value.ToByteArray(bigEndian: true);
+        bytes.AsSpan(RootBytes).Clear();
+        return new(new Guid(bytes, bigEndian: true));
+    }
+
+    /// <summary>Whether this cluster has the root of another one, and has been recovered more often.</summary>
+    public bool Supersedes(ClusterId earlier) =>
+        !earlier.IsEmpty && Root() == earlier.Root() && unchecked((short)(Recoveries() - earlier.Recoveries())) > 0;
+
     /// <summary>22 characters of URL-safe base64, as Kafka prints its UUIDs.</summary>
     public override string ToString() => KafkaUuid.Format(Value);
+
+    private short Recoveries() =>
+        BinaryPrimitives.ReadInt16BigEndian(Value.ToByteArray(bigEndian: true).AsSpan(RootBytes));
 }

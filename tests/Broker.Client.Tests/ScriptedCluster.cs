@@ -24,9 +24,16 @@ internal sealed class ScriptedCluster(string id, params int[] hosts)
 
     public ErrorCode Login { get; set; }
 
+    /// <summary>Null for a release before 1.3.0.</summary>
+    public (string Lineage, string Origin, int Generation)? Ancestry { get; init; }
+
+    public string? Site { get; init; }
+
     public MetadataResponse Metadata(MetadataRequest request)
     {
         MetadataResponse response = new() { ClusterId = id, ControllerId = new(1) };
+        if (request.IncludeLineage && Ancestry is { } ancestry)
+            ((response.Lineage, response.Origin, response.Generation), response.Site) = (ancestry, Site);
         foreach (var broker in Describe().Brokers)
             response.Brokers.Add(new() { NodeId = broker.BrokerId, Host = broker.Host, Port = broker.Port });
         if (request.Topics is { Count: 0 })

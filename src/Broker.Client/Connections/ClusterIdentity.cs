@@ -12,9 +12,6 @@ namespace Broker.Client.Connections;
 /// </summary>
 internal sealed class ClusterIdentity(ClientOptions options)
 {
-    // A recovered cluster keeps the first 10 bytes of its id, which is written in Base64 (decision 0027).
-    private const int LineageCharacters = 13;
-
     private readonly Lock _lock = new();
     private readonly ILogger _log = options.CreateLogger();
     private readonly HashSet<HostAndPort> _bootstrap = [.. options.BootstrapServers];
@@ -27,6 +24,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
     // Includes the brokers that have stopped, which the metadata omits.
     private readonly Dictionary<BrokerId, HostAndPort> _lastAddresses = [];
     private volatile string? _id = options.ClusterId;
+    private Ancestry _ancestry = new(options.ClusterId, null, null, 0, null);
     private long? _missingSince;
 
     /// <summary>Null until a broker has reported it.</summary>
@@ -51,6 +49,17 @@ internal sealed class ClusterIdentity(ClientOptions options)
             return _others.Values.Any(each => each.At >= since && each.Cluster != _id);
     }
 
+    /// <summary>Whether another site has taken over, so that no broker of this cluster may be used any more.</summary>
+    public bool HasSeenNewSite(long since)
+    {
+        lock (_lock)
+        {
+            return _others.Values.Any(
+                each => each.At >= since && each is { Kinship: Kinship.Successor, Ancestry.Site: not null }
+                    && each.Ancestry.Generation > _ancestry.Generation);
+        }
+    }
+
     /// <summary>Records the brokers that a response names. False if it comes from another cluster.</summary>
     public bool Accept(IResponse response)
     {
@@ -61,6 +70,7 @@ internal sealed class ClusterIdentity(ClientOptions options)
                 case MetadataResponse metadata:
                     if ((_id ??= metadata.ClusterId) != metadata.ClusterId)
                         return false;
+                    _ancestry = Ancestry.Of(metadata);
                     Replace(metadata.Brokers.Select(each => (each.NodeId, new HostAndPort(each.Host, each.Port))));
                     break;
                 case DescribeClusterResponse { ErrorCode: ErrorCode.None } cluster:
@@ -97,13 +107,18 @@ internal sealed class ClusterIdentity(ClientOptions options)
     }
 
     /// <summary>Records that a bootstrap address leads to another cluster.</summary>
-    /// <param name="sharesTopics">It has a topic id of this cluster, so it was recovered or restored from it.</param>
-    public void RecordOther(HostAndPort address, MetadataResponse other, bool sharesTopics)
+    /// <param name="sharesTopics">It has a topic id of this cluster.</param>
+    public Kinship RecordOther(HostAndPort address, MetadataResponse other, bool sharesTopics)
     {
         long now = options.Clock.GetTimestamp();
         var brokers = other.Brokers.Select(each => (each.NodeId, new HostAndPort(each.Host, each.Port))).ToArray();
+        var ancestry = Ancestry.Of(other);
         lock (_lock)
-            _others[address] = new Sighting(address, other.ClusterId, brokers, sharesTopics, now);
+        {
+            Kinship kinship = _ancestry.Relate(ancestry, sharesTopics);
+            _others[address] = new Sighting(address, ancestry, brokers, kinship, now);
+            return kinship;
+        }
     }
 
     /// <summary>Switches to a successor, if there is one. Returns whether the id has changed.</summary>
@@ -129,13 +144,13 @@ internal sealed class ClusterIdentity(ClientOptions options)
 
             if (options.ClusterId is not null || seen.Length == 0)
                 return false;
-
-            // A cluster that has merely reused an address must not get the records during a restart of this one.
-            bool isOverdue = options.Clock.GetElapsedTime(_missingSince ??= since, now) >= options.RequestTimeout;
-            var clusters = seen.GroupBy(each => each.Cluster).OrderByDescending(each => each.Count()).ToArray();
-            if ((clusters.FirstOrDefault(IsSuccessor) ?? (isOverdue ? clusters[0] : null)) is not { } successor)
+            Sighting? successor =
+                seen.Where(each => each.Kinship == Kinship.Successor).MaxBy(each => each.Ancestry.Generation)
+                ?? FindReplacement(seen, options.Clock.GetElapsedTime(_missingSince ??= since, now));
+            if (successor is null)
                 return false;
-            _id = next = successor.Key;
+            (_id, _ancestry) = (next = successor.Cluster, successor.Ancestry);
+            _others.Clear();
             _missingSince = null;
             _advertised.Clear();
             _lastAddresses.Clear();
@@ -145,17 +160,26 @@ internal sealed class ClusterIdentity(ClientOptions options)
         return true;
     }
 
-    private bool IsSuccessor(IEnumerable<Sighting> seen) =>
-        seen.Any(each => each.SharesTopics || IsRecovered(each.Cluster) || IsRecreated(each))
+    /// <summary>Finds a new cluster with other data, such as a recreated one for development.</summary>
+    private Sighting? FindReplacement(Sighting[] seen, TimeSpan outage)
+    {
+        if (options.Lineage is not null || _ancestry.Site is not null)
+            return null;
+        var clusters = seen.GroupBy(each => each.Cluster)
+            .Where(same => same.All(each => each.Kinship == Kinship.Unrelated))
+            .OrderByDescending(each => each.Count()).ToArray();
+
+        // A cluster that has merely reused an address must not get the records during a restart of this one.
+        return (clusters.FirstOrDefault(HasTakenAddresses)
+            ?? (outage >= options.RequestTimeout ? clusters.FirstOrDefault() : null))?.First();
+    }
+
+    private bool HasTakenAddresses(IEnumerable<Sighting> seen) => seen.Any(IsRecreated)
         || seen.Any(each => 2 * each.Brokers.Count(broker => _brokers.ContainsKey(broker.Address)) > _brokers.Count)
         || 2 * seen.Count(each => !_advertised.Contains(each.Address)) >= _bootstrap.Count;
 
     private bool IsRecreated(Sighting other) => other.Brokers.Length > 0
         && other.Brokers.All(broker => _lastAddresses.GetValueOrDefault(broker.Id) == broker.Address);
-
-    private bool IsRecovered(string? other) =>
-        _id is { } id && other is not null && ClusterId.TryParse(other, out _)
-        && id.AsSpan().CommonPrefixLength(other) >= LineageCharacters;
 
     private void Replace(IEnumerable<(BrokerId Id, HostAndPort Address)> brokers)
     {
@@ -170,5 +194,8 @@ internal sealed class ClusterIdentity(ClientOptions options)
     }
 
     private sealed record Sighting(
-        HostAndPort Address, string? Cluster, (BrokerId Id, HostAndPort Address)[] Brokers, bool SharesTopics, long At);
+        HostAndPort Address, Ancestry Ancestry, (BrokerId Id, HostAndPort Address)[] Brokers, Kinship Kinship, long At)
+    {
+        public string? Cluster => Ancestry.Cluster;
+    }
 }

@@ -20,14 +20,17 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
     private long _nextWarning = long.MinValue;
 
     /// <param name="anyBroker">Only the cluster has to match.</param>
-    public bool IsNeeded(BrokerConnection connection, bool anyBroker) => cluster.Id is { } id
-        && (connection.ClusterId != id
+    public bool IsNeeded(BrokerConnection connection, bool anyBroker) => cluster.Id is not { } id
+        ? options.Lineage is not null
+        : connection.ClusterId != id
             || (!anyBroker && cluster.BrokerAt(connection.Address) is var broker
-                && broker != BrokerId.None && broker != connection.BrokerId));
+                && broker != BrokerId.None && broker != connection.BrokerId);
 
     /// <exception cref="UnreachableException">The connection leads elsewhere, or has failed.</exception>
     public async Task RunAsync(BrokerConnection connection, bool anyBroker, CancellationToken token)
     {
+        if (cluster.Id is null && options.Lineage is not null)
+            await AdoptIfOfLineageAsync(connection, token).ConfigureAwait(false);
         if (cluster.Id is not { } id)
             return;
         HostAndPort address = connection.Address;
@@ -48,9 +51,10 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
                 .SendAsync(MetadataCache.Request([], mayCreate: false), timeout, token).ConfigureAwait(false);
             if (response.ClusterId != id)
             {
-                if (response.ClusterId is not null && options.BootstrapServers.Contains(address))
-                    await RecordOtherAsync(connection, timeout, token).ConfigureAwait(false);
-                throw Misrouted($"{address} belongs to cluster {response.ClusterId}, not to cluster {id}");
+                bool isCopy = response.ClusterId is not null && options.BootstrapServers.Contains(address)
+                    && await RecordOtherAsync(connection, timeout, token).ConfigureAwait(false) == Kinship.Copy;
+                throw Misrouted($"{address} belongs to cluster {response.ClusterId}, not to cluster {id}"
+                    + (isCopy ? ", and is a copy that has not succeeded it; restart the client to move there" : ""));
             }
 
             // Such a broker does not report its id, but it knows which broker has registered this address.
@@ -98,13 +102,27 @@ internal sealed class IdentityCheck(ClientOptions options, ClusterIdentity clust
         return request.IsCompletedSuccessfully;
     }
 
-    private async Task RecordOtherAsync(BrokerConnection connection, TimeSpan timeout, CancellationToken token)
+    private async Task AdoptIfOfLineageAsync(BrokerConnection connection, CancellationToken token)
+    {
+        MetadataResponse response = await connection
+            .SendAsync(MetadataCache.Request([], mayCreate: false), options.ConnectTimeout, token)
+            .ConfigureAwait(false);
+        if (response.Lineage != options.Lineage)
+        {
+            throw Misrouted(
+                $"{connection.Address} has lineage '{response.Lineage}', but Lineage is '{options.Lineage}'");
+        }
+
+        cluster.Accept(response);
+    }
+
+    private async Task<Kinship> RecordOtherAsync(BrokerConnection connection, TimeSpan timeout, CancellationToken token)
     {
         ClusterSnapshot known = metadata.Current;
         MetadataRequest request = MetadataCache.Request(known.Topics.Keys, mayCreate: false);
         MetadataResponse other = await connection.SendAsync(request, timeout, token).ConfigureAwait(false);
         bool shares = other.Topics.Any(each => !each.TopicId.IsEmpty && each.TopicId == known.IdOf(each.Name ?? ""));
-        cluster.RecordOther(connection.Address, other, shares);
+        return cluster.RecordOther(connection.Address, other, shares);
     }
 
     private UnreachableException Misrouted(string cause)

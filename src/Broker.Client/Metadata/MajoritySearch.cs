@@ -32,6 +32,7 @@ internal sealed class MajoritySearch(ClientOptions options, ConnectionPool pool)
     {
         var metadata = request as MetadataRequest;
         metadata?.IncludeBeyondSplit = true;
+        metadata?.IncludeLineage = true;
         TResponse response = await _anyBroker.AskAsync(addresses, request, token).ConfigureAwait(false);
         return response is MetadataResponse { BeyondSplit.Count: > 0 } stale
             ? await SearchAsync(metadata!, stale, token).ConfigureAwait(false) as TResponse ?? response

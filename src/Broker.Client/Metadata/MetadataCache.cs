@@ -233,8 +233,12 @@ internal sealed class MetadataCache
             // A request can also be slow or fail in a cluster that is alive, as one that needs its quorum does.
             if (_cluster.HasSeenOther(start))
             {
-                if (await _identityCheck.IsAliveAsync(asking, token).ConfigureAwait(false))
+                if (!_cluster.HasSeenNewSite(start)
+                    && await _identityCheck.IsAliveAsync(asking, token).ConfigureAwait(false))
+                {
                     return _cluster.Id != cluster;
+                }
+
                 if (_cluster.TryFollow(cluster, start))
                     return true;
             }
@@ -250,7 +254,7 @@ internal sealed class MetadataCache
 
     public static MetadataRequest Request(IEnumerable<string> topics, bool mayCreate)
     {
-        MetadataRequest request = new() { AllowAutoTopicCreation = mayCreate };
+        MetadataRequest request = new() { AllowAutoTopicCreation = mayCreate, IncludeLineage = true };
         foreach (string topic in topics)
         {
             request.Topics!.Add().Name = topic;

@@ -318,10 +318,10 @@ internal sealed class BatchSender(
 
     /// <summary>
     /// Whether the log that misses what was sent before this batch can't have the batch either: it was never sent to
-    /// any other leader, or the topic is another one by now. That one begins without this producer.
+    /// any other leader, the topic was recreated, or the log was restored from a point before those batches.
     /// </summary>
     private bool IsNowhere(PartitionQueue queue) =>
-        !queue.InFlight!.MayBeWritten
+        !queue.InFlight!.MayBeWritten || !queue.IsNumberedFor(metadata.Current)
         || (metadata.Current.IdOf(queue.Partition.Topic) is { } now && now != queue.InFlight.Topic);
 
     private bool HandleMissing(SentBatch sent)

@@ -164,6 +164,8 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// </summary>
     public bool NeedsIdentityOtherThan(ProducerIdentity spent) => _needsNewIdentity && spent == _identity;
 
+    public bool IsNumberedFor(ClusterSnapshot cluster) => _identity.IsValidIn(cluster.ClusterId);
+
     /// <summary>
     /// No log has a batch that follows an unwritten one, so those get new sequences. Earlier ones keep theirs, and are
     /// all finished before the identity changes.
@@ -184,7 +186,7 @@ internal sealed class PartitionQueue(TopicPartition partition, ProducerOptions o
     /// </summary>
     public void FollowCluster(ClusterSnapshot cluster)
     {
-        if (_identity.IsValidIn(cluster.ClusterId) || cluster.IdOf(partition.Topic) is not { } topic)
+        if (IsNumberedFor(cluster) || cluster.IdOf(partition.Topic) is not { } topic)
             return;
         _needsNewIdentity = true;
         foreach (ProducerBatch batch in _closed)

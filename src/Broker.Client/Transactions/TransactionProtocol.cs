@@ -21,8 +21,12 @@ internal sealed class TransactionProtocol(ClientOptions options, ProducerOptions
     private readonly HashSet<TopicPartition> _added = [];
     private volatile ProducerIdentity _identity = ProducerIdentity.None;
     private volatile bool _hasStarted;
+    private string? _cluster;
 
     public ProducerIdentity Identity => _identity;
+
+    /// <summary>A restored cluster knows no transactional ids, so the producer must initialize again.</summary>
+    public bool HasClusterChanged => _cluster is not null && _cluster != metadata.Current.ClusterId;
 
     public TimeSpan Timeout => settings.TransactionTimeout;
 
@@ -49,6 +53,7 @@ internal sealed class TransactionProtocol(ClientOptions options, ProducerOptions
         var response = await _coordinator.CallAsync(request, each => each.ErrorCode, default, token)
             .ConfigureAwait(false);
         Check(response.ErrorCode, "initialization");
+        _cluster = metadata.Current.ClusterId;
         IsVersion2 = Math.Min(_coordinator.TransactionVersion, MaxProtocolVersion) >= 2;
         Reset(new ProducerIdentity(response.ProducerId, response.ProducerEpoch));
     }

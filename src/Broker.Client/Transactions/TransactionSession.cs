@@ -81,7 +81,7 @@ internal sealed class TransactionSession(
 
     private async Task EnsureEpochAsync(CancellationToken token)
     {
-        if (_needsEpoch)
+        if (_needsEpoch || protocol.HasClusterChanged)
             await protocol.InitAsync(token).ConfigureAwait(false);
         _needsEpoch = false;
     }

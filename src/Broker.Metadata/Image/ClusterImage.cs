@@ -59,6 +59,18 @@ public sealed record ClusterImage
     /// <summary>Empty until the first metadata leader minted it.</summary>
     public ClusterId ClusterId { get; init; }
 
+    /// <summary>
+    /// Names the clusters that have succeeded one another by a recovery, a restore or a change of site. A copy, which
+    /// runs beside its source, starts a lineage of its own.
+    /// </summary>
+    public ClusterId Lineage { get => field.IsEmpty ? ClusterId.Root() : field; init; }
+
+    /// <summary>The first lineage of this data, which its copies keep.</summary>
+    public ClusterId Origin { get => field.IsEmpty ? ClusterId.Root() : field; init; }
+
+    /// <summary>0, or the number of the restore that created this cluster. It increases within a lineage.</summary>
+    public int Generation { get; init; }
+
     public int Level { get; init; }
 
     /// <summary>The cluster was created at a level that has the balancer, and not upgraded to it.</summary>

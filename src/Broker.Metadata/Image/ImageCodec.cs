@@ -26,6 +26,9 @@ public static class ImageCodec
             image.GroupConfigs,
             image.Access.ToChange())
         {
+            Generation = image.Generation,
+            Lineage = image.Generation > 0 ? image.Lineage : ClusterId.Empty,
+            Origin = image.Generation > 0 ? image.Origin : ClusterId.Empty,
             BuiltInReplicationFactor = image.BuiltInReplicationFactor,
             SingleReplicaTopics = [.. image.SingleReplicaByDefault.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new SingleReplicaCreated(pair.Key, pair.Value))],
@@ -80,6 +83,9 @@ public static class ImageCodec
             NextProducerId = snapshot.NextProducerId,
 
             // Older versions wrote none.
+            Generation = snapshot.Generation,
+            Lineage = snapshot.Lineage,
+            Origin = snapshot.Origin,
             BuiltInReplicationFactor = Math.Max(1, snapshot.BuiltInReplicationFactor),
             SingleReplicaByDefault =
                 snapshot.SingleReplicaTopics.ToImmutableDictionary(each => each.Topic, each => each.IsDefault),

@@ -62,4 +62,14 @@ public sealed record ImageSnapshot(
 
     [Key(22)]
     public ImmutableArray<ProtectionChanged> Protections { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    [Key(23)]
+    public int Generation { get; init; }
+
+    /// <summary>Empty unless the cluster was restored, like <see cref="Origin"/>.</summary>
+    [Key(24)]
+    public ClusterId Lineage { get; init; }
+
+    [Key(25)]
+    public ClusterId Origin { get; init; }
 }

@@ -188,4 +188,10 @@ public static class FeatureLevel
 
     /// <summary>A routed receive carries the priority of its consumer.</summary>
     internal const int ConsumerPriorities = 12;
+
+    /// <summary>A new claim to remote storage counts only once a majority of the brokers has read it.</summary>
+    public const int ConfirmedClaims = 12;
+
+    /// <summary>The site log in the bucket, and the peer call that closes a site to its clients.</summary>
+    public const int Sites = 12;
 }

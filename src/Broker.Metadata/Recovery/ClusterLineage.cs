@@ -24,14 +24,7 @@ public static class ClusterLineage
     }
 
     /// <summary>Whether <paramref name="later"/> has the same origin and has been recovered more often.</summary>
-    public static bool Supersedes(ClusterId later, ClusterId earlier)
-    {
-        byte[] first = earlier.Value.ToByteArray(bigEndian: true);
-        byte[] second = later.Value.ToByteArray(bigEndian: true);
-        return !earlier.IsEmpty
-            && second.AsSpan().StartsWith(first.AsSpan(0, GenerationOffset))
-            && unchecked((short)(Generation(second) - Generation(first))) > 0;
-    }
+    public static bool Supersedes(ClusterId later, ClusterId earlier) => later.Supersedes(earlier);
 
     private static short Generation(byte[] id) => BinaryPrimitives.ReadInt16BigEndian(id.AsSpan(GenerationOffset));
 }
