@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Broker.Metadata;
+using Broker.MetadataQuorum;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Budgets;
@@ -14,6 +16,7 @@ using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
+using Broker.Server.Network;
 using Broker.Server.Network.Tunnels;
 using Broker.Server.Node;
 using Broker.Server.Partitions.Reading;
@@ -31,6 +34,7 @@ namespace Broker.Server;
 
 // The startup order. Each step depends on the previous ones:
 //   bind the addresses         so that a port conflict is reported before anything is written; clients are refused
+//   wait for the site          with site.name, the host is a standby until its site is the active one
 //   open the data directory    lock it, and check that it belongs to this broker
 //   start the peer mesh        other brokers can connect; no vote is granted yet
 //   meet the peers             they may have seen a later state of this data directory
@@ -61,6 +65,7 @@ public sealed class BrokerNode
     private volatile RollbackGuard? _rollbacks;
     private volatile bool _isReady;
     private volatile bool _hasBeenReady;
+    private volatile StrongBox<string?>? _standbyProblem;
 
     public BrokerNode(BrokerOptions options, BrokerEnvironment environment)
     {
@@ -90,6 +95,7 @@ public sealed class BrokerNode
         _failures = new NodeFailures(
             options.Id, new CrashReports(_environment.Files, _options, environment.Time, _logger), _loggers.Names,
             _loggers.CreateLogger("Broker.Node"));
+        Clients = new ClientAccess(canClose: options.Site.Name is not null);
         ResourceLog.Report(_logger, options, _options);
         Context = new ExtensionContext(
             _options, _clock, environment.Scheduler, environment.Random, _loggers, environment.Listen,
@@ -101,6 +107,8 @@ public sealed class BrokerNode
     internal NodeSecurity Security { get; }
 
     internal DiskMonitor Disk { get; }
+
+    internal ClientAccess Clients { get; }
 
     /// <summary>Null until the broker has joined the metadata group.</summary>
     internal StateBudgets? Budgets => _control?.Budgets;
@@ -131,7 +139,13 @@ public sealed class BrokerNode
     public Task Ready => _ready.Task;
 
     /// <summary>True from the completion of <see cref="Ready"/> until the broker begins to stop.</summary>
-    public bool IsReady => _isReady;
+    public bool IsReady => _isReady && Clients.Reason is null;
+
+    /// <summary>
+    /// Whether the broker waits for its site to become the active one. <see cref="IsCaughtUp"/> then means that it
+    /// could take over.
+    /// </summary>
+    public bool IsStandby => _standbyProblem is not null;
 
     /// <summary>
     /// Whether another broker can safely be stopped: this one serves clients, has caught up, and counts towards the
@@ -140,7 +154,9 @@ public sealed class BrokerNode
     public bool IsCaughtUp => NotReadyReason is null;
 
     /// <summary>Why <see cref="IsCaughtUp"/> is false; otherwise null. Any thread.</summary>
-    public string? NotReadyReason => _isReady ? Readiness!.Obstacle
+    public string? NotReadyReason => _standbyProblem is { } standby ? standby.Value
+        : Clients.Reason is { } closed ? closed
+        : _isReady ? Readiness!.Obstacle
         : _hasBeenReady ? "shutting down"
         : MetadataLeader == BrokerId.None ? MetadataObstacle
         : Readiness?.Obstacle ?? "registering with the cluster and recovering logs";
@@ -224,6 +240,9 @@ public sealed class BrokerNode
         NodeLog.Starting(_logger, _options.Id, ProductVersion.Build);
         using NodeListeners listeners = NodeListeners.Bind(_options, _environment);
         using NodeExtensions extensions = Extensions = new NodeExtensions(_environment.Extensions, Context);
+        Clients.StopOthers = extensions.StopAsync;
+        if (_options.Site.Name is not null)
+            await WaitForSiteAsync(extensions.Find<ISiteMember>()!, stop);
 
         // The disk monitor can abort a startup on a hung disk only if the startup does not block its caller.
         if (Disk.IsEnabled)
@@ -252,6 +271,17 @@ public sealed class BrokerNode
         {
             _failures.End();
         }
+    }
+
+    private async Task WaitForSiteAsync(ISiteMember site, CancellationToken stop)
+    {
+        var health = new HealthConditions();
+        using var metrics = new NodeMetrics(_options, _environment);
+        metrics.ObserveHealth(health);
+        await Task.Yield();
+        await site.WaitUntilActiveAsync(
+            new(_environment, Clients, health, metrics.Meter, problem => _standbyProblem = new(problem), Fail), stop);
+        _standbyProblem = null;
     }
 
     private async Task RunOnAsync(
@@ -295,9 +325,10 @@ public sealed class BrokerNode
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
-        IMetadataLog log = await _environment.OpenMetadataLog(
-            QuorumSetup.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity },
-            peers.Channel, Fail, stop);
+        QuorumOptions quorum =
+            QuorumSetup.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity };
+        IMetadataLog log = await UnlessFailedAsync(
+            async token => await _environment.OpenMetadataLog(quorum, peers.Channel, Fail, token), stop);
         try
         {
             await ServeAsync(
@@ -376,6 +407,19 @@ public sealed class BrokerNode
             return await _fatal.Task;
         await done;
         return null;
+    }
+
+    /// <summary>Cancels a step of the startup at a fatal error, and then throws that.</summary>
+    private async Task<T> UnlessFailedAsync<T>(Func<CancellationToken, Task<T>> step, CancellationToken stop)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task<T> running = step(ending.Token);
+        if (await Waiting.FirstAsync(running, _fatal.Task) != running)
+            ending.Cancel();
+        await Waiting.FirstAsync(running);
+        if (running.IsCanceled && _fatal.Task.IsCompleted)
+            ExceptionDispatchInfo.Throw(await _fatal.Task);
+        return await running;
     }
 
     private void MonitorHeap(NodeParts parts, NodeControl control, NodeWork work)
@@ -457,15 +501,15 @@ public sealed class BrokerNode
             Loggers = _loggers.Inner,
         };
         ApiDispatcher handlers = HandlerTable.Create(
-            services, _shutdown, parts.Peers.Mesh, _environment.NewMeter("Broker.Server"));
+            services, _shutdown, parts.Peers.Mesh, _environment.NewMeter("Broker.Server"), Clients);
         services.ShareRegistrar.Serve(parts.Peers.Mesh);
         new ForwardedRequests(handlers, logger).Serve(parts.Peers.Mesh);
         parts.Metrics.ObserveReplicas(parts.Peers, control, replicas);
         Reports = parts.Metrics.ServeReports(parts, control, replicas.Partitions);
         parts.Metrics.ObserveClients(parts, services, handlers);
-        parts.Listeners.Serve(handlers, Security, work, _shutdown.Options.RequestTimeout);
+        parts.Listeners.Serve(handlers, Security, Clients, work, _shutdown.Options.RequestTimeout);
         var tunnels = new ClientTunnels(parts.Peers.Mesh, control.View, parts.Listeners.Clients!);
-        work.Add(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping));
+        work.Add(Clients.Guard(stopping => tunnels.RunAsync(_shutdown.Options.RequestTimeout, stopping)));
         Router router = NodeRouting.Start(services, parts.Peers.Mesh, tunnels, replicas.Queues, work);
         ConsumerRegistry consumers = NodeRouting.StartConsumers(services, parts.Peers.Mesh);
         NodeSweeps.Start(services, router, consumers);

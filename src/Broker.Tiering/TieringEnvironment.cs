@@ -38,6 +38,6 @@ public static class TieringEnvironment
     private static BrokerEnvironment WithStores(
         this BrokerEnvironment environment, Func<RemoteStorageOptions, string, IObjectStore> open) =>
         environment.WithExtension(ExtensionId.Tiering, context => context.Options.RemoteStorage.IsEnabled
-            ? new TieringExtension(url => open(context.Options.RemoteStorage, url))
+            ? new TieringExtension(context, url => open(context.Options.RemoteStorage, url))
             : null);
 }

@@ -1,8 +1,10 @@
 using Broker.Server.Admin.Restoring;
 using Broker.Server.Configuration;
 using Broker.Server.Extensions;
+using Broker.Server.Node;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Reads;
+using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
 using Broker.Tiering.TopicRestores;
 using Broker.Tiering.Uploads;
@@ -13,15 +15,24 @@ namespace Broker.Tiering;
 
 /// <summary>Builds and starts everything that uses remote storage, for one run of a broker.</summary>
 /// <param name="open">Opens the store at a URL.</param>
-internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBrokerExtension, IBackups
+internal sealed class TieringExtension(ExtensionContext context, Func<string, IObjectStore> open)
+    : IBrokerExtension, IBackups, ISiteMember
 {
     private BackupService? _backups;
+    private SiteMember? _site;
 
     public IBackupCatalog? Catalog { get; private set; }
 
+    public Task WaitUntilActiveAsync(SiteHost host, CancellationToken stop)
+    {
+        RemoteStorageOptions options = context.Options.RemoteStorage;
+        var store = new ResilientStore(open(options.Url!), options, context.Time, new Random(context.Random.Next()));
+        _site = new SiteMember(context.Options, store);
+        return _site.WaitUntilActiveAsync(host, stop);
+    }
+
     public void Attach(StorageHost host)
     {
-        ExtensionContext context = host.Context;
         RemoteStorageOptions options = context.Options.RemoteStorage;
         TimeProvider time = context.Time;
         var statistics = new StoreStatistics(time);
@@ -34,6 +45,8 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
             new Random(context.Random.Next()), context.Loggers.CreateLogger("Broker.Tiering"))
         {
             TrustsStore = !options.RequiresConditionalWrites,
+            HasSites = _site is not null,
+            FindMissingWitnesses = new ClaimWitnesses(host, own).FindMissingAsync,
         };
         var store = new OwnedStore(new OriginStore(own, Open), ownership);
         StoreMonitor.Register(statistics, ownership, host.Meter, host.Health);
@@ -44,6 +57,7 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
         });
         var repairs = new RepairRequests();
         _backups = new BackupService(host, store, repairs);
+        _site?.Attach(host, ownership, _backups);
 
         var uploads =
             new UploadService(host, store, new OwnedStore(own, ownership), ownership, repairs, _backups.Horizon);
@@ -60,8 +74,6 @@ internal sealed class TieringExtension(Func<string, IObjectStore> open) : IBroke
 
     public void Start(ExtensionHost host) => _backups!.Start();
 
-    public void Dispose()
-    {
-        // The background tasks own the store and the threads, and release them when they are cancelled.
-    }
+    // The background tasks own the other stores and the threads, and release them when they are cancelled.
+    public void Dispose() => _site?.Dispose();
 }

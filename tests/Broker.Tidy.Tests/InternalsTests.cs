@@ -21,6 +21,7 @@ public sealed class InternalsTests
         ("Broker.Protocol", "broker", "limits the size of configuration files and keys"),
         ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue"),
+        ("Broker.Storage", "Broker.Tiering", "reads a retired site's logs without changing them"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];

@@ -64,6 +64,8 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         BrokerNode node = host.Node();
         if (!node.IsReady)
             throw NotReady();
+        using CancellationTokenRegistration closing =
+            node.Clients.Closed.UnsafeRegister(static state => ((HttpContext)state!).Abort(), http);
         Principal principal = await HttpAuthentication.AuthenticateAsync(http, node);
         ClusterImage image = node.Cluster!.Image;
         RequireFeatureLevel(image);
@@ -93,7 +95,7 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
     }
 
     public static ProblemException NotReady() =>
-        new(503, "NOT_READY", "This broker is starting or stopping.", "Retry shortly, or use another broker.")
+        new(503, "NOT_READY", "This broker is starting, stopping or a standby.", "Retry, or use another broker.")
         {
             RetryAfter = TimeSpan.FromSeconds(1),
         };

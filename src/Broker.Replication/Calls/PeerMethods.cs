@@ -65,4 +65,6 @@ public static class PeerMethods
     public static readonly PeerMethod UnreportedLeader = new(197);
     public static readonly PeerMethod ClusterTime = new(200);
     public static readonly PeerMethod TopicReaders = new(205);
+    public static readonly PeerMethod ReadClaim = new(206);
+    public static readonly PeerMethod ApplySiteRecord = new(207);
 }

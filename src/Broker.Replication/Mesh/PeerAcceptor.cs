@@ -272,6 +272,7 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
     private string? RefusalOf(in Handshake.Hello hello) =>
         Handshake.Refusal(context.Self, hello)
         ?? Handshake.Twin(directory.SessionWith(hello.From.Broker), hello.From)
+        ?? (context.Admitted?.Contains(hello.From.Broker) == false ? "the site is being switched without it" : null)
         ?? (hello.Lane == PeerLane.Metadata && directory.Streams is null
             ? "the metadata quorum is not running on this broker"
             : hello.Lane == PeerLane.Routing && (directory.RoutingLanes is null || !context.IsOfThisCluster(hello.From))

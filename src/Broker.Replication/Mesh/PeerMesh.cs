@@ -114,6 +114,19 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// From now on, only these brokers can connect. Once it completes, no other broker can replicate to this one, or
+    /// route a request to it. If there is such a broker, the admitted ones must redial too.
+    /// </summary>
+    public async Task AdmitOnlyAsync(IReadOnlyCollection<BrokerId> brokers)
+    {
+        _context.Admitted = brokers;
+        BrokerId[] others = [.. _links.Select(each => each.Peer.Broker).Union(_context.Inbound.Keys).Except(brokers)];
+        Array.ForEach(others, Disconnect);
+        if (others.Length > 0)
+            await _acceptor.CloseAllAsync();
+    }
+
     /// <summary>Registers an observer of sessions.</summary>
     public void Observe(IPeerObserver observer)
     {

@@ -30,6 +30,13 @@ internal sealed class PeerMeshContext(PeerIdentity self, PeerMeshOptions options
 
     public IPeerHistory? History { get; set; }
 
+    /// <summary>The only brokers that may connect; null for all.</summary>
+    public IReadOnlyCollection<BrokerId>? Admitted
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public DuplicateProcesses Duplicates { get; } =
         new(options.SilenceLimit, environment.Time, environment.Loggers.CreateLogger<PeerMesh>());
 

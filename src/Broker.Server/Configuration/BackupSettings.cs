@@ -41,7 +41,7 @@ internal static class BackupSettings
 
     private static readonly Setting<TimeSpan> Interval = SettingKind.Milliseconds(
         "backup.interval.ms", 60_000, 200, 86_400_000,
-        "The most that a restore should lose. A backup point starts twice per interval.");
+        "The most that a restore should lose. A backup point starts twice per interval. With `site.name`: 10000.");
 
     private static readonly Setting<int> RetainedPoints = SettingKind.Integer(
         "backup.retained.points", 120, 1, 100_000, "The newest backup points to keep; the default is about an hour.");
@@ -88,7 +88,9 @@ internal static class BackupSettings
     public static BackupOptions Read(SettingValues values) => new()
     {
         IsEnabled = values.Get(Enable),
-        Interval = values.Get(Interval),
+        Interval = values.Given.ContainsKey(Interval.Key) || SiteSettings.Read(values).Name is null
+            ? values.Get(Interval)
+            : TimeSpan.FromSeconds(10),
         RetainedPoints = values.Get(RetainedPoints),
         RetainedHours = values.Get(RetainedHours),
         RetainedDays = values.Get(RetainedDays),

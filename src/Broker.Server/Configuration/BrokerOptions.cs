@@ -92,6 +92,8 @@ public sealed record BrokerOptions
 
     internal BackupOptions Backup { get; init; } = new();
 
+    internal SiteOptions Site { get; init; } = new();
+
     public required LeadershipOptions Leadership { get; init; }
 
     public required ScrubOptions Scrub { get; init; }

@@ -156,6 +156,7 @@ public static class BrokerOptionsLoader
             Rebuilds = Rebuilds(values),
             Balancer = BalancerSettings.Read(values),
             Backup = BackupSettings.Read(values),
+            Site = SiteSettings.Read(values),
             Leadership = Leadership(values),
             Scrub = Scrub(values),
             RemoteStorage = RemoteStorageSettings.Read(values),

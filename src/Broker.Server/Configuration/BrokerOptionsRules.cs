@@ -20,6 +20,7 @@ internal static class BrokerOptionsRules
         CheckAdvertised(Settings.PeerAdvertised.Key, options.PeerAdvertised, errors);
         CheckVoter(options, errors);
         RemoteStorageSettings.Check(options, errors);
+        SiteSettings.Check(options, errors);
         ShareSettings.Check(options.Groups.Share, errors);
         StreamsSettings.Check(options.Groups.Streams, errors);
         HttpApiSettings.Check(options, errors);

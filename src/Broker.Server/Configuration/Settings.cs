@@ -416,6 +416,7 @@ public static class Settings
         TransactionPartitions, TransactionReplicas, TransactionMaxTimeout, TransactionalIdExpiration,
         .. RemoteStorageSettings.All,
         .. BackupSettings.All,
+        .. SiteSettings.All,
         .. BudgetSettings.All,
         .. AuthorizationSettings.All, .. MonitoringSettings.All, .. HttpApiSettings.All,
         .. AmqpSettings.All, .. SchemaRegistrySettings.All, .. LegacySettings.All, .. SecuritySettings.All,

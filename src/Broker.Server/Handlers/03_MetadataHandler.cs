@@ -4,6 +4,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
+using Broker.Server.Network;
 using Broker.Server.Security;
 using Broker.Server.Services;
 
@@ -22,6 +23,11 @@ internal sealed class MetadataHandler(
     : MessageHandler<MetadataRequest, MetadataResponse>(ApiKey.Metadata)
 {
     private const short FirstWithNullNames = 12;
+
+    /// <summary>Null unless the broker has a <c>site.name</c>.</summary>
+    public string? Site { get; init; }
+
+    public ClientAccess? Access { get; init; }
 
     // A wait for a leader must not delay the connection's other requests.
     public override bool Overlaps => true;
@@ -49,6 +55,12 @@ internal sealed class MetadataHandler(
             search = null;
         response.ClusterId = cluster.Image.ClusterId.IsEmpty ? null : cluster.Image.ClusterId.ToString();
         response.ControllerId = cluster.Controller;
+        if (request.IncludeLineage && cluster.Image is { ClusterId.IsEmpty: false } image)
+        {
+            (response.Lineage, response.Origin) = ($"{image.Lineage}", $"{image.Origin}");
+            (response.Generation, response.Site) = (image.Generation, Site);
+        }
+
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = authorizer.OperationsOn(call, Resource.Cluster);
         foreach (DescribedTopic described in topics)
@@ -73,6 +85,13 @@ internal sealed class MetadataHandler(
             if (named.Where(broker => !cluster.IsAlive(broker)).Order().ToArray() is [_, ..] beyond)
                 response.ControllerId = AnyOf(beyond);
             context.Session.End();
+        }
+
+        if (Access?.Announced is { } closure)
+        {
+            await closure;
+            context.Session.End();
+            return false;
         }
 
         if (cluster.BeyondSplit is [_, ..] unreachable)

@@ -22,7 +22,7 @@ internal static class ExportedMeters
         "broker.memory.", "broker.metadata.", "broker.partitions.", "broker.peer.authentication.",
         "broker.peer.dropped", "broker.peer.port.", "broker.peer.received", "broker.peer.relayed", "broker.peer.sent",
         "broker.quota.", "broker.ready", "broker.replicas.", "broker.schema.", "broker.state.", "broker.tls.",
-        "broker.topics.", "broker.transaction",
+        "broker.topics.", "broker.transaction", "broker.standby.",
     ];
 
     public static MeterProviderBuilder AddBrokerMeters(this MeterProviderBuilder builder, bool isOtlp = false)

@@ -12,6 +12,7 @@ using Broker.Server.Handlers.Groups;
 using Broker.Server.Handlers.Queues;
 using Broker.Server.Handlers.Quotas;
 using Broker.Server.Handlers.Transactions;
+using Broker.Server.Network;
 using Broker.Storage;
 
 namespace Broker.Server.Node;
@@ -22,14 +23,14 @@ namespace Broker.Server.Node;
 internal static class HandlerTable
 {
     public static ApiDispatcher Create(
-        NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter)
+        NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter, ClientAccess? access = null)
     {
         List<ApiHandler> handlers =
         [
             Produce(services, shutdown, others),
             Fetch(services, shutdown),
             .. OfQueues(services, shutdown),
-            .. OfTopics(services),
+            .. OfTopics(services, access),
             .. OfGroups(services),
             .. OfTransactions(services),
             .. OfCluster(services),
@@ -90,10 +91,14 @@ internal static class HandlerTable
         ];
     }
 
-    private static ApiHandler[] OfTopics(NodeServices services) =>
+    private static ApiHandler[] OfTopics(NodeServices services, ClientAccess? access) =>
     [
         new ListOffsetsHandler(services.PartitionService, services.Time),
-        new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer, services.Time),
+        new MetadataHandler(services.MetadataService, services.Cluster, services.Authorizer, services.Time)
+        {
+            Site = services.Options.Site.Name,
+            Access = access,
+        },
         new CreateTopicsHandler(services.TopicService, services.ConfigService),
         new DeleteTopicsHandler(services.TopicService),
         new DeleteRecordsHandler(services.PartitionService),

@@ -52,7 +52,8 @@ internal sealed class NodeListeners : IDisposable
     public static HostAndPort WithPort(HostAndPort told, HostAndPort bound) =>
         told.Port == 0 ? told with { Port = bound.Port } : told;
 
-    public void Serve(IRequestDispatcher dispatcher, NodeSecurity security, NodeWork work, TimeSpan grace)
+    public void Serve(
+        IRequestDispatcher dispatcher, NodeSecurity security, ClientAccess access, NodeWork work, TimeSpan grace)
     {
         ClientResources resources = Clients = new ClientResources(
             _options,
@@ -66,7 +67,7 @@ internal sealed class NodeListeners : IDisposable
         foreach ((ListenerOptions options, IClientListener listener) in _listeners)
         {
             var kafka = new KafkaListener(options.Name, listener, resources);
-            work.Add(cancellation => kafka.RunAsync(grace, cancellation));
+            work.Add(access.Guard(cancellation => kafka.RunAsync(grace, cancellation)));
         }
     }
 

@@ -46,6 +46,14 @@ internal sealed partial class StartupRecovery
                 $"The restore into {directory.Root} was interrupted. Run 'broker restore' again to finish it.");
         }
 
+        var site = new RecoveryFiles(environment.Files, directory.Root, RecoveryFiles.SiteFolder);
+        if (site.Exists(RecoveryFiles.Retired) || site.Exists(RecoveryFiles.Standby))
+        {
+            throw new DataDirectoryException(
+                $"{directory.Root} belongs to a {(site.Exists(RecoveryFiles.Retired) ? "retired" : "standby")} site, "
+                + "which must not serve clients. Set site.name again, and see 'broker site status'.");
+        }
+
         if (_files.Exists(RecoveryFiles.Downloading))
         {
             throw new DataDirectoryException(

@@ -5,8 +5,17 @@ using Broker.Storage;
 namespace Broker.Server.Recovery;
 
 /// <summary>The checksummed files in <c>recovery/</c> of a data directory. Changes are atomic and durable.</summary>
-internal sealed class RecoveryFiles(IFileSystem files, string root)
+internal sealed class RecoveryFiles(IFileSystem files, string root, string folder = "recovery")
 {
+    /// <summary>The folder of the next two files, which must outlast a cancelled recovery.</summary>
+    public const string SiteFolder = "site";
+
+    /// <summary>The cluster whose backup the logs follow. They lack their state, and no broker may open them.</summary>
+    public const string Standby = "standby";
+
+    /// <summary>The site record by which another cluster has replaced this directory's.</summary>
+    public const string Retired = "retired";
+
     /// <summary>The <see cref="RecoveryRequest"/>, until the recovery is complete.</summary>
     public const string Pending = "pending";
 
@@ -25,7 +34,7 @@ internal sealed class RecoveryFiles(IFileSystem files, string root)
     // Format version and CRC-32C.
     private const int HeaderSize = 8;
 
-    private readonly string _directory = Path.Combine(root, "recovery");
+    private readonly string _directory = Path.Combine(root, folder);
 
     // Outside recovery/, which operators delete to cancel a recovery.
     private readonly string _required = Path.Combine(root, "recovery-required");

@@ -14,6 +14,7 @@ namespace Broker.Storage;
 // ROOT/metadata.copy                 the metadata image, to start without the quorum (Broker.Server)
 // ROOT/topics/<topic id>/<index>/    one replica's log
 // ROOT/recovery/                     the state of a recovery from the loss of a majority (Broker.Server)
+// ROOT/site/                         the role of a broker with a site.name (Broker.Tiering)
 // ROOT/crashes/                      the latest crash reports (Broker.Server)
 // ROOT/rehearsal/                    may be left by an earlier release; ignored
 // ROOT/damaged/votes-<n>/            the remains of a lost vote journal; never deleted

@@ -18,7 +18,8 @@ internal sealed class LogWalk : IDisposable
     private IFile? _file;
     private FrameCursor? _cursor;
 
-    public LogWalk(IFileSystem files, ReplicaDirectory replica)
+    /// <param name="from">Skips the segments that end before this offset.</param>
+    public LogWalk(IFileSystem files, ReplicaDirectory replica, Offset? from = null)
     {
         _files = files;
         _replica = replica;
@@ -27,6 +28,7 @@ internal sealed class LogWalk : IDisposable
             .Select(name => (name, ReadHeader(name)))];
         HashSet<string> superseded = SupersededSegments.Among(headers);
         headers.RemoveAll(one => superseded.Contains(one.Name));
+        headers.RemoveRange(0, Math.Max(0, headers.FindLastIndex(one => one.Header?.FirstOffset < from)));
         _names = [.. headers.Select(one => one.Name)];
         CleanedIndex = new LogIndex(headers.Max(one => one.Header?.Cleaned?.LastCleaned.Value) ?? 0);
         foreach (string problem in replica.JournalProblems)

@@ -14,6 +14,8 @@ internal sealed class BackupArchive(IObjectStore store)
 
     public IObjectStore Store => store;
 
+    public PackCache? Packs { get; init; }
+
     public static string KeyOf(long point) => string.Create(CultureInfo.InvariantCulture, $"{Points}{point:D12}");
 
     /// <summary>Ascending.</summary>
@@ -84,9 +86,10 @@ internal sealed class BackupArchive(IObjectStore store)
 
     public async Task<byte[]> ReadAsync(BackupObject stored, CancellationToken cancellation)
     {
-        StoreResult<byte[]> read = stored.Position is { } position
-            ? await store.GetRangeAsync(stored.Key, position, stored.Length, cancellation)
-            : await store.GetAsync(stored.Key, cancellation);
+        StoreResult<byte[]> read = await (
+            Packs?.Covers(stored) == true ? Packs.ReadAsync(stored, cancellation)
+            : stored.Position is { } position ? store.GetRangeAsync(stored.Key, position, stored.Length, cancellation)
+            : store.GetAsync(stored.Key, cancellation));
         if (read.Status == StoreStatus.NotFound)
             throw new BackupException($"Backup object {NameOf(stored.Key)} is missing.") { IsLoss = true };
 

@@ -24,6 +24,8 @@ internal sealed partial class BackupMonitor(
     /// <summary>The time of this cluster's latest point; the Unix epoch if none is known.</summary>
     public DateTimeOffset Latest => _latest.Time;
 
+    public string? Failure => _failure ?? _carried;
+
     // By the monotonic clock: after a clock is set back, the latest point can be dated in the future.
     private TimeSpan Age => _latest.AgeAt(time);
 

@@ -41,6 +41,10 @@ internal sealed record BackupPoint(
 
     public IEnumerable<BackupObject> Objects => Partitions.Values.SelectMany(partition => partition.Objects);
 
+    /// <summary>Sorts partitions so that those whose newest entries share a pack are neighbours.</summary>
+    public Guid PackOf(PartitionId id) =>
+        Partitions.GetValueOrDefault(id)?.Chunks is [.., var newest] ? newest.Object.Id : default;
+
     public ClusterImage DecodeImage()
     {
         try

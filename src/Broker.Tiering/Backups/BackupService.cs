@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Controller;
 using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Security;
@@ -33,12 +34,14 @@ internal sealed class BackupService : IBackupCluster
     private readonly Random _random;
     private readonly RepairRequests _repairs;
     private readonly ScrubService _scrub;
+    private readonly Pulse _requests = new();
     private BackupAgent _agent = null!;
     private CancellationToken _stopping;
     private BackupPoint? _latest;
     private long? _failingSince;
 
     private volatile BackupPoint? _latestOwn;
+    private TaskCompletionSource<BackupPoint?>? _requested;
 
     public BackupService(StorageHost host, IObjectStore store, RepairRequests repairs)
     {
@@ -54,6 +57,9 @@ internal sealed class BackupService : IBackupCluster
 
     /// <summary>Null if backups are off.</summary>
     public BackupHorizon? Horizon => _options.IsEnabled ? _horizon : null;
+
+    /// <summary>Why the last attempt at a point failed; null if it succeeded.</summary>
+    public string? Failure => _monitor.Failure;
 
     /// <summary>How long attempts fail before a point does without its proof. Outlasts a restart.</summary>
     private TimeSpan UnprovenDelay => 3 * (CarryDelay + _options.Interval);
@@ -73,6 +79,15 @@ internal sealed class BackupService : IBackupCluster
         _host.Run(LeadAsync);
         _host.Run(TrackHorizonAsync);
         _scrub.Start();
+    }
+
+    /// <summary>Makes one attempt at a point that is cut after this call. Null if it fails. One at a time.</summary>
+    public Task<BackupPoint?> WritePointAsync()
+    {
+        var request = new TaskCompletionSource<BackupPoint?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Volatile.Write(ref _requested, request);
+        _requests.Fire();
+        return request.Task;
     }
 
     async Task<ClusterImage> IBackupCluster.ReadImageAsync(CancellationToken cancellation) =>
@@ -154,15 +169,18 @@ internal sealed class BackupService : IBackupCluster
         {
             for (TimeSpan wait = Min(period, Poll); ;)
             {
-                await Task.Delay(wait, _time, stopping);
-                long begun = _time.GetTimestamp();
-                if (!IsLeader)
+                await _requests.UntilAsync(() => Volatile.Read(ref _requested) is not null, wait, _time, stopping);
+                TaskCompletionSource<BackupPoint?>? request = Interlocked.Exchange(ref _requested, null);
+                (long begun, bool leads) = (_time.GetTimestamp(), IsLeader);
+                BackupPoint? point = leads ? await TryWritePointAsync(stopping) : null;
+                request?.SetResult(point);
+                if (!leads)
                 {
                     (wait, retry, _latest, _failingSince) = (Min(period, Poll), FirstRetry, null, null);
                     _latestOwn = null;
                     _monitor.Follow();
                 }
-                else if (await TryWritePointAsync(stopping) is { } point)
+                else if (point is not null)
                 {
                     if (sweep.IsCompleted && point.Number % Retention.PointsPerSweep == 0)
                     {

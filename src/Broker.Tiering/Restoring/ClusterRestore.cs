@@ -4,11 +4,11 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
-using Broker.Server.Node;
 using Broker.Server.Recovery;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Objects;
+using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
 
 namespace Broker.Tiering.Restoring;
@@ -43,22 +43,18 @@ internal readonly record struct RestoreProgress(int Replicas, int TotalReplicas,
 /// <summary>Plans and runs the restore of one stopped broker. Not thread-safe.</summary>
 internal sealed class ClusterRestore
 {
-    private const int MaxWidth = 4;
-
-    /// <summary>The heap for each replica that is restored at a time, with room for the garbage collector.</summary>
-    private const long HeapPerReplica = 128 << 20;
-
     /// <summary>A long history must not delay the start. The restored cluster checks all of it.</summary>
     private static readonly TimeSpan TieredCheckTimeout = TimeSpan.FromSeconds(30);
 
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly IObjectStore _store;
-    private readonly BackupArchive _source;
     private readonly RestoreLog _restores;
     private readonly RestoreRequest _request;
     private readonly RecoveryFiles _files;
     private readonly string _root;
+
+    private BackupArchive _source;
 
     // The owner is a restored cluster that started without this broker.
     private bool _isLate;
@@ -99,6 +95,9 @@ internal sealed class ClusterRestore
     /// <summary>What this broker downloads.</summary>
     public long Bytes => Plan.ReplicasOn(_options.Id).Sum(each => Plan.BytesOf(each.Id));
 
+    private bool IsStaged =>
+        new RecoveryFiles(_environment.Files, _root, RecoveryFiles.SiteFolder).Exists(RecoveryFiles.Standby);
+
     private string Source => _source.Store.Url == _store.Url ? "" : _source.Store.Url;
 
     /// <summary>Changes nothing in the stores, and creates no data directory.</summary>
@@ -118,6 +117,22 @@ internal sealed class ClusterRestore
         return restore;
     }
 
+    /// <summary>Finishes a standby's directory as a part of the restore that the site log has decided.</summary>
+    /// <exception cref="IOException">It failed, and can be repeated.</exception>
+    public static async Task PromoteAsync(
+        BrokerOptions options, BrokerEnvironment environment, IObjectStore store, RestoreTarget target,
+        Takeover takeover, CancellationToken cancellation)
+    {
+        RestoreRequest request = new() { Force = true, AcceptsLoss = takeover.AcceptsLoss };
+        var restore = new ClusterRestore(options, environment, store, store, request);
+        BackupPoint point = await restore._source.ReadPointAsync(takeover.Restore.Point, cancellation);
+        restore._source = new BackupArchive(store) { Packs = new PackCache(store, point.Number) };
+        restore.Plan = new RestorePlan(takeover.Restore, point);
+        target.Prepare(restore.Plan, stages: true);
+        await restore._restores.TryCreateAsync(takeover.Restore, cancellation);
+        await restore.RestoreDirectoryAsync(target, _ => { }, cancellation);
+    }
+
     /// <param name="report">Called often, one call at a time, on any thread.</param>
     /// <param name="waiting">Gets the time that is left until the <see cref="Owner"/> counts as lost.</param>
     public async Task RunAsync(
@@ -132,7 +147,8 @@ internal sealed class ClusterRestore
             if (await MayTakeOverAsync(waiting, cancellation)
                 && (!IsNew || await _restores.TryCreateAsync(Plan.Record, cancellation)))
             {
-                await RestoreDirectoryAsync(report, cancellation);
+                using var target = new RestoreTarget(_options, _environment);
+                await RestoreDirectoryAsync(target, report, cancellation);
                 (IsNew, IsComplete) = (false, true);
             }
             else
@@ -243,7 +259,7 @@ internal sealed class ClusterRestore
         }
 
         IsComplete = !directory.Cluster.IsEmpty && directory.Cluster == last?.Cluster;
-        bool isUnused = directory.Cluster.IsEmpty && directory.Partitions().Count == 0;
+        bool isUnused = directory.Cluster.IsEmpty && (IsStaged || directory.Partitions().Count == 0);
         return IsComplete ? last : isUnused ? null : throw new BackupException(
             $"{_root} holds data of cluster {directory.Cluster}, which a restore would destroy. Change data.dir.");
     }
@@ -322,7 +338,7 @@ internal sealed class ClusterRestore
         while (!_environment.Files.DirectoryExists(existing) && Path.GetDirectoryName(existing) is { } parent)
             existing = parent;
         long free = _environment.Files.AvailableBytes(existing);
-        if (!_files.Exists(RecoveryFiles.Restoring) && Bytes + _options.DiskReserveBytes > free)
+        if (!_files.Exists(RecoveryFiles.Restoring) && !IsStaged && Bytes + _options.DiskReserveBytes > free)
         {
             throw new BackupException(
                 $"Broker {_options.Id} needs {ByteText.Of(Bytes + _options.DiskReserveBytes)} in {_root}, with "
@@ -330,10 +346,10 @@ internal sealed class ClusterRestore
         }
     }
 
-    private async Task RestoreDirectoryAsync(Action<RestoreProgress> report, CancellationToken cancellation)
+    private async Task RestoreDirectoryAsync(
+        RestoreTarget target, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        RestoreRecord record = Plan.Record;
-        using DataDirectory directory = OpenDirectory();
+        (RestoreRecord record, DataDirectory directory) = (Plan.Record, target.Directory);
         if (!directory.Cluster.IsEmpty && !_files.Exists(RecoveryFiles.Restoring))
             throw new BackupException($"{_root} has joined cluster {directory.Cluster} meanwhile.");
 
@@ -367,46 +383,50 @@ internal sealed class ClusterRestore
             record.Point == Plan.Point.Number ? Plan.Point : await _source.ReadPointAsync(record.Point, cancellation));
 
         RequireProof();
+        if (record is { IsPromotion: false, Source: "" })
+            await new SiteLog(_store).RecordRestoreAsync(_options.Site.Name ?? "", Plan, cancellation);
         var accepted = new AcceptedLosses(_store, Plan, _options.Id);
         await accepted.LoadAsync(cancellation);
         do
         {
-            await RestoreReplicasAsync(directory, accepted, report, cancellation);
+            await RestoreReplicasAsync(target, accepted, report, cancellation);
         }
         while (!await accepted.TryCommitAsync(cancellation));
-        await FindTieredLossesAsync(cancellation);
+        if (!record.IsPromotion)
+            await FindTieredLossesAsync(cancellation);
         IMetadataStore metadata = _environment.RequireMetadataStore();
         metadata.Replace(directory.MetadataPath, _options.Id, directory.First, Plan.Metadata);
         directory.ReplaceCluster(record.Cluster);
         await _restores.FinishAsync(record, _options.Id, cancellation);
+        target.EndStaging();
         _files.Delete(RecoveryFiles.Restoring);
     }
 
     private async Task RestoreReplicasAsync(
-        DataDirectory directory, AcceptedLosses accepted, Action<RestoreProgress> report,
-        CancellationToken cancellation)
+        RestoreTarget target, AcceptedLosses accepted, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        (TopicImage Topic, PartitionId Id)[] replicas = [.. Plan.ReplicasOn(_options.Id)];
+        (TopicImage Topic, PartitionId Id)[] replicas =
+            [.. Plan.ReplicasOn(_options.Id).OrderBy(each => Plan.Point.PackOf(each.Id))];
         var progress = new RestoreProgress(0, replicas.Length, 0, Bytes);
         var gate = new Lock();
-        BrokerOptions options = DerivedDefaults.Apply(_options, _environment.Limits);
-        using var storage = new NodeStorage(directory, _environment, options);
-        var restore = new ReplicaRestore(Plan, _source, directory, storage.Resources, bytes => Advance(0, bytes))
+        target.Prepare(Plan);
+        var restore = new ReplicaRestore(Plan, _source, target, bytes => Advance(0, bytes))
         {
             Accepted = accepted,
             AcceptsLoss = _request.AcceptsLoss,
         };
         ConcurrentQueue<string> refused = new();
-        int width = (int)Math.Clamp(options.Resources.HeapBytes / HeapPerReplica, 1, MaxWidth);
-        await Concurrently.ForEachAsync(replicas, width, async replica =>
+        await Concurrently.ForEachAsync(replicas, target.Width, async replica =>
         {
+            // A replica that needs no download never yields, and blocks on its flushes.
+            await Task.Yield();
             cancellation.ThrowIfCancellationRequested();
             ImmutableArray<RestoreLoss> losses = await restore.RestoreAsync(replica.Topic, replica.Id, cancellation);
             foreach (RestoreLoss loss in losses)
                 refused.Enqueue(loss.Describe(Plan.Original));
             Advance(losses.IsEmpty ? 1 : 0, 0);
         });
-        storage.Power.Stop();
+        target.CloseStorage();
         Losses = [.. accepted.All];
         if (!refused.IsEmpty)
         {

@@ -16,7 +16,7 @@ namespace Broker.Tiering.Restoring;
 /// </summary>
 /// <param name="downloaded">Counts bytes.</param>
 internal sealed class ReplicaRestore(
-    RestorePlan plan, BackupArchive archive, DataDirectory directory, LogResources resources, Action<long> downloaded)
+    RestorePlan plan, BackupArchive archive, RestoreTarget logs, Action<long> downloaded)
 {
     public required AcceptedLosses Accepted { get; init; }
 
@@ -28,12 +28,12 @@ internal sealed class ReplicaRestore(
         TopicImage topic, PartitionId id, CancellationToken cancellation)
     {
         PartitionImage placed = topic.Partitions[id.Index];
-        using var target = new RestoredLog(directory, resources, topic, id);
+        using RestoredLog target = logs.LogOf(topic, id);
         if (Accepted.MayHaveChanged(id))
         {
             target.Delete();
         }
-        else if (resources.Journal.Get(id) is { IsTakenIn: true } known && known.Term == placed.Term)
+        else if (logs.Resources.Journal.Get(id) is { IsTakenIn: true } known && known.Term == placed.Term)
         {
             downloaded(plan.BytesOf(id));
             return [];
@@ -43,8 +43,10 @@ internal sealed class ReplicaRestore(
         if (plan.Point.Partitions.TryGetValue(id, out PartitionBackup? backup))
         {
             var salvage = new LogSalvage(archive, backup, plan.Point.Time);
+            var download =
+                new LogDownload(archive, backup, target, downloaded) { IsPromotion = plan.Record.IsPromotion };
             if (Accepted.Of(id).IsEmpty)
-                checkpoint = await new LogDownload(archive, backup, target, downloaded).TryRunAsync(cancellation);
+                checkpoint = await download.TryRunAsync(cancellation);
             if (checkpoint is null && Accepted.Of(id).IsEmpty)
             {
                 ImmutableArray<RestoreLoss> losses = await salvage.SurveyAsync(cancellation);
@@ -64,11 +66,20 @@ internal sealed class ReplicaRestore(
             target.Delete();
         }
 
+        long now = plan.Record.Time.ToUnixTimeMilliseconds();
         AppendMembers(target.Log, placed);
         foreach (ProducerId producer in backup?.OpenProducers ?? [])
-            target.Log.AppendAbort(placed.Term, producer, plan.Record.Time.ToUnixTimeMilliseconds());
+            target.Log.AppendAbort(placed.Term, producer, now);
         foreach (byte[] batch in checkpoint is { } state ? OffsetLimits.BatchesFor(plan, topic, state) : [])
             target.Log.AppendBatch(placed.Term, batch);
+
+        // A queue would count the gap as backlog, and its consumers keep no offsets.
+        if (!topic.Settings.IsQueue && !InternalTopics.IsInternal(topic.Name)
+            && !DeadLetterTopics.IsDefaultName(topic.Name))
+        {
+            target.Log.AppendGap(placed.Term, target.Log.NextOffset + plan.Record.OffsetGap, now);
+        }
+
         target.Finish();
         return [];
     }

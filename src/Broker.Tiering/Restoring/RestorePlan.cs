@@ -18,6 +18,9 @@ internal sealed class RestorePlan
     private const long ProducerIdFloor = 10_000_000_000_000;
     private const long IndexGap = 1_000_000;
 
+    /// <summary>Terms have 32 bits.</summary>
+    public const int MaxGeneration = (int.MaxValue / TermFloor) - 1;
+
     /// <summary>For the download, and for the operator to raise the retention.</summary>
     private static readonly TimeSpan ExtensionMargin = TimeSpan.FromHours(1);
 
@@ -35,6 +38,9 @@ internal sealed class RestorePlan
         {
             Index = _index,
             ClusterId = record.Cluster,
+            Lineage = record.Source.Length == 0 ? Original.Lineage : record.Cluster.Root(),
+            Origin = Original.Origin,
+            Generation = record.Generation,
             NextProducerId = Math.Max(Original.NextProducerId + ProducerIdGap, record.Generation * ProducerIdFloor),
             RemoteStorageClaim = null,
             Brokers = Original.Brokers.Clear(),
@@ -86,6 +92,8 @@ internal sealed class RestorePlan
         ImmutableArray<BrokerId> brokers = Record.Brokers;
         bool keepsReplicas = Original.Brokers.Keys.SequenceEqual(brokers);
         List<PartitionImage> partitions = [];
+        if (Record.IsPromotion)
+            _placed = (int)(Crc32C.Compute(topic.Id.Value.ToByteArray()) % brokers.Length);
         foreach (PartitionImage old in topic.Partitions)
         {
             Term last = Point.Partitions.GetValueOrDefault(new(topic.Id, partitions.Count))?.LastTerm ?? Term.Zero;

@@ -22,6 +22,12 @@ internal sealed record RestoreRecord(
     /// <summary>The generation of the old cluster's claim when the restore was planned.</summary>
     public long FormerClaim { get; init; }
 
+    /// <summary>It promotes a standby site, whose replicas must not move when topics are added.</summary>
+    public bool IsPromotion { get; init; }
+
+    /// <summary>The offsets that each partition of an ordinary topic skips. Only in a promotion.</summary>
+    public int OffsetGap { get; init; }
+
     /// <summary>The restore has taken the prefix, and its point is final. Not stored.</summary>
     public bool IsTransferred { get; init; }
 
@@ -29,7 +35,7 @@ internal sealed record RestoreRecord(
     {
         using BinaryReader reader = BinaryFields.Unseal(bytes, name)
             ?? throw new BackupException($"{name} is corrupt. Delete it, and restore all brokers again.");
-        return new RestoreRecord(
+        var record = new RestoreRecord(
             reader.ReadInt32(),
             new ClusterId(reader.ReadGuid()),
             reader.ReadTime(),
@@ -40,6 +46,9 @@ internal sealed record RestoreRecord(
         {
             FormerClaim = reader.ReadInt64(),
         };
+        return reader.BaseStream.ReadByte() > 0
+            ? record with { IsPromotion = true, OffsetGap = reader.ReadInt32() }
+            : record;
     }
 
     public byte[] Encode() => BinaryFields.Seal(writer =>
@@ -52,5 +61,9 @@ internal sealed record RestoreRecord(
         writer.WriteList(Brokers, broker => writer.Write(broker.Value));
         writer.WriteList(Voters, broker => writer.Write(broker.Value));
         writer.Write(FormerClaim);
+        if (!IsPromotion)
+            return;
+        writer.Write(true);
+        writer.Write(OffsetGap);
     });
 }

@@ -9,7 +9,11 @@ namespace Broker.Tiering.Restoring;
 internal sealed class RestoredLog(DataDirectory directory, LogResources resources, TopicImage topic, PartitionId id)
     : IDisposable
 {
+    /// <summary>Limits what a restarted standby must scan.</summary>
+    private const long MaxUnflushedBytes = 64 << 20;
+
     private PartitionLog? _log;
+    private long _flushedBytes;
 
     /// <summary>Opens the log if necessary. The other members replace it.</summary>
     public PartitionLog Log => _log ??= PartitionLog.Open(
@@ -22,13 +26,37 @@ internal sealed class RestoredLog(DataDirectory directory, LogResources resource
     {
         Log.BeginAnewFrom(snapshot);
         Dispose();
+        Parts.Clear();
+    }
+
+    /// <summary>Gives a log that has the entries up to a later snapshot's checkpoint that snapshot's state.</summary>
+    public void Advance(LogBase snapshot)
+    {
+        MoveStart(snapshot);
+        Log.WriteCheckpoint(snapshot.Checkpoint.Index, snapshot.Checkpoint.Term, snapshot.Checkpoint.State.Span);
+    }
+
+    /// <summary>Deletes the segments that a later snapshot no longer needs. Mostly writes nothing.</summary>
+    public void Trim(LogBase snapshot)
+    {
+        MoveStart(snapshot);
+        if (!Log.HasSegmentBelowStart && Log.SizeInBytes < _flushedBytes + MaxUnflushedBytes)
+            return;
+
+        // A log deletes only what is flushed, and covered by a checkpoint.
+        Advance(snapshot);
+        Log.Close();
+        Dispose();
+        Log.ReadCheckpoint();
+        Log.Maintain();
+        _flushedBytes = Log.SizeInBytes;
     }
 
     public void Delete()
     {
         if (resources.FileSystem.DirectoryExists(directory.PartitionPath(id)))
             Log.Delete();
-        _log = null;
+        (_log, _flushedBytes) = (null, 0);
     }
 
     /// <summary>Declares the log complete, in the term of its last entry. Durable on return.</summary>
@@ -49,5 +77,11 @@ internal sealed class RestoredLog(DataDirectory directory, LogResources resource
     {
         _log?.Dispose();
         _log = null;
+    }
+
+    private void MoveStart(LogBase snapshot)
+    {
+        if (Log.LogStartIndex < snapshot.LogStartIndex || Log.DeletedBelow < snapshot.LogStartOffset)
+            Log.SetLogStart(snapshot.LogStartIndex, snapshot.LogStartOffset);
     }
 }

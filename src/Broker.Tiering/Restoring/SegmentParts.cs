@@ -37,5 +37,12 @@ internal sealed class SegmentParts(IFileSystem files, string directory)
         return bytes;
     }
 
+    /// <summary>Deletes the parts of segments that a later backup point has replaced.</summary>
+    public void Clear()
+    {
+        foreach (string name in files.ListFiles(directory).Where(each => Path.GetExtension(each) == Suffix))
+            files.DeleteFile(Path.Combine(directory, name));
+    }
+
     private string PathOf(BackupObject stored) => Path.Combine(directory, $"{stored.Id:N}-{stored.Position}{Suffix}");
 }

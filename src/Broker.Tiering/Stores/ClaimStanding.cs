@@ -24,7 +24,32 @@ internal enum ClaimStanding
 
 internal static class ClaimRules
 {
-    public static ClaimStanding Compare(StoreClaim? stored, RemoteStorageClaimed? own, ClusterId cluster)
+    /// <summary>The first claim, or the first after a transfer. It allows no write until its successor.</summary>
+    public static bool IsProvisional(ClusterImage image) =>
+        image is { Level: >= FeatureLevel.ConfirmedClaims, RemoteStorageClaim.PreviousToken: 0 };
+
+    /// <param name="proposed">The token that this process has proposed last.</param>
+    public static ClaimStanding Compare(StoreClaim? stored, ClusterImage image, long proposed)
+    {
+        ClaimStanding standing = Compare(stored, image.RemoteStorageClaim, image.ClusterId);
+        if (!IsProvisional(image) || standing is ClaimStanding.Held or ClaimStanding.Missing)
+            return standing;
+
+        // The claim of an earlier metadata leader was never confirmed, and can be replaced.
+        RemoteStorageClaimed own = image.RemoteStorageClaim!;
+        if (standing == ClaimStanding.Foreign
+            && (stored!.Cluster != image.ClusterId || stored.Generation > own.Generation))
+        {
+            return standing;
+        }
+
+        // If two brokers stored one token, each in its own directory, they would confirm each other.
+        return own.Token == proposed && own.Generation == (stored?.Generation ?? 0) + 1
+            ? ClaimStanding.Pending
+            : ClaimStanding.Claimable;
+    }
+
+    private static ClaimStanding Compare(StoreClaim? stored, RemoteStorageClaimed? own, ClusterId cluster)
     {
         if (stored is null)
         {

@@ -12,6 +12,8 @@ namespace Broker.Tiering.Stores;
 /// <param name="depth">How many origins may follow. It ends a cycle.</param>
 internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore> open, int depth = 8) : IObjectStore
 {
+    private static readonly string[] OwnPrefixes = ["backup/", "owner/", "sites/"];
+
     private readonly Lock _gate = new();
     private volatile IObjectStore? _origin;
     private bool _isDisposed;
@@ -58,7 +60,7 @@ internal sealed class OriginStore(IObjectStore inner, Func<string, IObjectStore>
         string key, Func<IObjectStore, Task<StoreResult<T>>> read, CancellationToken cancellation)
     {
         StoreResult<T> result = await read(inner);
-        if (result.Status == StoreStatus.NotFound && depth > 0 && !IsUnder(key, "backup/") && !IsUnder(key, "owner/"))
+        if (result.Status == StoreStatus.NotFound && depth > 0 && !OwnPrefixes.Any(each => IsUnder(key, each)))
             result = await ReadOriginAsync(result, read, cancellation);
         if (result.Status != StoreStatus.NotFound || !(IsUnder(key, "topics/") || IsUnder(key, "backup/data/")))
             return result;

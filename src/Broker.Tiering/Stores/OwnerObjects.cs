@@ -54,8 +54,10 @@ internal static class OwnerObjects
 
     public static Task<StoreResult> CreateAsync(
         IObjectStore store, long generation, ClusterId cluster, long token, CancellationToken cancellation) =>
-        store.CreateAsync(
-            KeyOf(generation), Encode(string.Create(CultureInfo.InvariantCulture, $"{cluster} {token}")), cancellation);
+        store.CreateAsync(KeyOf(generation), Encode(ContentOf(cluster, token)), cancellation);
+
+    public static string ContentOf(ClusterId cluster, long token) =>
+        string.Create(CultureInfo.InvariantCulture, $"{cluster} {token}");
 
     public static byte[] Encode(string content) =>
         Encoding.UTF8.GetBytes($"v1 {Crc32C.Compute(Encoding.UTF8.GetBytes(content)):x8} {content}\n");

@@ -9,7 +9,8 @@ namespace Broker.Tiering.Stores;
 /// <summary>
 /// Determines whether this broker may write to the prefix. The metadata leader extends a chain of claims: it commits a
 /// random token, then creates the next claim object with it. Of two clusters, or two copies of one, only one can
-/// create that object. A process writes only after a claim that lists it, so a copy must win such a race first.
+/// create that object. A process writes only after a claim that lists it, so a copy must win such a race first. The
+/// first claim is extended only once a majority of the brokers has read it.
 /// </summary>
 internal sealed partial class StoreOwnership(
     IObjectStore store,
@@ -25,6 +26,7 @@ internal sealed partial class StoreOwnership(
 
     private static readonly TimeSpan CheckInterval = RenewInterval / 2;
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ConfirmationRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
 
@@ -35,11 +37,19 @@ internal sealed partial class StoreOwnership(
     private readonly Turns _refreshing = new(1);
     private readonly Pulse _changed = new();
     private volatile State _state = new(0, time.GetTimestamp(), null);
+    private volatile BrokerId[] _missingWitnesses = [];
     private long? _renewedAt;
+    private long _proposed;
     private bool _isFailing;
+
+    /// <summary>Whether the broker has a <c>site.name</c>.</summary>
+    public bool HasSites { private get; init; }
 
     /// <summary>Whether the store is known to honor conditional writes, or the operator does without them.</summary>
     public bool TrustsStore { private get; set; }
+
+    /// <inheritdoc cref="ClaimWitnesses.FindMissingAsync"/>
+    public required Func<StoreClaim, CancellationToken, Task<BrokerId[]>> FindMissingWitnesses { private get; init; }
 
     public bool IsOwner => _state.Generation > 0;
 
@@ -52,9 +62,11 @@ internal sealed partial class StoreOwnership(
         _ => null,
     };
 
-    private string Unconfirmed =>
-        $"the metadata leader has not claimed {store.Url} for this broker yet. Check that it can reach the store, and "
-        + "that all brokers have the same remote.storage.url";
+    private string Unconfirmed => Leads && _missingWitnesses is [_, ..] missing
+        ? $"brokers {string.Join(',', missing)} do not see what this broker wrote to {store.Url}. Start them with the "
+            + "same remote.storage.url, and mount one shared directory on all"
+        : $"the metadata leader has not claimed {store.Url} for this broker yet. Check that it can reach the store, "
+            + "and that all brokers have the same remote.storage.url and any mount";
 
     private bool Leads => log.Leadership.Leader == self;
 
@@ -149,6 +161,10 @@ internal sealed partial class StoreOwnership(
             bool hasChanged = await watch.UntilAsync(
                 image => SituationAt(image) != before, isSettled ? CheckInterval : retry, stop);
             retry = isSettled || hasChanged ? FirstRetry : retry * 2 < LongestRetry ? retry * 2 : LongestRetry;
+
+            // In a new cluster, the other brokers start at about the same time.
+            if (_missingWitnesses.Length > 0 && Leads && Problem is null && retry > ConfirmationRetry)
+                retry = ConfirmationRetry;
         }
     }
 
@@ -189,11 +205,14 @@ internal sealed partial class StoreOwnership(
 
         Survey survey = refreshed.Value;
         bool isDue = _renewedAt is not { } at || time.GetElapsedTime(at) >= RenewInterval;
+        _missingWitnesses = survey is { Standing: ClaimStanding.Held, IsProvisional: true }
+            ? await FindMissingWitnesses(survey.Latest!, stop)
+            : [];
         if (survey.Standing == ClaimStanding.Pending)
             await PublishAsync(survey, stop);
-        else if (survey.Standing == ClaimStanding.Held && !isDue && ListsAllProcesses(survey.Image))
+        else if (survey.IsConfirmed && !isDue && ListsAllProcesses(survey.Image))
             return IsOwner;
-        else if (survey.Standing is ClaimStanding.Held or ClaimStanding.Claimable)
+        else if (survey.Standing is ClaimStanding.Held or ClaimStanding.Claimable && _missingWitnesses.Length == 0)
             await ProposeAsync(survey, stop);
         return false;
     }
@@ -203,8 +222,8 @@ internal sealed partial class StoreOwnership(
         var claim = new RemoteStorageClaimed(
             (survey.Image.RemoteStorageClaim?.Sequence ?? 0) + 1,
             (survey.Latest?.Generation ?? 0) + 1,
-            random.NextInt64(1, long.MaxValue),
-            survey.Latest?.Token ?? 0,
+            _proposed = random.NextInt64(1, long.MaxValue),
+            survey.Standing == ClaimStanding.Held ? survey.Latest!.Token : 0,
             [.. survey.Image.Brokers.Values.Select(broker => broker.Process)]);
         if ((await log.ProposeAsync(log.Leadership.Term, [claim], stop)).Status == ProposeStatus.Committed)
             _renewedAt = time.GetTimestamp();
@@ -238,7 +257,7 @@ internal sealed partial class StoreOwnership(
         if (!latest.IsOk)
             return latest.Outcome.As<Survey>();
 
-        var survey = new Survey(claims.Value, latest.Value, watch.Image);
+        var survey = new Survey(claims.Value, latest.Value, watch.Image, _proposed);
         if (survey.Standing is ClaimStanding.Foreign or ClaimStanding.Missing)
         {
             // The image may lag, or the chain may have grown since the listing.
@@ -254,9 +273,9 @@ internal sealed partial class StoreOwnership(
             }
         }
 
-        bool mayWrite = survey.Standing == ClaimStanding.Held
+        bool mayWrite = survey.IsConfirmed
             ? IsOwner || survey.Image.RemoteStorageClaim!.Processes.Contains(process)
-            : IsOwner && survey is { Standing: ClaimStanding.Pending, Latest.IsTransfer: false };
+            : IsOwner && survey is { Standing: ClaimStanding.Pending, Latest.IsTransfer: false, IsProvisional: false };
         if (mayWrite && !TrustsStore && await TestStoreAsync(cancellation) is { IsOk: false } untrusted)
             return untrusted.As<Survey>();
         if (mayWrite && !IsOwner)
@@ -288,6 +307,9 @@ internal sealed partial class StoreOwnership(
         { Cluster: var owner } when owner == survey.Image.ClusterId =>
             $"{store.Url} belongs to another copy of this cluster, or the data directories are older than it. Use "
             + $"another remote.storage.url, or stop that copy and run {ClaimCommand(survey.Image)}",
+        { Cluster: var owner } when HasSites =>
+            $"{store.Url} belongs to cluster {owner}. If another site has taken over, this one retires; see "
+            + "`broker site status`",
         { Cluster: var owner } => $"{store.Url} belongs to cluster {owner}. Use another remote.storage.url, or stop "
             + $"that cluster and run {ClaimCommand(survey.Image)}",
     };
@@ -321,8 +343,12 @@ internal sealed partial class StoreOwnership(
     /// <param name="Since">The timestamp of the confirmation, or of the start of the wait for one.</param>
     private sealed record State(long Generation, long Since, string? Refusal);
 
-    private sealed record Survey(List<ObjectInfo> Claims, StoreClaim? Latest, ClusterImage Image)
+    private sealed record Survey(List<ObjectInfo> Claims, StoreClaim? Latest, ClusterImage Image, long Proposed)
     {
-        public ClaimStanding Standing => ClaimRules.Compare(Latest, Image.RemoteStorageClaim, Image.ClusterId);
+        public ClaimStanding Standing => ClaimRules.Compare(Latest, Image, Proposed);
+
+        public bool IsProvisional => ClaimRules.IsProvisional(Image);
+
+        public bool IsConfirmed => Standing == ClaimStanding.Held && !IsProvisional;
     }
 }

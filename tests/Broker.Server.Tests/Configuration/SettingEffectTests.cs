@@ -100,7 +100,7 @@ public sealed class SettingEffectTests
 
     private static IEnumerable<string> Samples(SettingDefinition setting) =>
         decimal.TryParse(setting.Default, CultureInfo.InvariantCulture, out decimal number)
-            ? new[] { number - 1, number + 1, number / 2, 3 }
+            ? new[] { number - 1, number + 1, number / 2, 3, 30_000 }
                 .Select(each => each.ToString(CultureInfo.InvariantCulture))
             : [.. setting.Allowed.Split(' ', ','), "3", "200000000", "c:1", "3@c:1",
                 "c:SSL", "file:/k", "RULE:a/b/", "0123456789abcdef"];
@@ -108,6 +108,7 @@ public sealed class SettingEffectTests
     /// <summary>A security setting applies only where TLS or SASL is on.</summary>
     private static string[] Prerequisites(string key) =>
         key == HttpApiSettings.Enable.Key ? ["--http.bind=a:3"]
+        : key.StartsWith("site.", StringComparison.Ordinal) ? ["--remote.storage.url=s3://bucket", "--site.name=east"]
         : key == AmqpSettings.SecurityProtocol.Key ? ["--amqp.bind=a:3"]
         : key.StartsWith("http.oidc.", StringComparison.Ordinal)
             ? [.. Prerequisites(SecuritySettings.Issuer.Key), "--sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",

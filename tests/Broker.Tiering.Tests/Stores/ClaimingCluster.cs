@@ -18,7 +18,9 @@ internal sealed class ClaimingCluster : IMetadataLog, IAsyncDisposable
     private IMetadataSubscriber? _subscriber;
 
     /// <param name="image">What the data directory holds. Default: a new cluster.</param>
-    public ClaimingCluster(MemoryBucket bucket, ClusterImage? image = null, StoreFaults? faults = null)
+    /// <param name="missing">Returns the brokers that keep a majority from confirming the claim.</param>
+    public ClaimingCluster(
+        MemoryBucket bucket, ClusterImage? image = null, StoreFaults? faults = null, Func<BrokerId[]>? missing = null)
     {
         var random = new Random();
         var process = ProcessIncarnation.New(random);
@@ -29,7 +31,10 @@ internal sealed class ClaimingCluster : IMetadataLog, IAsyncDisposable
         watch.Begin();
         var store = new FaultyStore(new MemoryStore(bucket), faults ?? new(), TimeProvider.System, new Random());
         Ownership = new StoreOwnership(
-            store, this, watch, Self, process, TimeProvider.System, random, NullLogger.Instance);
+            store, this, watch, Self, process, TimeProvider.System, random, NullLogger.Instance)
+        {
+            FindMissingWitnesses = (_, _) => Task.FromResult(missing?.Invoke() ?? []),
+        };
         Store = new OwnedStore(store, Ownership);
         _running = Task.Run(() => Ownership.RunAsync(_stop.Token));
     }

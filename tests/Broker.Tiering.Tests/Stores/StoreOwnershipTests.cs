@@ -101,16 +101,34 @@ public sealed class StoreOwnershipTests
         for (int run = 0; run < 12; run++)
             image = await RunOnceAsync(image, faults);
 
-        Assert.Equal(12, image!.RemoteStorageClaim!.Generation);
+        Assert.Equal(13, image!.RemoteStorageClaim!.Generation);
     }
 
     [Fact]
     public async Task A_claim_that_was_committed_but_not_stored_is_completed_after_a_restart()
     {
         ClusterImage image = await RunOnceAsync(await RunOnceAsync(null));
-        _bucket.Remove(OwnerObjects.KeyOf(2));
+        _bucket.Remove(OwnerObjects.KeyOf(3));
 
-        Assert.Equal(3, (await RunOnceAsync(image)).RemoteStorageClaim!.Generation);
+        Assert.Equal(4, (await RunOnceAsync(image)).RemoteStorageClaim!.Generation);
+    }
+
+    [Fact]
+    public async Task A_claim_that_no_majority_has_read_allows_no_write_and_is_stored_only_once()
+    {
+        MemoryBucket other = new(_storeClock);
+        ClusterImage? image = null;
+        foreach (MemoryBucket directory in (MemoryBucket[])[_bucket, other, _bucket])
+        {
+            int checks = 0;
+            await using ClaimingCluster leader = new(directory, image, missing: () => [new(2 + checks++)]);
+            await ClaimingCluster.UntilAsync(() => checks > 1);
+            Assert.False(leader.Ownership.IsOwner);
+            image = leader.Image;
+        }
+
+        Assert.NotEqual(_bucket.Find(OwnerObjects.KeyOf(1)), other.Find(OwnerObjects.KeyOf(1)));
+        await RunOnceAsync(image);
     }
 
     [Fact]
@@ -123,7 +141,7 @@ public sealed class StoreOwnershipTests
             _storeClock.Advance(TimeSpan.FromHours(1));
         }
 
-        Assert.Equal([OwnerObjects.KeyOf(4), OwnerObjects.KeyOf(5)], _bucket.Keys);
+        Assert.Equal([OwnerObjects.KeyOf(5), OwnerObjects.KeyOf(6)], _bucket.Keys);
     }
 
     [Fact]
@@ -133,9 +151,9 @@ public sealed class StoreOwnershipTests
         await using ClaimingCluster moved = new(new MemoryBucket(_storeClock), image);
         await moved.UntilRefusedAsync("lacks the objects that this cluster wrote");
 
-        _bucket.Find(OwnerObjects.KeyOf(2))![^2] ^= 1;
+        _bucket.Find(OwnerObjects.KeyOf(3))![^2] ^= 1;
         await using ClaimingCluster restarted = new(_bucket, image);
-        await restarted.UntilRefusedAsync($"{OwnerObjects.KeyOf(2)}: it is corrupt");
+        await restarted.UntilRefusedAsync($"{OwnerObjects.KeyOf(3)}: it is corrupt");
 
         await using ClaimingCluster upgraded = new(_bucket, ClaimingCluster.NewImage(8));
         await upgraded.UntilRefusedAsync("needs feature level 9");

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Tiering.Backups;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>The numbers are stored.</summary>
+internal enum HostRole : byte
+{
+    /// <summary>The metadata leader of the active site, which reports for all its brokers.</summary>
+    Leader = 0,
+    Standby = 1,
+
+    /// <summary>It keeps the records that a failover has lost, and cannot take over.</summary>
+    Retired = 2,
+}
+
+/// <summary>What a host writes to the store every few seconds, because the sites have no connection.</summary>
+/// <param name="Brokers">Those that get replicas in a promotion; ascending, like <paramref name="Voters"/>.</param>
+/// <param name="Features">What clients would miss at a site without it.</param>
+internal sealed record HostReport(
+    string Site, BrokerId Broker, HostRole Role, string Version, ImmutableArray<BrokerId> Brokers,
+    ImmutableArray<BrokerId> Voters, ImmutableArray<string> Features)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    /// <summary>A report of this age is from a host that has stopped. A store's times may be in seconds.</summary>
+    public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(8);
+
+    /// <summary>The time of the newest backup point that a standby has, or null. Of a leader: its clock.</summary>
+    public DateTimeOffset? Staged { get; init; }
+
+    /// <summary>Why it could not take over at once; null if it could.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>By the store's clock. Not stored.</summary>
+    public TimeSpan Age { get; init; }
+
+    public bool IsCurrent => Age < MaxAge;
+
+    public static HostReport Of(BrokerOptions options, HostRole role)
+    {
+        ImmutableArray<BrokerId> voters = [.. options.MetadataVoters.Select(voter => voter.Id).Order()];
+        (string Name, bool IsOn)[] features =
+        [
+            ("authentication", options.Security.RequiresAuthentication),
+            ("an authorizer", options.Authorization.IsEnabled),
+            ("amqp.bind", options.Amqp.Bind is not null),
+            ("schema.registry.bind", options.SchemaRegistry.Bind is not null),
+            ("the HTTP API", options is { HttpBind: not null, ServesHttpApi: true }),
+        ];
+        return new(
+            options.Site.Name!, options.Id, role, ProductVersion.Build, [.. voters.Union(options.Site.Brokers).Order()],
+            voters, [.. features.Where(each => each.IsOn).Select(each => each.Name)]);
+    }
+
+    /// <summary>Null if the bytes are corrupt.</summary>
+    public static HostReport? Decode(byte[] bytes, string name)
+    {
+        using BinaryReader? reader = BinaryFields.Unseal(bytes, name);
+        return reader is null ? null : new(
+            reader.ReadString(), new(reader.ReadInt32()), (HostRole)reader.ReadByte(), reader.ReadString(),
+            reader.ReadList(() => new BrokerId(reader.ReadInt32())),
+            reader.ReadList(() => new BrokerId(reader.ReadInt32())), reader.ReadList(reader.ReadString))
+        {
+            Staged = reader.ReadTime() is var time && time != DateTimeOffset.UnixEpoch ? time : null,
+            Problem = reader.ReadString() is { Length: > 0 } problem ? problem : null,
+        };
+    }
+
+    public byte[] Encode() => BinaryFields.Seal(writer =>
+    {
+        writer.Write(Site);
+        writer.Write(Broker.Value);
+        writer.Write((byte)Role);
+        writer.Write(Version);
+        writer.WriteList(Brokers, broker => writer.Write(broker.Value));
+        writer.WriteList(Voters, broker => writer.Write(broker.Value));
+        writer.WriteList(Features, writer.Write);
+        writer.WriteTime(Staged ?? DateTimeOffset.UnixEpoch);
+        writer.Write(Problem ?? "");
+    });
+}

@@ -1,0 +1,55 @@
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>The reports of all hosts, under <c>sites/hosts/</c> of the store. Thread-safe.</summary>
+internal sealed class HostReports(IObjectStore store)
+{
+    private const string Prefix = "sites/hosts/";
+
+    /// <summary>The report of a host that was removed is deleted after this time.</summary>
+    private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
+
+    public async Task WriteAsync(HostReport report, CancellationToken cancellation)
+    {
+        string key = report.Role == HostRole.Leader ? LeaderKey(report.Site) : $"{Prefix}{report.Site}/{report.Broker}";
+        (await store.PutAsync(key, report.Encode(), cancellation)).ThrowIfFailed();
+    }
+
+    /// <summary>Null if it is missing or corrupt. Its age is not set.</summary>
+    public Task<HostReport?> FindLeaderAsync(string site, CancellationToken cancellation) =>
+        FindAsync(LeaderKey(site), cancellation);
+
+    /// <summary>When the site has last reported, by the store's clock; null if never.</summary>
+    public async Task<DateTimeOffset?> FindLeaderTimeAsync(string site, CancellationToken cancellation)
+    {
+        StoreResult<ObjectInfo> found = await store.HeadAsync(LeaderKey(site), cancellation);
+        return found.Status == StoreStatus.NotFound ? null : found.OrThrow().Modified;
+    }
+
+    /// <summary>The reports with their ages, by site and broker.</summary>
+    /// <param name="now">By the store's clock. Null for the time of the newest report, if the caller wrote one.</param>
+    public async Task<List<HostReport>> ReadAllAsync(DateTimeOffset? now, CancellationToken cancellation)
+    {
+        List<ObjectInfo> objects = (await store.ListAllAsync(Prefix, cancellation)).OrThrow();
+        List<HostReport> reports = [];
+        foreach (ObjectInfo each in objects)
+        {
+            TimeSpan age = (now ??= objects.Max(all => all.Modified)) - each.Modified;
+            if (age > Retention)
+                await store.DeleteAsync(each.Key, cancellation);
+            else if (await FindAsync(each.Key, cancellation) is { } report)
+                reports.Add(report with { Age = age > TimeSpan.Zero ? age : TimeSpan.Zero });
+        }
+
+        return [.. reports.OrderBy(each => each.Site, StringComparer.Ordinal).ThenBy(each => each.Broker)];
+    }
+
+    private static string LeaderKey(string site) => $"{Prefix}{site}/leader";
+
+    private async Task<HostReport?> FindAsync(string key, CancellationToken cancellation)
+    {
+        StoreResult<byte[]> read = await store.GetAsync(key, cancellation);
+        return read.Status == StoreStatus.NotFound ? null : HostReport.Decode(read.OrThrow(), $"{store.Url}/{key}");
+    }
+}

@@ -1,0 +1,193 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol.Records;
+using Broker.Server.Controller.Copies;
+using Broker.Server.Transactions;
+using Broker.Server.Transactions.Log;
+using Broker.Storage;
+using Broker.Storage.Inspection;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>
+/// Finds the records that a failover has lost, in the data directories of the retired site: those after the restored
+/// point, and those of transactions that were open in it and committed later. It changes nothing.
+/// </summary>
+internal sealed class LostRecords
+{
+    private readonly IFileSystem _files;
+    private readonly ClusterImage _image;
+    private readonly BackupPoint? _point;
+    private readonly ILookup<PartitionId, ReplicaDirectory> _replicas;
+    private readonly List<string> _warnings = [];
+
+    private LostRecords(IFileSystem files, IReadOnlyList<string> roots, ClusterImage image, BackupPoint? point)
+    {
+        (_files, _image, _point) = (files, image, point);
+        _replicas = roots.SelectMany(root => ReplicaDirectory.Find(files, root))
+            .Where(each => each.Id is not null).ToLookup(each => each.Id!.Value);
+    }
+
+    /// <summary>The time of the restored point; null after a switch, which loses nothing.</summary>
+    public DateTimeOffset? Since => _point?.Time;
+
+    /// <summary>Why the result may be incomplete. Reading adds to it.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>Whether the directories hold a majority of the replicas of each partition read so far.</summary>
+    public bool HasMajorities { get; private set; } = true;
+
+    /// <exception cref="IOException">The directories are not those of one retired cluster.</exception>
+    public static async Task<LostRecords> OpenAsync(
+        IFileSystem files, IObjectStore store, IReadOnlyList<string> roots, CancellationToken cancellation)
+    {
+        roots = [.. roots.Select(root => Path.TrimEndingDirectorySeparator(Path.GetFullPath(root))).Distinct()];
+        ClusterImage[] images = [.. roots.Select(root => new ImageCopyFile(files, root).Read()?.Image
+            ?? throw new BackupException(files.DirectoryExists(root)
+                ? $"{root} is not the data directory of a retired broker."
+                : $"{root} does not exist."))];
+        ClusterImage newest = images.MaxBy(each => each.Index)!;
+        if (Array.FindIndex(images, each => each.Index > 0 && each.ClusterId != newest.ClusterId) is >= 0 and int odd)
+            throw new BackupException($"{roots[odd]} and {roots[images.IndexOf(newest)]} are of different clusters.");
+
+        var log = new SiteLog(store);
+        Takeover end = await log.FindEndAsync(newest.ClusterId, cancellation) ?? throw new BackupException(
+            $"{roots[0]} belongs to cluster {newest.ClusterId}, which has not retired according to {store.Url}. Name "
+            + "the data directories of the site that was lost.");
+        BackupPoint? point = end.IsLossless ? null : await log.ReadPointAsync(end, cancellation);
+        LostRecords lost = new(files, roots, newest, point);
+        if (end.AcceptsLoss)
+        {
+            lost._warnings.Add("the failover accepted a loss, so records before its point may be missing too. The new "
+                + "site's logs list them, and 'broker log dump' reads them from these directories");
+        }
+
+        return lost;
+    }
+
+    /// <summary>The lost batches, by partition and offset. Each is valid until the next is requested.</summary>
+    /// <param name="only">Null for all topics except the internal ones.</param>
+    public IEnumerable<(TopicPartition Partition, ReadOnlyMemory<byte> Batch)> Read(string? only)
+    {
+        if (only is not null && _image.FindTopic(only) is null)
+            throw new BackupException($"The retired cluster has no topic '{only}'.");
+        if (_point is null)
+            yield break;
+
+        Dictionary<ProducerId, TransactionState> committing = FindCommitting();
+        foreach ((TopicImage topic, PartitionId id) in ConsistentCut.PartitionsOf(_image))
+        {
+            if (only is null ? InternalTopics.IsInternal(topic.Name) : only != topic.Name)
+                continue;
+            var name = new TopicPartition(topic.Name, id.Index);
+            PartitionBackup? restored = _point.Partitions.GetValueOrDefault(id);
+            Offset end = restored?.EndOffset ?? Offset.Zero;
+            if (FindLongest(topic, id, end) is not { } replica)
+                continue;
+
+            // A transaction's records may begin anywhere before the end, and so may the last marker of its producer.
+            var undecided = committing.Where(each => each.Value.Partitions.Contains(name)).ToDictionary();
+            Offset from = restored?.OpenProducers.IsEmpty == false || undecided.Count > 0 ? Offset.Zero : end;
+            ILookup<ProducerId, (Offset First, Offset Next)> lost = FindLostCommits(replica, from, end, undecided);
+            foreach (LogEntry entry in BatchesOf(replica, from))
+            {
+                RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
+                bool isLost = header.Attributes.IsTransactional
+                    ? lost[header.ProducerId].Any(each => entry.Offset >= each.First && entry.Offset < each.Next)
+                    : entry.Offset >= end;
+                if (isLost && !header.Attributes.IsControl)
+                    yield return (name, entry.Payload);
+            }
+        }
+    }
+
+    /// <summary>The most recent log, which has every committed entry if it is one of a majority.</summary>
+    private ReplicaDirectory? FindLongest(TopicImage topic, PartitionId id, Offset from)
+    {
+        if (2 * _replicas[id].Count() <= topic.Partitions[id.Index].Replicas.Length)
+            HasMajorities = false;
+        var best = _replicas[id].Select(Survey).OrderBy(each => (each.Term, each.Last, each.Problem is null))
+            .LastOrDefault();
+        if (best.Problem is { } problem)
+            _warnings.Add($"{topic.Name}-{id.Index}: {problem}");
+        return best.Replica;
+
+        (ReplicaDirectory Replica, int Term, long Last, string? Problem) Survey(ReplicaDirectory replica)
+        {
+            using var walk = new LogWalk(_files, replica, from);
+            Offset? first = null;
+            while (walk.TryStep())
+                first ??= walk.Entry.Offset;
+            bool hasGap = (first ?? walk.NextOffset) > from && !topic.Settings.Compacts;
+            string? problem = hasGap
+                ? $"offsets {from} to {(first ?? walk.NextOffset) - 1} have expired, or are only in tiered storage"
+                : walk.Problems.FirstOrDefault(each => each.IsError)?.ToString();
+            return (replica, walk.LastTerm.Value, walk.LastIndex.Value, problem);
+        }
+    }
+
+    private IEnumerable<LogEntry> BatchesOf(ReplicaDirectory replica, Offset from)
+    {
+        using var walk = new LogWalk(_files, replica, from);
+        while (walk.TryStep())
+        {
+            if (walk.Entry.Kind == EntryKind.Data)
+                yield return walk.Entry;
+        }
+    }
+
+    /// <summary>The transactions whose commit was acknowledged before all their markers were written.</summary>
+    private Dictionary<ProducerId, TransactionState> FindCommitting()
+    {
+        Dictionary<string, TransactionState> ending = [];
+        using var reader = new RecordBatchReader();
+        foreach ((TopicImage topic, PartitionId id) in ConsistentCut.PartitionsOf(_image))
+        {
+            if (topic.Name != InternalTopics.TransactionState || FindLongest(topic, id, Offset.Zero) is not { } replica)
+                continue;
+            foreach (LogEntry entry in BatchesOf(replica, Offset.Zero))
+            {
+                for (reader.Open(entry.Payload); reader.TryRead(out RecordView view);)
+                {
+                    ReadOnlyMemory<byte>? value = view.HasValue ? view.Value.ToArray() : default(ReadOnlyMemory<byte>?);
+                    if (TransactionRecordCodec.Decode(view.Key.ToArray(), value) is not { } record)
+                        continue;
+                    if (record.State?.FindEnding() is { IsCommit: true } commit)
+                        ending[record.Id] = commit;
+                    else
+                        ending.Remove(record.Id);
+                }
+            }
+        }
+
+        return ending.Values.ToDictionary(each => each.Producer);
+    }
+
+    /// <summary>The offsets of the transactions that committed at or after the end of the restored log.</summary>
+    /// <param name="undecided">The commits whose marker this log may lack.</param>
+    private ILookup<ProducerId, (Offset First, Offset Next)> FindLostCommits(
+        ReplicaDirectory replica, Offset from, Offset end, Dictionary<ProducerId, TransactionState> undecided)
+    {
+        Dictionary<ProducerId, Offset> open = [];
+        List<(ProducerId Producer, Offset First, Offset Next)> lost = [];
+        foreach (LogEntry entry in BatchesOf(replica, from))
+        {
+            RecordBatchHeader header = RecordBatchHeader.Read(entry.Payload.Span);
+            ProducerId producer = header.ProducerId;
+            if (header.Attributes is { IsTransactional: true, IsControl: false })
+                open.TryAdd(producer, entry.Offset);
+            if (!header.Attributes.IsControl || TransactionMarker.Read(entry.Payload) is not { } marker)
+                continue;
+            if (marker.Number >= undecided.GetValueOrDefault(producer)?.Number)
+                undecided.Remove(producer);
+            if (open.Remove(producer, out Offset first) && marker.IsCommit && entry.Offset >= end)
+                lost.Add((producer, first, entry.Offset));
+        }
+
+        foreach (ProducerId producer in open.Keys.Where(undecided.ContainsKey))
+            lost.Add((producer, open[producer], new Offset(long.MaxValue)));
+        return lost.ToLookup(each => each.Producer, each => (each.First, each.Next));
+    }
+}

@@ -1,0 +1,80 @@
+using Broker.Model;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Controller.Copies;
+using Broker.Server.Queues.Transient;
+using Broker.Server.Recovery;
+using Broker.Storage;
+using Broker.Tiering.Restoring;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>What a data directory stores about its site. Every method blocks, and changes are durable.</summary>
+internal sealed class SiteDirectory(BrokerOptions options, BrokerEnvironment environment)
+{
+    /// <summary>The newest record that the broker has acted on, so that a restart without the store does too.</summary>
+    private const string RecordName = "record";
+
+    private readonly IFileSystem _files = environment.Files;
+
+    public string Root { get; } = Path.GetFullPath(options.DataDirectory);
+
+    public bool IsRetired => Site.Exists(RecoveryFiles.Retired);
+
+    public bool IsStaged => Site.Exists(RecoveryFiles.Standby);
+
+    /// <summary>The cluster whose backups are staged; empty if none are.</summary>
+    public ClusterId StagedCluster => Site.TryRead(RecoveryFiles.Standby) is { } id ? new(new Guid(id)) : default;
+
+    /// <summary>The restore or promotion that was interrupted; null if there is none.</summary>
+    public RestoreRecord? Restoring => new RecoveryFiles(_files, Root).TryRead(RecoveryFiles.Restoring) is { } marker
+        ? RestoreRecord.Decode(marker, Root)
+        : null;
+
+    public SiteRecord? Record =>
+        Site.TryRead(RecordName) is { } bytes ? SiteRecord.Decode(bytes, Site.PathOf(RecordName)) : null;
+
+    private RecoveryFiles Site => new(_files, Root, RecoveryFiles.SiteFolder);
+
+    /// <summary>Empty for a new directory, which this creates. It takes the lock for a moment.</summary>
+    public ClusterId ReadCluster()
+    {
+        using DataDirectory directory = Open();
+        return directory.Cluster;
+    }
+
+    public void Save(SiteRecord record) => Site.Write(RecordName, record.Encode());
+
+    public void Retire(SiteRecord by) => Site.Write(RecoveryFiles.Retired, by.Encode());
+
+    /// <summary>Deletes the logs, the votes and the identity. Repeat it after an interruption.</summary>
+    public void Erase()
+    {
+        using DataDirectory directory = Open();
+        foreach (PartitionId id in directory.Partitions())
+            directory.DeletePartition(id);
+        foreach (string name in (string[])["metadata", "votes", "journal", "recovery", SpillFiles.DirectoryName])
+        {
+            if (_files.DirectoryExists(Path.Combine(Root, name)))
+                DirectoryContents.Delete(_files, Path.Combine(Root, name));
+        }
+
+        // Until the last two steps, the directory stays one that no broker opens.
+        DeleteFiles("history.0", "history.1", "power", "recovery-required", ImageCopyFile.Name);
+        DeleteFiles("meta.json");
+        foreach (string name in (string[])[RecordName, RecoveryFiles.Standby, RecoveryFiles.Retired])
+        {
+            if (Site.Exists(name))
+                Site.Delete(name);
+        }
+    }
+
+    private void DeleteFiles(params string[] names)
+    {
+        foreach (string path in names.Select(name => Path.Combine(Root, name)).Where(_files.FileExists))
+            _files.DeleteFile(path);
+        _files.FlushDirectory(Root);
+    }
+
+    private DataDirectory Open() => DataDirectory.Open(_files, Root, options.Id, environment.Random);
+}

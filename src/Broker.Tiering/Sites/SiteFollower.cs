@@ -1,0 +1,223 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Server.Controller;
+using Broker.Server.Node;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>
+/// Makes a broker obey the site log, from before it opens its data directory: it serves, closes its clients, or
+/// retires. Clients that were closed are served again only by a new broker in the same process. Thread-safe.
+/// </summary>
+internal sealed partial class SiteFollower(
+    SiteLog log, SiteDirectory directory, SiteHost host, SiteOptions options, ILogger logger) : IDisposable
+{
+    /// <summary>Without a lease, a broker serves if the store has not responded in this time.</summary>
+    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(30);
+
+    private readonly TimeProvider _time = host.Environment.Time;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _gate = new();
+    private readonly Pulse _polled = new();
+    private volatile SiteRecord? _record = directory.Record;
+    private volatile string? _error;
+    private volatile bool _hasPolled;
+    private bool _hasStarted;
+    private Task _closure = Task.CompletedTask;
+    private ClusterId _cluster = directory.ReadCluster();
+    private ClusterId? _lineage;
+    private PeerMesh? _mesh;
+    private long _confirmedAt = host.Environment.Time.GetTimestamp();
+
+    /// <summary>The newest record that applies to this broker; null if it knows none.</summary>
+    public SiteRecord? Record => _record;
+
+    /// <summary>Whether the last poll has read the store, which has no record or the broker's own.</summary>
+    public bool IsConfirmed => _hasPolled && _error is null;
+
+    public string? Problem => Silence > WarningDelay
+        ? $"this broker would not learn of a failover: {_error ?? "the store does not respond"}"
+        : null;
+
+    private TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _confirmedAt));
+
+    private bool HasLease => options.Lease > TimeSpan.Zero;
+
+    /// <summary>Returns once the broker may continue its start.</summary>
+    /// <exception cref="RefusedByClusterException">Its site has retired.</exception>
+    public async Task StartAsync(CancellationToken stop)
+    {
+        _lineage = _record?.Lineage;
+        _ = GuardAsync(PollAsync);
+        TimeSpan timeout = HasLease ? Timeout.InfiniteTimeSpan : FirstReadTimeout;
+        if (HasLease)
+            host.Report("waiting for the site log, because of site.lease.ms; the broker's log has the cause");
+        await _polled.UntilAsync(() => HasLease ? IsConfirmed : _hasPolled, timeout, _time, stop);
+        if (directory.IsRetired)
+            throw SiteChangedException.Refusal($"Site '{options.Name}' has retired.");
+        if (HasLease)
+            _ = GuardAsync(EnforceLeaseAsync);
+        lock (_gate)
+            (_closure, _hasStarted) = (CloseIfDueAsync(), true);
+    }
+
+    /// <summary>Call it once the broker has joined its cluster, before it opens a replica.</summary>
+    /// <exception cref="RefusedByClusterException">It has formed another cluster than the site's.</exception>
+    public void Identify(ClusterImage image, PeerMesh mesh)
+    {
+        lock (_gate)
+        {
+            if (_record is { } known && known.RoleOf(image.ClusterId) == SiteRole.Retired)
+            {
+                throw new RefusedByClusterException(
+                    $"According to {log.Store.Url}, site '{known.Site}' runs cluster {known.Cluster}, but these "
+                    + "brokers have formed a new one. Empty their data directories. Then give a standby a site.name "
+                    + "of its own, or, if the site has lost its disks, fail over or run 'broker restore'.");
+            }
+
+            (_cluster, _lineage, _mesh) = (image.ClusterId, image.Lineage, mesh);
+            _closure = CloseIfDueAsync();
+        }
+    }
+
+    /// <summary>Waits for the next poll, or for a record that has arrived another way.</summary>
+    public Task NextAsync(CancellationToken cancellation) =>
+        _polled.Next.WithinAsync(SiteLog.PollInterval, _time, cancellation);
+
+    /// <summary>Acts on a record that is in the store. The task completes once the broker behaves as it says.</summary>
+    /// <exception cref="IOException">The record could not be stored, so a restart would forget it.</exception>
+    public Task ApplyAsync(SiteRecord record)
+    {
+        lock (_gate)
+        {
+            if (_stop.IsCancellationRequested || record.Number <= _record?.Number || !Concerns(record))
+                return _closure;
+            if (record.RoleOf(_cluster) == SiteRole.Retired)
+            {
+                _ = host.Clients.CloseAsync("the site has retired");
+                directory.Retire(record);
+                _record = record;
+                host.Fail(SiteChangedException.Refusal(
+                    $"Site '{options.Name}' has retired, because site '{record.Site}' has taken over."));
+                return _closure;
+            }
+
+            if (_cluster.IsEmpty && record.Site != options.Name)
+            {
+                host.Fail(SiteChangedException.Refusal($"Site '{record.Site}' has taken over."));
+                return _closure;
+            }
+
+            directory.Save(record);
+            (_record, _lineage) = (record, record.Lineage);
+            LogRecord(logger, record.Site, record.Phase, record.Note.Length > 0 ? $": {record.Note}" : "");
+            _closure = CloseIfDueAsync();
+            _polled.Fire();
+            return _closure;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+            _stop.Cancel();
+    }
+
+    // A wrong remote.storage.url must not retire a cluster.
+    private bool Concerns(SiteRecord record) => _lineage is { } lineage
+        ? record.Lineage == lineage || record.Replaces(_cluster)
+        : _cluster.IsEmpty ? record.Site == options.Name
+        : record.RoleOf(_cluster) != SiteRole.Retired || record.Replaces(_cluster) || record.Lineage == _cluster.Root();
+
+    private async Task CloseIfDueAsync()
+    {
+        if (_record is not { Phase: SitePhase.Closing } closing)
+            return;
+
+        // A broker that is starting must not serve at all.
+        if (_hasStarted && host.Clients.Reason is null)
+            await host.Clients.AnnounceAsync(_time);
+        await host.Clients.CloseAsync($"the site is switching to site '{closing.Target}'");
+        await (_mesh?.AdmitOnlyAsync(closing.Participants) ?? Task.CompletedTask);
+    }
+
+    private async Task PollAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            (long began, SiteRecord? known, string? logged) = (_time.GetTimestamp(), _record, _error);
+            try
+            {
+                SiteRecord? latest = await log.LatestAsync(known, stop);
+                if (latest is not null)
+                    _ = ApplyAsync(latest);
+                _error = (latest is null ? known is null : Concerns(latest) && latest.Number >= (known?.Number ?? 0))
+                    ? null
+                    : $"{log.Store.Url} lacks this cluster's site log. Check remote.storage.url and any mount, and "
+                        + "that only one site has created a cluster. If the store was replaced, stop all brokers, and "
+                        + "delete site/record in their data directories";
+            }
+            catch (IOException failure)
+            {
+                _error = failure.Message;
+            }
+
+            if (_error is null)
+                Confirm(began);
+            else if (logged is null)
+                LogUnreadable(logger, _error);
+            _hasPolled = true;
+            _polled.Fire();
+            TimeSpan pause = _record?.IsSwitching == true ? SiteLog.FastPollInterval : SiteLog.PollInterval;
+            await Task.Delay(pause, _time, stop);
+        }
+    }
+
+    private void Confirm(long at)
+    {
+        Volatile.Write(ref _confirmedAt, at);
+        lock (_gate)
+        {
+            if (host.Clients.Reason is not null && (_record?.RoleOf(_cluster) ?? SiteRole.Serving) == SiteRole.Serving
+                && (!HasLease || Silence < options.Lease) && !_stop.IsCancellationRequested)
+            {
+                host.Fail(SiteChangedException.Refusal($"Site '{options.Name}' is active again, and restarts."));
+            }
+        }
+    }
+
+    private async Task EnforceLeaseAsync(CancellationToken stop)
+    {
+        while (options.Lease - Silence is { Ticks: > 0 } left)
+            await Task.Delay(left + TimeSpan.FromMilliseconds(1), _time, stop);
+        LogLeaseExpired(logger, _error ?? "no response");
+        await host.Clients.CloseAsync("site.lease.ms has expired, because the store is unreachable");
+    }
+
+    private async Task GuardAsync(Func<CancellationToken, Task> work)
+    {
+        try
+        {
+            await work(_stop.Token);
+        }
+        catch (Exception failure)
+        {
+            if (!_stop.IsCancellationRequested)
+                host.Fail(failure);
+        }
+    }
+
+    [LoggerMessage(4700, LogLevel.Information, "Site '{Site}' is in phase {Phase}{Note}")]
+    private static partial void LogRecord(ILogger logger, string site, SitePhase phase, string note);
+
+    [LoggerMessage(4703, LogLevel.Warning, "Cannot read the site log, retrying: {Error}")]
+    private static partial void LogUnreadable(ILogger logger, string error);
+
+    [LoggerMessage(4701, LogLevel.Error, "site.lease.ms has expired, so clients are refused: {Error}")]
+    private static partial void LogLeaseExpired(ILogger logger, string error);
+}

@@ -1,0 +1,54 @@
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Extensions;
+using Broker.Server.Network;
+using Broker.Server.Node;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>The parts of a broker with a <c>site.name</c>, for one run. It owns the store.</summary>
+internal sealed class SiteMember(BrokerOptions options, IObjectStore store) : IDisposable
+{
+    private readonly SiteLog _log = new(store);
+    private SiteFollower? _follower;
+
+    /// <inheritdoc cref="ISiteMember.WaitUntilActiveAsync"/>
+    public async Task WaitUntilActiveAsync(SiteHost host, CancellationToken stop)
+    {
+        ILogger logger = host.Environment.Loggers.CreateLogger("Broker.Site");
+        var directory = new SiteDirectory(options, host.Environment);
+        if (Standby.IsNeeded(directory))
+        {
+            // A standby that could not listen must fail now, and not when it is needed.
+            await CheckPeerAddressAsync(host.Environment.PeerNetwork);
+            await new Standby(options, host, _log, directory, logger).RunAsync(stop);
+        }
+
+        _follower = new SiteFollower(_log, directory, host, options.Site, logger);
+        await _follower.StartAsync(stop);
+    }
+
+    public void Attach(StorageHost host, StoreOwnership ownership, BackupService backups) =>
+        new ActiveSite(host, _follower!, _log, ownership, backups).Start();
+
+    public void Dispose()
+    {
+        _follower?.Dispose();
+        store.Dispose();
+    }
+
+    private async Task CheckPeerAddressAsync(IPeerNetwork network)
+    {
+        try
+        {
+            await network.Listen(options.PeerBind).DisposeAsync();
+        }
+        catch (PeerConnectionException refused)
+        {
+            throw new ListenerException(refused.Message, refused);
+        }
+    }
+}

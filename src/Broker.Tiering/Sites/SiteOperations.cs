@@ -1,0 +1,269 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+using Broker.Tiering.Stores;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>The sites of a prefix, as the store shows them.</summary>
+/// <param name="Leader">The last report of the active site; null if it has written none.</param>
+/// <param name="Point">The latest backup point; null if there is none.</param>
+internal sealed record SiteSurvey(SiteRecord Record, HostReport? Leader, StandbySite[] Standbys, BackupPoint? Point)
+{
+    public bool IsActiveSiteRunning => Leader is { IsCurrent: true };
+
+    /// <inheritdoc cref="SiteRecord.FindUnreported"/>
+    public string? Unreported => Record.FindUnreported(Point?.Time, Leader);
+
+    public string DescribeSilence() =>
+        $"Site '{Record.Site}' is the active one, but does not report to the store. If it is lost, name the standby "
+        + $"site{(Standbys.Length > 0 ? ": " : "")}{string.Join(", ", Standbys.Select(each => each.Name))}.";
+
+    /// <exception cref="BackupException">There is no such site.</exception>
+    public StandbySite Find(string name) => Array.Find(Standbys, each => each.Name == name)
+        ?? throw new BackupException($"Cannot move to site '{name}': {StandbySite.NotFound(name, Standbys)}.");
+}
+
+/// <param name="Point">Null for the latest.</param>
+/// <param name="Force">Fails over although the active site is running.</param>
+/// <param name="AcceptsLoss">Allows a point that is partial or unproven, or has lost objects.</param>
+internal sealed record FailoverRequest(string Site, long? Point, bool Force, bool AcceptsLoss, int OffsetGap);
+
+/// <summary>
+/// What an operator does with the sites. It needs only the store, where it records decisions that the hosts carry out.
+/// So each operation can be interrupted, and repeated from any host. Failures are <see cref="IOException"/>s.
+/// </summary>
+internal sealed class SiteOperations(IObjectStore store, TimeProvider time, Random random)
+{
+    /// <summary>A running site decides on a request within this time.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly SiteLog _log = new(store);
+    private readonly BackupArchive _archive = new(store);
+
+    /// <summary>Gets each record that an operation passes.</summary>
+    public Action<SiteRecord>? Progress { get; init; }
+
+    /// <summary>Gets the problems of the hosts that are being promoted, once each.</summary>
+    public Action<string>? Waiting { get; init; }
+
+    public async Task<SiteSurvey> SurveyAsync(CancellationToken cancellation)
+    {
+        SiteRecord record = await LatestAsync(null, cancellation);
+        List<HostReport> reports = await ReadReportsAsync(cancellation);
+        return new(
+            record, reports.Find(each => each.Role == HostRole.Leader && each.Site == record.Site),
+            StandbySite.Among(reports, record.Site), await _archive.FindReadableAsync(cancellation));
+    }
+
+    /// <summary>Returns once the site is active. Continues a change to that site that has begun.</summary>
+    public async Task<SiteRecord> SwitchAsync(string site, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SiteSurvey survey = await SurveyAsync(cancellation);
+            SiteRecord record = survey.Record;
+            if ((record.IsSwitching ? record.Target : record.Site) == site)
+                return await AwaitAsync(record, site, cancellation);
+            if (FindSwitchProblem(survey, site) is { } problem)
+                throw new BackupException($"Cannot switch to site '{site}': {problem}.");
+            SiteRecord request = record.Next(SitePhase.Requested, time.GetUtcNow()) with { Target = site };
+            if (await _log.TryAppendAsync(request, cancellation))
+                return await AwaitAsync(request, site, cancellation);
+        }
+    }
+
+    /// <summary>Null if nothing is known that prevents a switch.</summary>
+    public static string? FindSwitchProblem(SiteSurvey survey, string site) => survey.Record switch
+    {
+        { IsSwitching: true } other =>
+            $"a switch to site '{other.Target}' is in progress; wait, or run 'broker site cancel'",
+        _ when survey.Unreported is { } unreported => unreported,
+        { Phase: SitePhase.Promoting } other => $"site '{other.Site}' is still being promoted",
+        var active when !survey.IsActiveSiteRunning =>
+            $"site '{active.Site}' does not report to the store. If it is lost, run 'broker site failover'",
+        _ => survey.Find(site).SwitchProblem,
+    };
+
+    /// <summary>Returns the newest record, which has no note if it was too late or no switch was running.</summary>
+    public async Task<SiteRecord> CancelAsync(string reason, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SiteRecord record = await LatestAsync(null, cancellation);
+            if (!record.IsSwitching)
+                return record with { Note = "" };
+            SiteRecord cancelled = record.Next(SitePhase.Active, time.GetUtcNow(), reason);
+            if (await _log.TryAppendAsync(cancelled, cancellation))
+                return cancelled;
+        }
+    }
+
+    /// <summary>The point that a failover would restore.</summary>
+    public async Task<BackupPoint> FindPointAsync(SiteSurvey survey, long? number, CancellationToken cancellation) =>
+        number is null && survey.Point is { } latest ? latest : await _archive.ReadPointAsync(number, cancellation);
+
+    /// <summary>The point that a site was, or is being, promoted from.</summary>
+    public Task<BackupPoint> ReadPointAsync(Takeover takeover, CancellationToken cancellation) => takeover.IsLossless
+        ? _archive.ReadPointAsync(takeover.Restore.Point, cancellation)
+        : _log.ReadPointAsync(takeover, cancellation);
+
+    /// <summary>Null if the point needs no consent.</summary>
+    public static string? FindPointProblem(BackupPoint point) => point.IsComplete ? null
+        : $"backup point {point.Number} is {(point.IsUnproven ? "unproven" : "partial")}, because partitions had no "
+            + "leader. To use it, add --accept-data-loss"
+            + (point.LastComplete is { } complete ? $". For the last complete point, add --point {complete}" : "");
+
+    /// <summary>Returns once the site is active. Continues a promotion of that site that has begun.</summary>
+    public async Task<SiteRecord> FailOverAsync(FailoverRequest request, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            SiteSurvey survey = await SurveyAsync(cancellation);
+            SiteRecord? record = survey.Record;
+            if (record.Site != request.Site)
+            {
+                record = await TryBeginAsync(survey, request, cancellation);
+            }
+            else if (record is { Phase: SitePhase.Promoting, Takeover.Restore: var begun }
+                && (request.Point ?? begun.Point) != begun.Point)
+            {
+                throw new BackupException(
+                    $"Site '{record.Site}' is already being promoted from point {begun.Point}. For another point, stop "
+                    + "its brokers, empty their data directories, and run 'broker restore --point' on each.");
+            }
+            else if (request.AcceptsLoss && record is { Phase: SitePhase.Promoting, Takeover.AcceptsLoss: false })
+            {
+                Takeover accepting = record.Takeover with { AcceptsLoss = true };
+                await _log.KeepPointAsync(accepting, await ReadPointAsync(record.Takeover, cancellation), cancellation);
+                record = record with { Number = record.Number + 1, Takeover = accepting };
+                record = await _log.TryAppendAsync(record, cancellation) ? record : null;
+            }
+
+            if (record is not null)
+                return await AwaitAsync(record, request.Site, cancellation);
+        }
+    }
+
+    /// <summary>Makes a retired data directory a standby's, and so deletes the records that a failover lost.</summary>
+    /// <param name="erases">False only checks that it is retired.</param>
+    /// <returns>False if it belongs to no cluster.</returns>
+    public async Task<bool> RejoinAsync(
+        BrokerOptions options, BrokerEnvironment environment, bool erases, CancellationToken cancellation)
+    {
+        var directory = new SiteDirectory(options, environment);
+        if (!directory.IsRetired)
+        {
+            if (directory.IsStaged || !environment.Files.FileExists(Path.Combine(directory.Root, "meta.json")))
+                return false;
+
+            // A running broker locks its directory.
+            ClusterId cluster = directory.Record?.Cluster ?? directory.ReadCluster();
+            if (cluster.IsEmpty)
+                return false;
+            if (await _log.FindEndAsync(cluster, cancellation) is null)
+                throw new BackupException($"{directory.Root} belongs to cluster {cluster}, which has not retired.");
+            if (erases)
+                directory.Retire(await LatestAsync(null, cancellation));
+        }
+
+        if (erases)
+            directory.Erase();
+        return true;
+    }
+
+    /// <summary>Null if another record has come first.</summary>
+    private async Task<SiteRecord?> TryBeginAsync(
+        SiteSurvey survey, FailoverRequest request, CancellationToken cancellation)
+    {
+        (SiteRecord current, StandbySite target) = (survey.Record, survey.Find(request.Site));
+        if (target.FailoverProblem is { } problem)
+            throw new BackupException($"Cannot fail over to site '{target.Name}': {problem}.");
+        if (!request.Force && survey.Unreported is { } unreported)
+            throw new BackupException($"Cannot fail over: {unreported}. If they are stopped, add --force.");
+        if (!request.Force && survey.IsActiveSiteRunning && await IsReportingAsync(survey.Leader!, cancellation))
+        {
+            throw new BackupException(
+                $"Site '{current.Site}' is still running. 'broker site switch' moves without a loss. To fail over "
+                + "anyway, add --force.");
+        }
+
+        BackupPoint point = await _archive.ReadPointAsync(request.Point, cancellation);
+        if (!request.AcceptsLoss && FindPointProblem(point) is { } consent)
+            throw new BackupException($"Cannot fail over: {consent}.");
+        RestoreRecord restore =
+            await _log.PlanPromotionAsync(current, target, point, time.GetUtcNow(), random, cancellation);
+        var takeover = new Takeover(
+            current.Site, current.Cluster, IsSwitch: false, restore with { OffsetGap = request.OffsetGap })
+        {
+            AcceptsLoss = request.AcceptsLoss,
+        };
+        return await _log.TryTransferAsync(current, target.Name, takeover, point, cancellation);
+    }
+
+    /// <summary>Waits until a site that was alive a moment ago writes another report, or has missed two.</summary>
+    private async Task<bool> IsReportingAsync(HostReport last, CancellationToken cancellation)
+    {
+        var reports = new HostReports(store);
+        DateTimeOffset? written = await reports.FindLeaderTimeAsync(last.Site, cancellation);
+        for (long began = time.GetTimestamp(); last.Age + time.GetElapsedTime(began) < 2.5 * HostReport.Interval;)
+        {
+            await Task.Delay(2 * SiteLog.FastPollInterval, time, cancellation);
+            if (await reports.FindLeaderTimeAsync(last.Site, cancellation) != written)
+                return true;
+        }
+
+        return false;
+    }
+
+    private async Task<SiteRecord> AwaitAsync(SiteRecord record, string site, CancellationToken cancellation)
+    {
+        HashSet<string> reported = [];
+        (long shown, long since, long surveyedAt) = (0, 0, time.GetTimestamp());
+        for (; ; record = await LatestAsync(record, cancellation))
+        {
+            if (record.Number != shown)
+            {
+                (shown, since) = (record.Number, time.GetTimestamp());
+                Progress?.Invoke(record);
+            }
+
+            if (record.Site == site && record.Phase != SitePhase.Promoting)
+                return record;
+            if (record.Site != site && record.Target != site)
+            {
+                throw new BackupException(record.Note.Length > 0
+                    ? $"The switch was cancelled: {record.Note}. Site '{record.Site}' stays active."
+                    : $"Another command has made site '{record.Site}' the active one.");
+            }
+
+            if (record.Phase == SitePhase.Requested && time.GetElapsedTime(since) > RequestTimeout)
+                await CancelAsync($"site '{record.Site}' has not responded", cancellation);
+            if (record.Phase == SitePhase.Promoting && time.GetElapsedTime(surveyedAt) > HostReport.MaxAge)
+            {
+                surveyedAt = time.GetTimestamp();
+                foreach (HostReport host in await ReadReportsAsync(cancellation))
+                {
+                    if (host is { IsCurrent: true, Problem: not null } && host.Site == site
+                        && $"broker {host.Broker}: {host.Problem}" is var line && reported.Add(line))
+                    {
+                        Waiting?.Invoke(line);
+                    }
+                }
+            }
+
+            await Task.Delay(SiteLog.FastPollInterval, time, cancellation);
+        }
+    }
+
+    private async Task<List<HostReport>> ReadReportsAsync(CancellationToken cancellation) =>
+        await new HostReports(store).ReadAllAsync(await StoreClock.NowAsync(store, random, cancellation), cancellation);
+
+    private async Task<SiteRecord> LatestAsync(SiteRecord? known, CancellationToken cancellation) =>
+        await _log.LatestAsync(known, cancellation) ?? throw new BackupException(
+            $"{store.Url} has no sites. Check remote.storage.url, and give the running brokers a site.name. They need "
+            + $"feature level {FeatureLevel.Sites}.");
+}

@@ -1,0 +1,133 @@
+using System.Collections.Immutable;
+using Broker.Model;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+
+namespace Broker.Tiering.Sites;
+
+// A switch:    Active -> Requested -> Closing -> Promoting -> Active at the other site
+// A failover:  any phase -> Promoting -> Active at the other site
+// Requested and Closing return to Active if the switch is cancelled. Promoting is final for the former site.
+
+/// <summary>The numbers are stored.</summary>
+internal enum SitePhase : byte
+{
+    Active = 0,
+
+    /// <summary>An operator has requested a switch. The active site's metadata leader accepts or refuses it.</summary>
+    Requested = 1,
+
+    /// <summary>The active site refuses clients, and writes its last backup point.</summary>
+    Closing = 2,
+
+    /// <summary>The site's standby hosts finish their directories, and start the new cluster.</summary>
+    Promoting = 3,
+}
+
+/// <summary>What a broker may do under a <see cref="SiteRecord"/>.</summary>
+internal enum SiteRole
+{
+    Serving,
+    Closed,
+    Retired,
+}
+
+/// <summary>How the cluster of a <see cref="SiteRecord"/> replaces its predecessor.</summary>
+/// <param name="IsSwitch">The point has everything that the predecessor acknowledged.</param>
+internal sealed record Takeover(string FromSite, ClusterId FromCluster, bool IsSwitch, RestoreRecord Restore)
+{
+    /// <summary>The point may be unproven, or have lost objects.</summary>
+    public bool AcceptsLoss { get; init; }
+
+    public bool IsLossless => IsSwitch && !AcceptsLoss;
+}
+
+/// <summary>One entry of the <see cref="SiteLog"/>. The newest one decides which cluster may serve clients.</summary>
+/// <param name="Time">By its writer's clock.</param>
+/// <param name="Site">Empty after a restore without <c>site.name</c>.</param>
+internal sealed record SiteRecord(
+    long Number, SitePhase Phase, DateTimeOffset Time, ClusterId Lineage, string Site, ClusterId Cluster)
+{
+    private static readonly TimeSpan MaxReportDelay = TimeSpan.FromMinutes(1);
+
+    /// <summary>The site to switch to; empty outside a switch.</summary>
+    public string Target { get; init; } = "";
+
+    /// <summary>While closing: the brokers that must confirm it. They refuse the connections of all others.</summary>
+    public ImmutableArray<BrokerId> Participants { get; init; } = [];
+
+    /// <summary>The <c>site.lease.ms</c> of the site that has served last.</summary>
+    public TimeSpan Lease { get; init; }
+
+    /// <summary>Why the preceding switch was cancelled; otherwise empty.</summary>
+    public string Note { get; init; } = "";
+
+    /// <summary>Null for the first cluster.</summary>
+    public Takeover? Takeover { get; init; }
+
+    public bool IsSwitching => Phase is SitePhase.Requested or SitePhase.Closing;
+
+    /// <exception cref="BackupException">The bytes are corrupt, or from a newer version.</exception>
+    public static SiteRecord Decode(byte[] bytes, string name)
+    {
+        using BinaryReader reader = BinaryFields.Unseal(bytes, name)
+            ?? throw new BackupException($"{name} is corrupt. Put it back, or delete it if an older record exists.");
+        return new(
+            reader.ReadInt64(), (SitePhase)reader.ReadByte(), reader.ReadTime(), new(reader.ReadGuid()),
+            reader.ReadString(), new(reader.ReadGuid()))
+        {
+            Target = reader.ReadString(),
+            Participants = reader.ReadList(() => new BrokerId(reader.ReadInt32())),
+            Lease = TimeSpan.FromMilliseconds(reader.ReadInt64()),
+            Note = reader.ReadString(),
+            Takeover = reader.ReadBoolean() ? ReadTakeover() : null,
+        };
+
+        Takeover ReadTakeover() => new(
+            reader.ReadString(), new(reader.ReadGuid()), reader.ReadBoolean(),
+            RestoreRecord.Decode(reader.ReadBlob(), name))
+        {
+            AcceptsLoss = reader.ReadBoolean(),
+        };
+    }
+
+    /// <param name="cluster">The broker's. Empty until it has joined one, and changed by a recovery.</param>
+    public SiteRole RoleOf(ClusterId cluster) => !cluster.IsEmpty && cluster.Root() != Cluster.Root() ? SiteRole.Retired
+        : Phase == SitePhase.Closing ? SiteRole.Closed
+        : SiteRole.Serving;
+
+    /// <summary>Why the cluster would not retire, if a point is much newer than its last report.</summary>
+    public string? FindUnreported(DateTimeOffset? point, HostReport? leader) =>
+        point > Time + MaxReportDelay && !(point <= leader?.Staged + MaxReportDelay)
+            ? $"the active cluster writes backups without {(Site == "" ? "a site.name" : $"site.name '{Site}'")}, and "
+                + "would not retire; set that on all its brokers"
+            : null;
+
+    public bool Replaces(ClusterId cluster) => Takeover?.FromCluster.Root() == cluster.Root();
+
+    /// <summary>The next record of the same cluster, outside a switch.</summary>
+    public SiteRecord Next(SitePhase phase, DateTimeOffset now, string note = "") =>
+        this with { Number = Number + 1, Phase = phase, Time = now, Target = "", Participants = [], Note = note };
+
+    public byte[] Encode() => BinaryFields.Seal(writer =>
+    {
+        writer.Write(Number);
+        writer.Write((byte)Phase);
+        writer.WriteTime(Time);
+        writer.WriteGuid(Lineage.Value);
+        writer.Write(Site);
+        writer.WriteGuid(Cluster.Value);
+        writer.Write(Target);
+        writer.WriteList(Participants, broker => writer.Write(broker.Value));
+        writer.Write((long)Lease.TotalMilliseconds);
+        writer.Write(Note);
+        writer.Write(Takeover is not null);
+        if (Takeover is not { } takeover)
+            return;
+        writer.Write(takeover.FromSite);
+        writer.WriteGuid(takeover.FromCluster.Value);
+        writer.Write(takeover.IsSwitch);
+        writer.WriteBlob(takeover.Restore.Encode());
+        writer.Write(takeover.AcceptsLoss);
+    });
+}

@@ -1,0 +1,295 @@
+using Broker.Model;
+using Broker.Replication;
+using Broker.Server.Configuration;
+using Broker.Server.Health;
+using Broker.Server.Node;
+using Broker.Storage;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Restoring;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>
+/// A host whose site is not the active one. It runs no Raft group: it stages the active site's backups, or keeps a
+/// retired directory, until the site log promotes its site.
+/// </summary>
+internal sealed partial class Standby(
+    BrokerOptions options, SiteHost host, SiteLog log, SiteDirectory directory, ILogger logger)
+{
+    public const string Condition = "standby_not_ready";
+
+    /// <summary>After a failover, the time that a running site needs to read its record and close.</summary>
+    private static readonly TimeSpan RetirementTime = 2 * SiteLog.PollInterval;
+
+    /// <summary>With a lease, it also covers the requests that were in flight when that expired.</summary>
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(6);
+
+    private readonly TimeProvider _time = host.Environment.Time;
+    private readonly HostReports _reports = new(log.Store);
+    private readonly BackupArchive _archive = new(log.Store);
+    private readonly HostReport _own = HostReport.Of(options, HostRole.Standby);
+    private volatile SiteRecord? _record;
+    private volatile StandbyFeed? _feed;
+    private volatile string? _problem = "reading the site log";
+    private volatile string? _configProblem;
+    private volatile bool _isRetired;
+    private (long Number, bool IsLossless)? _retired;
+    private ClusterId _awaited;
+
+    private string? Problem => _problem ?? _configProblem ?? (_feed is { } feed ? feed.Problem : "starting");
+
+    /// <summary>Whether the directory holds no running cluster's data. The host is then a standby at first.</summary>
+    public static bool IsNeeded(SiteDirectory directory) => directory.IsRetired || directory.IsStaged
+        || (directory.Restoring?.IsPromotion ?? directory.ReadCluster().IsEmpty);
+
+    /// <summary>Returns once a broker may start on the directory.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        Register();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task reporting = ReportAsync(ending.Token);
+        try
+        {
+            for (string? logged = null; !await TryStepAsync(stop);)
+            {
+                host.Report(Problem);
+                if ((_problem ?? _configProblem) is { } problem && problem != logged)
+                    LogProblem(logger, logged = problem);
+                bool isDue = _record is { IsSwitching: true } record && record.Target == _own.Site;
+                await Task.Delay(isDue ? SiteLog.FastPollInterval : SiteLog.PollInterval, _time, stop);
+            }
+        }
+        finally
+        {
+            ending.Cancel();
+            await Waiting.FirstAsync(reporting);
+            await StopFeedAsync();
+        }
+    }
+
+    private void Register()
+    {
+        host.Report(Problem);
+        host.Health.Add(Condition, Severity.Warning, () => Problem);
+        host.Meter.Gauge(
+            "broker.standby.ready", null, "1 if this standby could take over at once.", () => Problem is null ? 1 : 0);
+        host.Meter.Gauges(
+            "broker.standby.lag", "s", "The age of the newest backup point that this standby has.",
+            () => _feed?.Staged is { } staged ? [host.Meter.Measure(_time.GetUtcNow() - staged)] : []);
+    }
+
+    private async Task<bool> TryStepAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await StepAsync(_record = await log.LatestAsync(_record, stop), stop);
+        }
+        catch (IOException failure)
+            when (failure is not FlushFailedException && (_isRetired || failure is not DataDirectoryException))
+        {
+            _problem = failure.Message;
+            return false;
+        }
+    }
+
+    private async Task<bool> StepAsync(SiteRecord? record, CancellationToken stop)
+    {
+        if (directory.IsRetired && !await TryRejoinAsync(record, stop))
+            return false;
+
+        // 'broker site rejoin' locks the directory until it has finished.
+        if (_isRetired)
+            directory.ReadCluster();
+        (_retired, _isRetired) = (null, false);
+        if (record is null)
+        {
+            _problem = $"no site is active in {log.Store.Url}. Check remote.storage.url, and that the other site's "
+                + "brokers have a site.name";
+            return !options.Site.IsStandby && !directory.IsStaged;
+        }
+
+        if (directory.Restoring is { } begun && begun.Cluster != record.Cluster)
+            await EraseAsync();
+        if (record.Site == _own.Site && (directory.StagedCluster.Root() == record.Cluster.Root()
+            || (options.Site.IsStandby && record.Takeover is null)))
+        {
+            _problem = $"it is a standby, but has the active site's site.name '{record.Site}'. Give each site its own";
+            return false;
+        }
+
+        if (record.Site == _own.Site)
+        {
+            await JoinAsync(record, stop);
+            return true;
+        }
+
+        // It began to join its site's cluster, which has retired since.
+        if (_feed is null && directory.Record is not null)
+            directory.Erase();
+        if (_feed is null)
+            LogFollowing(logger, record.Site);
+        (_feed ??= NewFeed()).Start(stop);
+        _problem = null;
+        return false;
+    }
+
+    /// <summary>Erases a retired directory once nothing in it can be needed. False while it is kept.</summary>
+    private async Task<bool> TryRejoinAsync(SiteRecord? record, CancellationToken stop)
+    {
+        _isRetired = true;
+        if (record is not null && _retired?.Number != record.Number && directory.ReadCluster() is var cluster)
+        {
+            bool isLossless = cluster.IsEmpty || await log.FindEndAsync(cluster, stop) is { IsLossless: true };
+            _retired = (record.Number, isLossless);
+        }
+
+        if (_retired is not { IsLossless: true })
+        {
+            _problem = "it has retired, and may have records that the active site lacks. Export them with 'broker site "
+                + "rescue', and then run 'broker site rejoin'";
+            return false;
+        }
+
+        // Until then, the old logs are the only second copy.
+        _problem = $"it has retired, and becomes a standby after the first backup point of site '{record!.Site}'";
+        if (await _archive.FindReadableAsync(stop) is not { IsComplete: true } latest
+            || latest.Cluster.Root() != record.Cluster.Root())
+        {
+            return false;
+        }
+
+        directory.Erase();
+        return true;
+    }
+
+    /// <summary>Makes the directory one with which a broker joins the record's cluster.</summary>
+    private async Task JoinAsync(SiteRecord record, CancellationToken stop)
+    {
+        var restores = new RestoreLog(log.Store);
+        if (record.Takeover is { } takeover && await MayPromoteAsync(record, takeover, restores, stop))
+        {
+            _problem = "it is being promoted";
+            host.Report(_problem);
+            try
+            {
+                await PromoteAsync(record, takeover, stop);
+                directory.Save(record);
+                return;
+            }
+            catch (BackupException failure) when (record.Phase != SitePhase.Promoting)
+            {
+                LogJoiningEmpty(logger, failure.Message);
+            }
+        }
+
+        // From now on this broker may vote, so no other directory may get its state from the backup.
+        if (record.Takeover is { } passed && passed.Restore.Brokers.Contains(options.Id))
+            await restores.FinishAsync(passed.Restore, options.Id, stop);
+        if (directory.IsStaged)
+            await EraseAsync();
+        directory.Save(record);
+    }
+
+    private async Task<bool> MayPromoteAsync(
+        SiteRecord record, Takeover takeover, RestoreLog restores, CancellationToken stop)
+    {
+        if (directory.Restoring is not null)
+            return true;
+        if (!takeover.Restore.Brokers.Contains(options.Id)
+            || await restores.HasFinishedAsync(takeover.Restore, options.Id, stop))
+        {
+            return false;
+        }
+
+        // A host that was down during the promotion may have the only replica of a partition.
+        return record.Phase == SitePhase.Promoting || await _archive.FindReadableAsync(stop) is not { } latest
+            || latest.Cluster.Root() != record.Cluster.Root() || !latest.DecodeImage().Brokers.ContainsKey(options.Id);
+    }
+
+    private async Task PromoteAsync(SiteRecord record, Takeover takeover, CancellationToken stop)
+    {
+        if (_awaited != record.Cluster)
+        {
+            LogPromoting(logger, takeover.FromSite, takeover.Restore.Point);
+            if (!takeover.IsSwitch && record.Phase == SitePhase.Promoting)
+                await Task.Delay(record.Lease > TimeSpan.Zero ? record.Lease + DrainTime : RetirementTime, _time, stop);
+            _awaited = record.Cluster;
+        }
+
+        long began = _time.GetTimestamp();
+        try
+        {
+            RestoreTarget target = await (_feed ??= NewFeed()).StopAsync();
+            await ClusterRestore.PromoteAsync(options, host.Environment, log.Store, target, takeover, stop);
+            LogPromoted(logger, record.Cluster, (long)_time.GetElapsedTime(began).TotalMilliseconds);
+        }
+        finally
+        {
+            await StopFeedAsync();
+        }
+    }
+
+    private StandbyFeed NewFeed() => new(options, host.Environment, log.Store, _own, logger);
+
+    private async Task StopFeedAsync()
+    {
+        if (_feed is not { } feed)
+            return;
+        await feed.PauseAsync();
+        feed.Dispose();
+        _feed = null;
+    }
+
+    private async Task EraseAsync()
+    {
+        await StopFeedAsync();
+        directory.Erase();
+    }
+
+    private async Task ReportAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            try
+            {
+                if (_record is { } record)
+                {
+                    if (record.Site != _own.Site && await _reports.FindLeaderAsync(record.Site, stop) is var active)
+                        _configProblem = record.FindUnreported(_feed?.Staged, active) ?? CompareWith(active);
+                    HostRole role = _isRetired ? HostRole.Retired : HostRole.Standby;
+                    HostReport report = _own with { Role = role, Staged = _feed?.Staged, Problem = Problem };
+                    await _reports.WriteAsync(report, stop);
+                }
+            }
+            catch (IOException failure)
+            {
+                // A promotion must write too.
+                _configProblem = failure.Message;
+            }
+
+            await Task.Delay(_record is null ? SiteLog.FastPollInterval : HostReport.Interval, _time, stop);
+        }
+    }
+
+    private string? CompareWith(HostReport? active) => !_own.Brokers.Contains(options.Id)
+        ? $"broker {options.Id} is no metadata voter, and would get no replicas. Name it in site.brokers on all hosts"
+        : active?.Features.Except(_own.Features).ToArray() is [_, ..] missing
+        ? $"it lacks what site '{active.Site}' has: {string.Join(", ", missing)}. Configure both sites alike"
+        : null;
+
+    [LoggerMessage(4710, LogLevel.Information, "This host is a standby, and follows the backups of site '{Site}'")]
+    private static partial void LogFollowing(ILogger logger, string site);
+
+    [LoggerMessage(4711, LogLevel.Warning, "This standby could not take over: {Problem}")]
+    private static partial void LogProblem(ILogger logger, string problem);
+
+    [LoggerMessage(4712, LogLevel.Information, "Taking over from site '{Site}' at backup point {Point}")]
+    private static partial void LogPromoting(ILogger logger, string site, long? point);
+
+    [LoggerMessage(4713, LogLevel.Information, "Promoted to a broker of cluster {Cluster} in {Milliseconds} ms")]
+    private static partial void LogPromoted(ILogger logger, ClusterId cluster, long milliseconds);
+
+    [LoggerMessage(4714, LogLevel.Warning, "Joining the running cluster with an empty directory. {Reason}")]
+    private static partial void LogJoiningEmpty(ILogger logger, string reason);
+}

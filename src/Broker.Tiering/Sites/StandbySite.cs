@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using Broker.Model;
+
+namespace Broker.Tiering.Sites;
+
+/// <summary>A site that is not the active one, as its hosts report it. Pure.</summary>
+/// <param name="Hosts">At least one.</param>
+internal sealed record StandbySite(string Name, IReadOnlyList<HostReport> Hosts)
+{
+    public ImmutableArray<BrokerId> Brokers => Newest.Brokers;
+
+    public ImmutableArray<BrokerId> Voters => Newest.Voters;
+
+    /// <summary>Why a promotion could not form a cluster; null if it could.</summary>
+    public string? FailoverProblem
+    {
+        get
+        {
+            HostReport? odd = Hosts.FirstOrDefault(each =>
+                each.IsCurrent && !(each.Brokers.SequenceEqual(Brokers) && each.Voters.SequenceEqual(Voters)));
+            if (odd is not null)
+            {
+                return $"brokers {Newest.Broker} and {odd.Broker} of site '{Name}' differ in metadata.voters or "
+                    + "site.brokers; make them equal";
+            }
+
+            BrokerId[] absent = [.. Voters.Where(id => HostOf(id) is not { IsCurrent: true, Role: HostRole.Standby })];
+            return 2 * absent.Length >= Voters.Length ? ProblemOf(absent[0]) : null;
+        }
+    }
+
+    /// <summary>Why it could not take over at once and with all its brokers; null if it could.</summary>
+    public string? SwitchProblem => FailoverProblem
+        ?? Brokers.Union(Hosts.Where(each => each.IsCurrent).Select(each => each.Broker))
+            .Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+
+    private HostReport Newest => Hosts.MinBy(each => each.Age)!;
+
+    /// <summary>All sites except the given one that have reported, by name.</summary>
+    public static StandbySite[] Among(IEnumerable<HostReport> reports, string? except) =>
+    [
+        .. from report in reports
+           where report.Role != HostRole.Leader && report.Site != except
+           group report by report.Site into site
+           select new StandbySite(site.Key, [.. site]),
+    ];
+
+    public static string NotFound(string name, IReadOnlyList<StandbySite> known) =>
+        $"no host of site '{name}' has reported to the store"
+        + (known.Count > 0 ? $"; the standby sites are: {string.Join(", ", known.Select(each => each.Name))}" : "")
+        + ". Start its brokers with site.name, site.standby=true and the same remote.storage.url";
+
+    private HostReport? HostOf(BrokerId broker) => Hosts.FirstOrDefault(each => each.Broker == broker);
+
+    private string? ProblemOf(BrokerId broker) => HostOf(broker) switch
+    {
+        null => $"broker {broker} of site '{Name}' has never reported; start it",
+        { IsCurrent: false } silent =>
+            $"broker {broker} of site '{Name}' has not reported for {(long)silent.Age.TotalSeconds} s; start it",
+        { Problem: { } problem } => $"broker {broker} of site '{Name}' is not ready: {problem.TrimEnd('.')}",
+        _ => null,
+    };
+}

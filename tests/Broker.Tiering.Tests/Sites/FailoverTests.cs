@@ -1,0 +1,134 @@
+using Broker.Client;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Sites;
+using static Broker.Tiering.Tests.Backups.BackupSite;
+
+namespace Broker.Tiering.Tests.Sites;
+
+[Trait("Tier", "Default")]
+public sealed class FailoverTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(1, 100_000)]
+    public async Task Rescue_returns_what_a_failover_lost_and_the_old_site_stays_retired(int brokers, int gap)
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(brokers);
+        await using BrokerClient client = sites.Connect();
+        await using SiteLoad load = await SiteLoad.StartAsync(client);
+        await sites.Files.NextPointAsync();
+        await sites.UntilReadyAsync("b");
+        Array.ForEach(sites.A, host => host.Faults.IsDown = true);
+        await load.ProgressAsync();
+        await TwoSites.KillAsync(sites.A);
+
+        await sites.FailOverAsync("b", gap);
+        await load.ProgressAsync();
+        Array.ForEach(sites.A, host => host.Start());
+        await sites.UntilSurveyAsync("the retirement", survey =>
+            survey.Standbys.SelectMany(each => each.Hosts).Count(each => each.Role == HostRole.Retired) == brokers);
+
+        // It stays retired, even without the store.
+        await TwoSites.KillAsync(sites.A);
+        Array.ForEach(sites.A, host => host.Faults.IsDown = true);
+        Array.ForEach(sites.A, host => host.Start());
+        await sites.UntilAsync("the restart", () => sites.A.All(host => host.Node!.IsStandby));
+        Array.ForEach(sites.A, host => host.Faults.IsDown = false);
+
+        (List<string> plain, List<string> ledger) =
+            (await sites.RescueAsync(sites.A, "plain"), await sites.RescueAsync(sites.A, "ledger"));
+        Assert.NotEmpty(plain);
+        Assert.NotEmpty(ledger);
+        foreach (SiteBroker host in sites.A)
+            Assert.True(await sites.Operations.RejoinAsync(host.Options, SiteBroker.NewEnvironment(), true, Token));
+        await sites.SwitchAsync("a");
+        await load.ProgressAsync();
+        await load.StopAndVerifyAsync(plain, ledger);
+        Assert.Equal(gap > 0, (await ReadAsync(client, "plain"))[^1].Offset > 100_000);
+    }
+
+    [Fact]
+    public async Task A_running_site_is_replaced_only_by_force_and_then_retires()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await sites.UntilReadyAsync("b");
+
+        var refused = await Assert.ThrowsAsync<BackupException>(
+            () => sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: false, 0), Token));
+        Assert.Contains("still running", refused.Message);
+        await Assert.ThrowsAsync<BackupException>(() => sites.RescueAsync(sites.A, "plain"));
+
+        await sites.FailOverAsync("b");
+        await sites.UntilAsync("the retirement", () => sites.A[0].Node!.IsStandby);
+        Assert.Contains("broker site rescue", await UntilProblemAsync(sites, "retired"));
+    }
+
+    [Fact]
+    public async Task With_a_lease_a_site_serves_only_while_it_reaches_the_store()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1, "site.lease.ms=3000");
+        await using BrokerClient client = sites.Connect();
+        await using SiteLoad load = await SiteLoad.StartAsync(client);
+
+        sites.A[0].Faults.IsDown = true;
+        await UntilProblemAsync(sites, "site.lease.ms");
+        sites.A[0].Faults.IsDown = false;
+
+        await load.ProgressAsync();
+        await load.StopAndVerifyAsync();
+    }
+
+    [Fact]
+    public async Task A_standby_with_the_name_of_the_active_site_creates_no_cluster()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1, "site.name=a");
+
+        await sites.UntilAsync(
+            "the problem", () => sites.B[0].Node!.NotReadyReason?.Contains("active site's site.name") == true);
+
+        Assert.True(sites.B[0].Node!.IsStandby);
+    }
+
+    [Fact]
+    public async Task A_new_host_that_waits_for_its_lost_site_becomes_a_standby_after_the_failover()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(3);
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.A);
+        Directory.Delete(sites.A[0].Options.DataDirectory, recursive: true);
+        sites.A[0].Start();
+        await sites.UntilAsync("the start", () => !sites.A[0].Node!.IsStandby
+            && File.Exists($"{sites.A[0].Options.DataDirectory}/site/record"));
+
+        await sites.FailOverAsync("b");
+
+        await sites.UntilSurveyAsync(
+            "the standby", survey => survey.Standbys is [{ Hosts: [{ Role: HostRole.Standby, Problem: null }] }]);
+    }
+
+    [Theory]
+    [InlineData(600, 598, false)]
+    [InlineData(30, null, false)]
+    [InlineData(600, 100, true)]
+    [InlineData(600, null, true)]
+    public void Points_long_after_the_last_report_come_from_a_cluster_that_would_not_retire(
+        int point, int? report, bool expected)
+    {
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+        var record = new SiteRecord(1, SitePhase.Active, start, default, "a", default);
+        HostReport? leader = report is { } at
+            ? new("a", new(1), HostRole.Leader, "", [], [], []) { Staged = start.AddSeconds(at) }
+            : null;
+
+        Assert.Equal(expected, record.FindUnreported(start.AddSeconds(point), leader) is not null);
+    }
+
+    private static async Task<string> UntilProblemAsync(TwoSites sites, string part)
+    {
+        string? problem = null;
+        await sites.UntilAsync(part, () => (problem = sites.A[0].Node!.NotReadyReason)?.Contains(part) == true);
+        return problem!;
+    }
+}

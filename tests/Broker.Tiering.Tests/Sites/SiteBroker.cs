@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Broker.Server;
+using Broker.Server.Configuration;
+using Broker.Testing.Faults;
+using Broker.Tiering.Sites;
+using Broker.Tiering.Stores;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Broker.Tiering.Tests.Sites;
+
+/// <summary>A host of a site. Like <c>broker serve</c>, it starts a new broker whenever its role changes.</summary>
+internal sealed class SiteBroker(BrokerOptions options)
+{
+    private CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+
+    public BrokerOptions Options { get; set; } = options;
+
+    public StoreFaults Faults { get; } = new();
+
+    public ActiveFaults Disk { get; } = new();
+
+    /// <summary>Wraps the stores of the next broker.</summary>
+    public Func<IObjectStore, IObjectStore> Wrap { get; set; } = store => store;
+
+    public BrokerNode? Node { get; private set; }
+
+    public bool IsServing => !_running.IsCompleted && Node!.IsReady;
+
+    public Exception? Failure => _running.Exception?.InnerException;
+
+    public static BrokerEnvironment NewEnvironment() =>
+        BrokerEnvironment.Real(TimeProvider.System, new Random(), NullLoggerFactory.Instance);
+
+    public void Start()
+    {
+        if (_running.IsCompleted)
+            _running = RunAsync((_stop = new()).Token);
+    }
+
+    /// <summary>Ends the broker without a controlled shutdown or a last backup point.</summary>
+    public async Task KillAsync()
+    {
+        if (_running.IsCompleted)
+            return;
+        Faults.IsDown = true;
+        Node!.Abort(new OperationCanceledException());
+        await _stop.CancelAsync();
+        await _running;
+        Faults.IsDown = false;
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            ConcurrentQueue<IDisposable?> resources = [];
+            BrokerEnvironment real = NewEnvironment();
+            resources.Enqueue(real.Files as IDisposable);
+            var files = new FencedFileSystem(real.Files, new DiskFaults(Disk, stop), Options.DataDirectory);
+            BrokerEnvironment environment = real.WithFiles(files).WithWrappedTiering(
+                store => Wrap(new FaultyStore(Keep(store), Faults, TimeProvider.System, new Random())));
+            BrokerNode node = Node = new(Options, environment with { NewMeter = name => Keep(new Meter(name)) });
+            try
+            {
+                await Task.Run(() => node.RunAsync(stop), CancellationToken.None);
+            }
+            catch (Exception ended) when (stop.IsCancellationRequested || SiteChangedException.IsCauseOf(ended))
+            {
+            }
+            finally
+            {
+                while (resources.TryDequeue(out IDisposable? resource))
+                    resource?.Dispose();
+            }
+
+            T Keep<T>(T resource)
+                where T : IDisposable
+            {
+                resources.Enqueue(resource);
+                return resource;
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+using Broker.Client;
+using Broker.Model;
+using Broker.Storage;
+using Broker.Testing;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Sites;
+using Broker.Tiering.Tests.Backups;
+using Broker.Tiering.Tests.Restoring;
+
+namespace Broker.Tiering.Tests.Sites;
+
+[Trait("Tier", "Default")]
+public sealed class SwitchTests
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Clients_follow_a_switch_and_the_switch_back_without_a_loss_or_a_duplicate()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(3);
+        await using BrokerClient client = sites.Connect();
+        await using SiteLoad load = await SiteLoad.StartAsync(client);
+
+        foreach ((string name, SiteBroker[] old) in new[] { ("b", sites.A), ("a", sites.B) })
+        {
+            await sites.SwitchAsync(name);
+            Assert.DoesNotContain(old, host => host.IsServing);
+            await load.ProgressAsync();
+        }
+
+        await load.StopAndVerifyAsync();
+    }
+
+    [Fact]
+    public async Task A_switch_keeps_the_records_that_only_the_leader_has_acknowledged()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(3);
+        await using BrokerClient client = sites.Connect();
+        await client.Admin.CreateTopicAsync("fast", new() { Partitions = 1 }, Token);
+        await using var producer =
+            client.CreateProducer<string, string>(new() { Acks = Acks.Leader, Idempotent = false });
+        await producer.SendAsync(new("fast", "first", ""), Token);
+        await sites.UntilReadyAsync("b");
+
+        // The followers' disks are slow for the partition, but not for the site's record.
+        BrokerId leader = (await client.Admin.DescribeTopicAsync("fast", Token)).Partitions[0].Leader;
+        foreach (SiteBroker follower in sites.A.Where(host => host.Options.Id != leader))
+            follower.Disk.Add(FaultKinds.SlowDisk, TimeSpan.FromMilliseconds(700));
+        Task switching = sites.Operations.SwitchAsync("b", Token);
+        List<string> sent = ["first"];
+        while (!switching.IsCompleted)
+        {
+            await producer.SendAsync(new("fast", $"{sent.Count}", ""), Token);
+            sent.Add($"{sent.Count}");
+        }
+
+        await switching;
+        Assert.Empty(sent.Except((await BackupSite.ReadAsync(client, "fast")).Select(each => each.Key)));
+    }
+
+    [Fact]
+    public async Task The_old_site_keeps_its_logs_if_the_switch_had_to_accept_a_loss()
+    {
+        await using TwoSites sites = await TwoSites.StartAsync(1);
+        await using BrokerClient client = sites.Connect();
+        await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
+        await sites.UntilReadyAsync("b");
+        await TwoSites.KillAsync(sites.B);
+        sites.B[0].Wrap = store => new WatchedStore(store) { Hides = data => data.AsSpan().IndexOf("unlucky"u8) >= 0 };
+        await using var producer = client.CreateProducer<string, string>();
+        await producer.SendAsync(new("orders", "unlucky", ""), Token);
+
+        // The standby's last report is still current.
+        Task switching = sites.Operations.SwitchAsync("b", Token);
+        await sites.UntilSurveyAsync("the promotion", survey => survey.Record.Phase == SitePhase.Promoting);
+        sites.B[0].Start();
+        await sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true, 0), Token);
+        await switching;
+        await sites.Files.NextPointAsync();
+
+        await sites.UntilAsync("the advice", () => sites.A[0].Node!.NotReadyReason?.Contains("site rescue") == true);
+        using var files = new PosixFileSystem();
+        LostRecords lost =
+            await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [sites.A[0].Options.DataDirectory], Token);
+        Assert.Contains("accepted a loss", Assert.Single(lost.Warnings));
+    }
+
+    // The records are Closing, Promoting and Active. A crash just before one leaves the log in the phase before it.
+    [Theory]
+    [InlineData("a", 1)]
+    [InlineData("a", 2)]
+    [InlineData("b", 1)]
+    public async Task A_switch_continues_after_both_sites_crash_before_a_record(string writer, int record)
+    {
+        await using var sites = new TwoSites(1);
+        TaskCompletionSource reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        SiteBroker host = (writer == "a" ? sites.A : sites.B)[0];
+        int first = writer == "a" ? 1 : 0;
+        host.Wrap = store => new InterruptedStore(store, first + record, HangAsync) { OnlyCreationsIn = "sites/log/" };
+        Array.ForEach(sites.All, each => each.Start());
+        await sites.UntilServingAsync(sites.A);
+        await using BrokerClient client = sites.Connect();
+        await using SiteLoad load = await SiteLoad.StartAsync(client);
+
+        using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        await sites.UntilReadyAsync("b");
+        Task command = sites.Operations.SwitchAsync("b", interrupt.Token);
+        await reached.Task.WaitAsync(Token);
+        await interrupt.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => command);
+        await TwoSites.KillAsync(sites.All);
+        host.Wrap = store => store;
+        Array.ForEach(sites.All, each => each.Start());
+
+        Task resumed = sites.Operations.SwitchAsync("b", Token);
+        await sites.UntilAsync("the switch", () =>
+        {
+            Assert.False(sites.B[0].IsServing && sites.A[0].IsServing);
+            return resumed.IsCompleted;
+        });
+        await resumed;
+        await load.ProgressAsync();
+        await load.StopAndVerifyAsync();
+
+        async Task HangAsync()
+        {
+            reached.TrySetResult();
+            await sites.UntilAsync("the crash", () => host.Faults.IsDown);
+        }
+    }
+
+    [Fact]
+    public async Task A_site_serves_again_if_its_switch_is_cancelled_while_it_is_closed()
+    {
+        await using var sites = new TwoSites(1);
+        sites.A[0].Wrap = store => new InterruptedStore(store, 3, CancelAsync) { OnlyCreationsIn = "sites/log/" };
+        Array.ForEach(sites.All, each => each.Start());
+        await sites.UntilServingAsync(sites.A);
+        await using BrokerClient client = sites.Connect();
+        await using SiteLoad load = await SiteLoad.StartAsync(client);
+
+        var failure = await Assert.ThrowsAsync<BackupException>(() => sites.SwitchAsync("b"));
+
+        Assert.Contains("cancelled: a test. Site 'a' stays active", failure.Message);
+        await load.ProgressAsync();
+        Assert.True(sites.B[0].Node!.IsStandby);
+        await load.StopAndVerifyAsync();
+
+        async Task CancelAsync()
+        {
+            Assert.False(sites.A[0].IsServing);
+            await sites.Operations.CancelAsync("a test", Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_switch_to_a_standby_that_could_not_take_over_is_refused_with_the_cause()
+    {
+        await using var sites = new TwoSites(1);
+        sites.A[0].Options = sites.A[0].Options with { HttpBind = new("127.0.0.1", 0), ServesHttpApi = true };
+        Array.ForEach(sites.All, each => each.Start());
+        await sites.UntilSurveyAsync(
+            "the report", survey => survey.Standbys is [{ SwitchProblem: { } problem }] && problem.Contains("lacks"));
+
+        var lacking = await Assert.ThrowsAsync<BackupException>(() => sites.Operations.SwitchAsync("b", Token));
+        var unknown = await Assert.ThrowsAsync<BackupException>(() => sites.Operations.SwitchAsync("c", Token));
+
+        Assert.Contains("it lacks what site 'a' has: the HTTP API", lacking.Message);
+        Assert.Contains("the standby sites are: b", unknown.Message);
+        await sites.UntilAsync("the readiness check", () => !sites.B[0].Node!.IsCaughtUp);
+        Assert.Equal(SitePhase.Active, (await sites.Operations.SurveyAsync(Token)).Record.Phase);
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text;
+using Broker.Client;
+using Broker.Protocol.Records;
+using Broker.Server.Configuration;
+using Broker.Storage;
+using Broker.Testing;
+using Broker.Tiering.Sites;
+using Broker.Tiering.Tests.Backups;
+
+namespace Broker.Tiering.Tests.Sites;
+
+/// <summary>Site "a", which creates the cluster, and the standby site "b".</summary>
+internal sealed class TwoSites : IAsyncDisposable
+{
+    private readonly PortReservation _ports = new();
+
+    public TwoSites(int brokers, params string[] settings)
+    {
+        Operations = new(Files.Archive.Store, TimeProvider.System, new Random());
+        (A, B) = (Create("a", brokers, settings), Create("b", brokers, settings));
+    }
+
+    public BackupSite Files { get; } = new();
+
+    public SiteOperations Operations { get; }
+
+    public SiteBroker[] A { get; }
+
+    public SiteBroker[] B { get; }
+
+    public SiteBroker[] All => [.. A, .. B];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public static async Task<TwoSites> StartAsync(int brokers, params string[] settings)
+    {
+        var sites = new TwoSites(brokers, settings);
+        Array.ForEach(sites.All, host => host.Start());
+        await sites.UntilServingAsync(sites.A);
+        return sites;
+    }
+
+    public static Task KillAsync(SiteBroker[] site) => Task.WhenAll(site.Select(host => host.KillAsync()));
+
+    /// <summary>A client of these hosts, or of all.</summary>
+    public BrokerClient Connect(SiteBroker[]? hosts = null) => BrokerClient.Create(
+        ClientOptions.For(string.Join(',', (hosts ?? All).Select(host => host.Options.Listeners[0].Bind))));
+
+    public Task UntilAsync(string what, Func<bool> holds) => UntilAsync(what, () => Task.FromResult(holds()));
+
+    public Task UntilAsync(string what, Func<Task<bool>> holds) => BackupSite.UntilAsync(what, () =>
+        All.Select(host => host.Failure).FirstOrDefault(each => each is not null) is { } failure
+            ? throw new InvalidOperationException("A broker has failed.", failure)
+            : holds());
+
+    public Task UntilServingAsync(SiteBroker[] site) =>
+        UntilAsync("the site to serve", () => site.All(host => host.IsServing));
+
+    public Task UntilSurveyAsync(string what, Func<SiteSurvey, bool> holds) => UntilAsync(what, async () =>
+        await new SiteLog(Files.Archive.Store).LatestAsync(null, Token) is not null
+        && holds(await Operations.SurveyAsync(Token)));
+
+    public Task UntilReadyAsync(string site) => UntilSurveyAsync($"standby {site}", survey =>
+        survey.Standbys.Any(each => each.Name == site) && SiteOperations.FindSwitchProblem(survey, site) is null);
+
+    public async Task SwitchAsync(string site)
+    {
+        await UntilReadyAsync(site);
+        await Operations.SwitchAsync(site, Token);
+    }
+
+    public Task<SiteRecord> FailOverAsync(string site, int gap = 0) =>
+        Operations.FailOverAsync(new(site, null, Force: true, AcceptsLoss: false, gap), Token);
+
+    /// <summary>The keys of the lost records of a topic.</summary>
+    public async Task<List<string>> RescueAsync(SiteBroker[] site, string topic)
+    {
+        using var files = new PosixFileSystem();
+        LostRecords lost = await LostRecords.OpenAsync(
+            files, Files.Archive.Store, [.. site.Select(host => host.Options.DataDirectory)], Token);
+        List<string> keys = [];
+        using var reader = new RecordBatchReader();
+        foreach ((_, ReadOnlyMemory<byte> batch) in lost.Read(topic))
+        {
+            for (reader.Open(batch); reader.TryRead(out RecordView view);)
+                keys.Add(Encoding.UTF8.GetString(view.Key));
+        }
+
+        Assert.Empty(lost.Warnings);
+        return keys;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync(All);
+        Files.Dispose();
+        _ports.Dispose();
+    }
+
+    private SiteBroker[] Create(string site, int brokers, string[] settings)
+    {
+        int[] peers = [.. Enumerable.Range(0, brokers).Select(_ => _ports.Next())];
+        return [.. peers.Select((peer, at) => new SiteBroker(Load(new(Files.Settings)
+        {
+            ["broker.id"] = $"{at + 1}",
+            ["data.dir"] = Files.PathOf(site, $"{at + 1}"),
+            ["remote.storage.url"] = Files.Archive.Store.Url,
+            ["listeners.client.bind"] = $"127.0.0.1:{_ports.Next()}",
+            ["peer.bind"] = $"127.0.0.1:{peer}",
+            ["metadata.voters"] = string.Join(',', peers.Select((port, each) => $"{each + 1}@127.0.0.1:{port}")),
+            ["default.replication.factor"] = $"{brokers}",
+            ["offsets.topic.num.partitions"] = "2",
+            ["transaction.state.log.num.partitions"] = "2",
+            ["group.initial.rebalance.delay.ms"] = "0",
+            ["start.rehearsal.enable"] = "false",
+            ["site.name"] = site,
+            ["site.standby"] = site == "a" ? "false" : "true",
+        })))];
+
+        BrokerOptions Load(Dictionary<string, string> all)
+        {
+            foreach (string[] setting in settings.Select(each => each.Split('=')))
+                all[setting[0]] = setting[1];
+            return BrokerOptionsLoader.Load(
+                "the test", "{}", [], [.. all.Select(each => $"--{each.Key}={each.Value}")]);
+        }
+    }
+}
