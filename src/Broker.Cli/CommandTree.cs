@@ -15,6 +15,7 @@ using Broker.Cli.Commands.Queues;
 using Broker.Cli.Commands.Records;
 using Broker.Cli.Commands.Serving;
 using Broker.Cli.Commands.Setup;
+using Broker.Cli.Commands.Sites;
 using Broker.Cli.Commands.Subjects;
 using Broker.Cli.Commands.Teams;
 using Broker.Cli.Commands.Topics;
@@ -40,6 +41,7 @@ internal static class CommandTree
             new UnpinBackupCommand(),
             new PruneBackupsCommand(),
         },
+        SiteCommand.Group(),
         new Command("config", "Validate a broker's configuration") { new CheckConfigCommand() },
         new Command("remote-storage", "Manage the ownership of the object store") { new ClaimRemoteStorageCommand() },
         new Command("topic", "Create, list, describe, alter and delete topics, and delete their oldest records")

@@ -19,6 +19,9 @@ public sealed class AuditTests(CliFixture cli)
     private const string ChangeNoCluster =
         "^(serve|dev|chaos .*|config check|backup (list|verify)|log (dump|verify)|tls create|schema .*)$";
 
+    /// <summary><see cref="Commands.Sites.SiteCommandTests"/> checks the audit of these.</summary>
+    private const string OfSites = "^site (status|rescue|switch|cancel|failover|rejoin)$";
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
@@ -58,7 +61,8 @@ public sealed class AuditTests(CliFixture cli)
         Assert.Equal(
             ran.Order(),
             CommandList.All().Where(each => each.Command is not ClientCommand and { Subcommands.Count: 0 })
-                .Select(each => each.Name).Where(name => !Regex.IsMatch(name, ChangeNoCluster)).Order());
+                .Select(each => each.Name).Where(name => !Regex.IsMatch(name, $"{ChangeNoCluster}|{OfSites}"))
+                .Order());
 
         async Task RunAsync(string command, string action, params string[] options)
         {

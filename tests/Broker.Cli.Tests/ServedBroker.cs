@@ -28,9 +28,14 @@ internal sealed class ServedBroker(CliFixture cli) : IAsyncDisposable
 
     public string DataDirectory => $"{_folder}/data";
 
+    public string Store { get => field ?? $"{_folder}/store"; init; }
+
+    /// <summary>Further settings, each as <c>key=value</c>.</summary>
+    public string[] With { get; init; } = [];
+
     public long[] Points =>
     [
-        .. Directory.CreateDirectory($"{_folder}/store/backup/points").GetFiles("0*")
+        .. Directory.CreateDirectory($"{Store}/backup/points").GetFiles("0*")
             .Select(file => long.TryParse(file.Name, out long number) ? number : 0),
     ];
 
@@ -41,9 +46,9 @@ internal sealed class ServedBroker(CliFixture cli) : IAsyncDisposable
         "broker.id=1", $"data.dir={DataDirectory}", $"listeners.client.bind={Address}",
         $"peer.bind=127.0.0.1:{_ports[1]}", $"metadata.voters=1@127.0.0.1:{_ports[1]}",
         $"http.bind=127.0.0.1:{_ports[2]}", "http.api.enable=true", $"schema.registry.bind=127.0.0.1:{_ports[3]}",
-        $"remote.storage.url=file://{_folder}/store", "backup.interval.ms=400", "backup.retained.points=10000",
+        $"remote.storage.url=file://{Store}", "backup.interval.ms=400", "backup.retained.points=10000",
         "backup.max.pause.ms=10000", "default.replication.factor=1", "disk.reserve.bytes=0",
-    }.Select(setting => $"--set={setting}");
+    }.Concat(With).Select(setting => $"--set={setting}");
 
     /// <summary>Runs a command with the broker's configuration.</summary>
     public Task<CliResult> RunAsync(params string[] command) => cli.RunAsync([.. command, .. Settings]);

@@ -35,6 +35,11 @@ internal sealed partial class ServeCommand : Command
             LogConfigWarning(logger, warning);
         BrokerService service = host.Services.GetRequiredService<BrokerService>();
 
+        // A certificate that cannot be loaded fails here, before the host starts.
+        _ = service.Node;
+        AppDomain.CurrentDomain.UnhandledException +=
+            (_, crash) => ReportCrash(service.Node, (Exception)crash.ExceptionObject);
+
         // Disposes the host at its end: what it held has to be asked for before.
         await host.RunAsync(stop);
         if (service.Failure is { } failure)
@@ -47,33 +52,33 @@ internal sealed partial class ServeCommand : Command
         ConsoleLogs.Add(builder.Logging, LogLevel.Trace, options.LogFormat); // LoggerLevels filters at run time.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Invocation.StopLimit);
         builder.Services.AddSingleton(options);
-        builder.Services.AddSingleton(services => NewNode(options, services.GetRequiredService<ILoggerFactory>()));
+        builder.Services.AddSingleton(services => NewEnvironment(services.GetRequiredService<ILoggerFactory>()));
         builder.Services.AddSingleton<BrokerService>();
         builder.Services.AddHostedService(services => services.GetRequiredService<BrokerService>());
         builder.Services.AddHostedService<SystemdNotifier>();
         return builder.Build();
     }
 
-    private static BrokerNode NewNode(BrokerOptions options, ILoggerFactory loggers)
+    private static BrokerEnvironment NewEnvironment(ILoggerFactory loggers)
     {
         BrokerEnvironment environment = BrokerEnvironment
             .Real(TimeProvider.System, new Random(), new LoggerLevels(loggers, LogLevel.Information))
             .WithTiering()
             .WithAmqp()
             .WithSchemaRegistry();
-        var node = new BrokerNode(options, environment with
+        return environment with
         {
             KeepsCrashReports = true,
             QuarantinesFailedReplicas = Environment.GetEnvironmentVariable("BROKER_EXIT_ON_REPLICA_FAILURE") != "1",
-        });
-        AppDomain.CurrentDomain.UnhandledException += (_, crash) =>
-        {
-            // On another thread, so that a hung disk cannot keep the process alive.
-            var writer = new Thread(() => node.ReportCrash((Exception)crash.ExceptionObject)) { IsBackground = true };
-            writer.Start();
-            writer.Join(CrashReportTimeout);
         };
-        return node;
+    }
+
+    // On another thread, so that a hung disk cannot keep the process alive.
+    private static void ReportCrash(BrokerNode node, Exception crash)
+    {
+        var writer = new Thread(() => node.ReportCrash(crash)) { IsBackground = true };
+        writer.Start();
+        writer.Join(CrashReportTimeout);
     }
 
     [LoggerMessage(LogLevel.Warning, "{Warning}")]

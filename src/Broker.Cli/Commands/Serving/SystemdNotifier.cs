@@ -10,7 +10,8 @@ namespace Broker.Cli.Commands.Serving;
 /// Reports the broker's state to systemd (sd_notify). The hosting library's integration reports readiness when the host
 /// has started, which is before the broker has recovered its logs, joined the cluster and caught up.
 /// </summary>
-internal sealed partial class SystemdNotifier(BrokerNode node, ILogger<SystemdNotifier> logger) : BackgroundService
+internal sealed partial class SystemdNotifier(BrokerService service, ILogger<SystemdNotifier> logger)
+    : BackgroundService
 {
     private const int SendTimeoutMs = 5_000;
     private const int PollMs = 100;
@@ -32,17 +33,24 @@ internal sealed partial class SystemdNotifier(BrokerNode node, ILogger<SystemdNo
         Notify("STATUS=Recovering logs and waiting for the metadata quorum");
 
         // BrokerService reports a failed start.
-        await node.Ready.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        for (int polls = 1; !stoppingToken.IsCancellationRequested && node.NotReadyReason is { } reason; polls++)
-        {
-            // The extension keeps a unit with a start timeout from killing a broker that is catching up.
-            if (polls % PollsPerStatus == 0)
-                Notify($"STATUS=Serving clients, but not ready: {reason}\nEXTEND_TIMEOUT_USEC=60000000");
+        for (int polls = 1; !stoppingToken.IsCancellationRequested && !IsStarted(service.Node, polls); polls++)
             await Task.Delay(PollMs, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
         if (!stoppingToken.IsCancellationRequested)
-            Notify("READY=1\nSTATUS=Serving clients");
+            Notify($"READY=1\nSTATUS={(service.Node.IsStandby ? "Started as a standby site" : "Serving clients")}");
+    }
+
+    private bool IsStarted(BrokerNode node, int polls)
+    {
+        // The first site is a standby for a moment too, until it has read the store.
+        if (node.IsStandby && (node.IsCaughtUp || polls > PollsPerStatus))
+            return true;
+        if (node.NotReadyReason is not { } reason)
+            return true;
+
+        // The extension keeps a unit with a start timeout from killing a broker that is catching up.
+        if (node.Ready.IsCompleted && polls % PollsPerStatus == 0)
+            Notify($"STATUS=Serving clients, but not ready: {reason}\nEXTEND_TIMEOUT_USEC=60000000");
+        return false;
     }
 
     private void Notify(string state)

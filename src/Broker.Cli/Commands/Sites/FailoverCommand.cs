@@ -1,0 +1,62 @@
+using System.CommandLine;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Sites;
+
+namespace Broker.Cli.Commands.Sites;
+
+/// <summary><c>broker site failover --to SITE</c></summary>
+internal sealed class FailoverCommand : TakeoverCommand
+{
+    private readonly Option<long?> _point = new("--point")
+    {
+        Description = "The number of a backup point; default: the latest",
+    };
+
+    private readonly Option<bool> _force = new("--force") { Description = "Fail over although the site is running" };
+
+    private readonly Option<bool> _acceptLoss = new("--accept-data-loss")
+    {
+        Description = "Use a point that is partial, may split a transaction, or has lost objects",
+    };
+
+    private readonly Option<long?> _offsetGap = new("--offset-gap")
+    {
+        Description = "Skip this many offsets in each partition, so that those of lost records are not used again",
+    };
+
+    public FailoverCommand()
+        : base("failover", "Promote a standby after the loss of the active site, and report what may be lost") =>
+        Options.AddAll(_point, _force, _acceptLoss, _offsetGap);
+
+    protected override string AuditAction => "FailOverSite";
+
+    protected override async Task<Outcome> PlanAsync(
+        ParseResult parsed, Context context, SiteSurvey survey, string site, CancellationToken token)
+    {
+        (FailoverRequest request, StandbySite target) = (RequestOf(parsed, site), survey.Find(site));
+        BackupPoint point = await context.Sites.FindPointAsync(survey, request.Point, token);
+        return new(survey.Record.Site, site, point, IsDone: false)
+        {
+            IsLossless = false,
+            HasLease = survey.Record.Lease > TimeSpan.Zero,
+            Brokers = target.Brokers.Length,
+            Warning = survey.IsActiveSiteRunning && !request.Force
+                ? $"site '{survey.Record.Site}' was running a moment ago. If it still is, the failover is refused"
+                : target.FailoverProblem is null ? target.SwitchProblem : null,
+            Problem = target.FailoverProblem ?? (request.AcceptsLoss ? null : SiteOperations.FindPointProblem(point))
+                ?? (request.Force ? null : survey.Unreported),
+        };
+    }
+
+    protected override Task<SiteRecord> ChangeAsync(
+        ParseResult parsed, Context context, string site, CancellationToken token) =>
+        context.Sites.FailOverAsync(RequestOf(parsed, site), token);
+
+    private FailoverRequest RequestOf(ParseResult parsed, string site) => parsed.GetValue(_point) is < 1 and var point
+        ? throw new UsageException($"--point {point}: expected a number from 'broker backup list'")
+        : new(
+            site, parsed.GetValue(_point), parsed.GetValue(_force), parsed.GetValue(_acceptLoss),
+            (parsed.GetValue(_offsetGap) ?? 0) is >= 0 and <= int.MaxValue and var gap
+                ? (int)gap
+                : throw new UsageException($"--offset-gap: expected 0 to {int.MaxValue}"));
+}

@@ -1,0 +1,97 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Tiering.Sites;
+
+namespace Broker.Cli.Commands.Sites;
+
+/// <summary><c>broker site status</c>. Exits with 1 unless a site is active, and another could take over.</summary>
+internal sealed class SiteStatusCommand : SiteCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public SiteStatusCommand()
+        : base("status", "Show the active site, and whether a standby could take over; exits with 1 if none could") =>
+        Options.Add(_format);
+
+    protected override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
+    {
+        SiteSurvey survey = await context.Sites.SurveyAsync(token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(ToJson(survey));
+        else
+            Print(survey);
+        return survey is { Record.Phase: SitePhase.Active, IsActiveSiteRunning: true }
+            && survey.Standbys.Any(each => each.SwitchProblem is null) ? 0 : 1;
+    }
+
+    private static double? LagOf(DateTimeOffset? staged) =>
+        staged is { } time ? Math.Round(Math.Max(0, (DateTimeOffset.UtcNow - time).TotalSeconds), 1) : null;
+
+    private static string StateOf(HostReport host) => !host.IsCurrent ? "down"
+        : host.Role == HostRole.Retired ? "retired"
+        : host.Problem is null ? "ready"
+        : "not ready";
+
+    private static void Print(SiteSurvey survey)
+    {
+        SiteRecord record = survey.Record;
+        string silence = survey.IsActiveSiteRunning || record.Phase == SitePhase.Promoting ? ""
+            : survey.Leader is { } last ? $", but has not reported for {(long)last.Age.TotalSeconds} s"
+            : ", but has not reported yet";
+        Console.WriteLine(Describe(record) + silence);
+        Console.WriteLine($"  cluster:      {record.Cluster}");
+        Console.WriteLine($"  lineage:      {record.Lineage}");
+        if (survey.Point is { } point)
+            Console.WriteLine($"  backup point: {point.Number}, {LagOf(point.Time)} s old");
+        if (record.Note.Length > 0)
+            Console.WriteLine($"  last switch:  cancelled at {Text(record.Time)}: {record.Note}");
+        if (record.Takeover is { IsLossless: false } failover)
+            Console.WriteLine($"  failed over:  from '{failover.FromSite}', whose disks 'broker site rescue' can read");
+        Console.WriteLine();
+        if (survey.Standbys.Length == 0)
+        {
+            Console.WriteLine("No standby has reported. Start one with site.name and site.standby=true.");
+            return;
+        }
+
+        TextTable.Print(
+            ["STANDBY", "BROKER", "STATE", "LAG", "VERSION"],
+            survey.Standbys.SelectMany(site => site.Hosts).Select(string[] (host) =>
+            [
+                host.Site, $"{host.Broker}", StateOf(host), LagOf(host.Staged) is { } lag ? $"{lag} s" : "-",
+                host.Version,
+            ]));
+        foreach (string problem in survey.Standbys.Select(each => each.SwitchProblem).OfType<string>())
+            Console.WriteLine($"{problem}.");
+    }
+
+    private static JsonObject ToJson(SiteSurvey survey) => new()
+    {
+        ["site"] = survey.Record.Site,
+        ["phase"] = survey.Record.Phase.ToString().ToLowerInvariant(),
+        ["target"] = survey.Record.IsSwitching ? survey.Record.Target : null,
+        ["isRunning"] = survey.IsActiveSiteRunning,
+        ["cluster"] = $"{survey.Record.Cluster}",
+        ["lineage"] = $"{survey.Record.Lineage}",
+        ["point"] = survey.Point?.Number,
+        ["pointTime"] = survey.Point?.Time,
+        ["lastCompletePoint"] = survey.Point is { IsComplete: true } whole ? whole.Number : survey.Point?.LastComplete,
+        ["cancelledBecause"] = survey.Record.Note.Length > 0 ? survey.Record.Note : null,
+        ["standbys"] = survey.Standbys.Select(site => new JsonObject
+        {
+            ["site"] = site.Name,
+            ["isReady"] = site.SwitchProblem is null,
+            ["canFailOver"] = site.FailoverProblem is null,
+            ["problem"] = site.SwitchProblem,
+            ["hosts"] = site.Hosts.Select(host => new JsonObject
+            {
+                ["broker"] = host.Broker.Value,
+                ["state"] = StateOf(host),
+                ["lagSeconds"] = LagOf(host.Staged),
+                ["version"] = host.Version,
+                ["problem"] = host.Problem,
+            }).ToJson(),
+        }).ToJson(),
+    };
+}

@@ -1,0 +1,167 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Backups;
+using Broker.Cli.Output;
+using Broker.Metadata;
+using Broker.Tiering.Backups;
+using Broker.Tiering.Sites;
+
+namespace Broker.Cli.Commands.Sites;
+
+/// <summary>A command that makes another site the active one. Without <c>--yes</c> it prints its plan.</summary>
+internal abstract class TakeoverCommand : SiteCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string> _to = new("--to") { Description = "The site.name to move to", Required = true };
+    private readonly Option<bool> _yes = new("--yes") { Description = "Make the change; default: print the plan" };
+
+    private readonly Option<string?> _timeout = new("--timeout")
+    {
+        Description = "How long to wait for the site; the change continues afterwards. Default 5m",
+    };
+
+    protected TakeoverCommand(string name, string description)
+        : base(name, description) => Options.AddAll(_to, _yes, _timeout, _format);
+
+    protected abstract string AuditAction { get; }
+
+    protected sealed override async Task<int> RunAsync(ParseResult parsed, Context context, CancellationToken token)
+    {
+        (string site, bool isJson) = (parsed.GetRequiredValue(_to), parsed.GetValue(_format) == OutputFormat.Json);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
+        timeout.CancelAfter(parsed.GetDuration(_timeout) ?? TimeSpan.FromMinutes(5));
+        SiteSurvey survey = await context.Sites.SurveyAsync(token);
+        SiteRecord record = survey.Record;
+        if (record.Site == site && survey is { Record.Phase: SitePhase.Active, Leader.IsCurrent: false }
+            && DateTimeOffset.UtcNow - record.Time > HostReport.MaxAge)
+        {
+            throw new IOException(survey.DescribeSilence());
+        }
+
+        if (record.Site == site && record.Phase == SitePhase.Active && record.Takeover is null or { IsLossless: true })
+            return Print(new(record.Site, site, null, IsDone: true), isJson);
+        if (!parsed.GetValue(_yes) && record.Site != site)
+            return Print(await PlanAsync(parsed, context, survey, site, token), isJson);
+
+        try
+        {
+            if (parsed.GetValue(_yes))
+                record = await ChangeAsync(parsed, context, site, timeout.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            await Console.Error.WriteLineAsync(
+                $"broker: site '{site}' is not active yet, and the change continues. Repeat the command to wait for "
+                + "it, or see 'broker site status'.");
+            token.ThrowIfCancellationRequested();
+            return 1;
+        }
+
+        Takeover? takeover = record.Takeover;
+        if (record.Number != survey.Record.Number)
+            await OfflineAudit.RecordAsync(new(context.Store), AuditAction, $"to={site}", token);
+        BackupPoint? point = takeover is null ? null : await context.Sites.ReadPointAsync(takeover, token);
+        Outcome done = new(takeover?.FromSite ?? site, site, point, IsDone: record.Phase != SitePhase.Promoting)
+        {
+            IsLossless = takeover?.IsLossless != false,
+            HasLease = survey.Record.Lease > TimeSpan.Zero,
+        };
+        return Print(done, isJson);
+    }
+
+    protected abstract Task<Outcome> PlanAsync(
+        ParseResult parsed, Context context, SiteSurvey survey, string site, CancellationToken token);
+
+    protected abstract Task<SiteRecord> ChangeAsync(
+        ParseResult parsed, Context context, string site, CancellationToken token);
+
+    private static int Print(Outcome outcome, bool isJson)
+    {
+        (ClusterImage image, BackupPoint? point) = (outcome.Point?.DecodeImage() ?? ClusterImage.Empty, outcome.Point);
+        int aborted = point?.Partitions.Values.SelectMany(each => each.OpenProducers).Distinct().Count() ?? 0;
+        string[] transient = [.. image.Topology.Queues.Where(each => each.IsTransient).Select(each => each.Topic)];
+        int? replicas = image.Topics.Values.SelectMany(topic => topic.Partitions).Max(each => (int?)each.Target.Length);
+        string? warning = outcome.Warning ?? (replicas > outcome.Brokers
+            ? $"site '{outcome.To}' has {outcome.Brokers} broker(s), so replication factors are lowered to that"
+            : null);
+        if (isJson)
+        {
+            Json.Print(new JsonObject
+            {
+                ["from"] = outcome.From,
+                ["to"] = outcome.To,
+                ["isDone"] = outcome.IsDone,
+                ["point"] = point?.Number,
+                ["lostAfter"] = outcome.IsLossless ? null : point!.Carried.Values.Append(point.Time).Min(),
+                ["abortedTransactions"] = aborted,
+                ["transientQueues"] = transient.ToJson(),
+                ["problem"] = outcome.Problem,
+                ["warning"] = warning,
+                ["partitions"] = outcome.IsLossless ? null : EndsOf(point!, image).ToJson(),
+            });
+            return outcome.Problem is null ? 0 : 1;
+        }
+
+        Console.WriteLine(point is null && outcome.IsDone ? $"Site '{outcome.To}' is already the active one."
+            : outcome.IsDone ? $"Site '{outcome.To}' has taken over from '{outcome.From}' at point {point!.Number}."
+            : $"Site '{outcome.To}' takes over from site '{outcome.From}'.");
+        if (point is not null)
+            PrintLosses(outcome, point, aborted, transient);
+        if (warning is not null)
+            Console.WriteLine($"Warning: {warning}.");
+        if (outcome.Problem is { } problem)
+            Console.WriteLine($"Cannot continue: {problem}.");
+        else if (!outcome.IsDone)
+            Console.WriteLine("Nothing was changed. To continue, repeat the command with --yes.");
+        return outcome.Problem is null ? 0 : 1;
+    }
+
+    private static void PrintLosses(Outcome outcome, BackupPoint point, int aborted, string[] transient)
+    {
+        Console.WriteLine(outcome.IsLossless
+            ? "  lost records:      none that were acknowledged"
+            : $"  lost records:      those after {Text(point.Time)}; 'broker site rescue' exports them from the disks");
+        if (!outcome.IsLossless && !point.Carried.IsEmpty)
+        {
+            Console.WriteLine($"  without a leader:  {CarriedCuts.Describe(point.DecodeImage(), point.Carried.Keys)}, "
+                + $"lost after {Text(point.Carried.Values.Min())}");
+        }
+
+        Console.WriteLine($"  open transactions: {aborted} aborted");
+        Console.WriteLine($"  transient queues:  {transient.Length} lost"
+            + (transient.Length > 0 ? $": {string.Join(", ", transient.Take(10))}" : ""));
+        if (outcome is { IsLossless: false, HasLease: false })
+        {
+            Console.WriteLine($"If site '{outcome.From}' runs but cannot reach the store, it still accepts records. "
+                + "Stop it, or keep clients away from it.");
+        }
+    }
+
+    private static IEnumerable<JsonObject> EndsOf(BackupPoint point, ClusterImage image) => point.Partitions.Values
+        .Select(backup => (Name: CarriedCuts.NameOf(image, backup.Id), End: backup.EndOffset))
+        .Where(each => !InternalTopics.IsInternal(each.Name.Topic))
+        .OrderBy(each => each.Name.Topic, StringComparer.Ordinal).ThenBy(each => each.Name.Partition)
+        .Select(each => new JsonObject
+        {
+            ["topic"] = each.Name.Topic,
+            ["partition"] = each.Name.Partition,
+            ["endOffset"] = each.End.Value,
+        });
+
+    /// <param name="Point">Null if nothing changes, or no point exists.</param>
+    protected sealed record Outcome(string From, string To, BackupPoint? Point, bool IsDone)
+    {
+        public bool IsLossless { get; init; } = true;
+
+        public bool HasLease { get; init; }
+
+        /// <summary>The number of the new site's brokers, in a plan.</summary>
+        public int? Brokers { get; init; }
+
+        /// <summary>What may delay a plan, or make it fail.</summary>
+        public string? Warning { get; init; }
+
+        /// <summary>What prevents a plan.</summary>
+        public string? Problem { get; init; }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text.Json.Nodes;
+using Broker.Client;
+using Broker.Tiering.Sites;
+using Broker.Tiering.Stores;
+using Xunit;
+
+namespace Broker.Cli.Tests.Commands.Sites;
+
+[Trait("Tier", "Default")]
+public sealed class SiteCommandTests(CliFixture cli)
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task An_operator_switches_fails_over_and_rescues_and_each_change_is_audited()
+    {
+        await using var east = new ServedBroker(cli) { With = ["site.name=east"] };
+        await using var west =
+            new ServedBroker(cli) { Store = east.Store, With = ["site.name=west", "site.standby=true"] };
+        await east.StartAsync();
+        await west.StartAsync();
+        await using BrokerClient client = BrokerClient.Create(ClientOptions.For($"{east.Address},{west.Address}"));
+        await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
+        await using var producer = client.CreateProducer<string, string>(new());
+        await UntilReadyAsync(east);
+
+        Assert.Contains("Nothing was changed", (await east.RunAsync("site", "switch", "--to=west")).Success());
+        CliResult unknown = await east.RunAsync("site", "switch", "--to=north", "--yes");
+        Assert.Equal(1, unknown.Code);
+        Assert.Contains("the standby sites are: west", unknown.Error);
+        Assert.Contains("has taken over", (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success());
+        Assert.Contains("already", (await east.RunAsync("site", "switch", "--to=west", "--yes")).Success());
+        await west.LoggedAsync("action=\"SwitchSite\"");
+
+        await UntilReadyAsync(east);
+        long point = await west.NextPointAsync();
+        await producer.SendAsync("orders", "key", "lost", Token);
+        await west.KillAsync();
+        JsonNode report = JsonNode.Parse((await east.RunAsync(
+            "site", "failover", "--to=east", $"--point={point}", "--yes", "--format=json")).Success())!;
+        Assert.Equal("""[{"topic":"orders","partition":0,"endOffset":0}]""", report["partitions"]!.ToJsonString());
+        await east.LoggedAsync("action=\"FailOverSite\"");
+
+        Assert.Equal("lost", $"{JsonNode.Parse((await west.RunAsync("site", "rescue")).Success())!["value"]}");
+        Assert.Equal(1, (await east.RunAsync("site", "rejoin", "--yes")).Code);
+        (await west.RunAsync("site", "rejoin", "--yes")).Success();
+        await east.LoggedAsync("action=\"RejoinSite\"");
+    }
+
+    [Fact]
+    public async Task A_switch_that_the_active_site_has_not_begun_can_be_cancelled()
+    {
+        await using var east = new ServedBroker(cli) { With = ["site.name=east"] };
+        await east.StartAsync();
+        await UntilAsync(async () => (await east.RunAsync("site", "status")).Error.Length == 0);
+        await east.KillAsync();
+        using IObjectStore store = ObjectStores.OpenPlain(new() { Url = $"file://{east.Store}" });
+        var log = new SiteLog(store);
+        SiteRecord active = (await log.LatestAsync(null, Token))!;
+        SiteRecord request = active.Next(SitePhase.Requested, DateTimeOffset.UtcNow) with { Target = "west" };
+        await log.TryAppendAsync(request, Token);
+
+        Assert.StartsWith("Cancelled", (await east.RunAsync("site", "cancel")).Success());
+
+        await east.StartAsync();
+        await east.LoggedAsync("action=\"CancelSiteSwitch\"");
+    }
+
+    private static Task UntilReadyAsync(ServedBroker host) =>
+        UntilAsync(async () => (await host.RunAsync("site", "status")).Code == 0);
+
+    private static async Task UntilAsync(Func<Task<bool>> holds)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        while (!await holds())
+            await Task.Delay(200, limit.Token);
+    }
+}
