@@ -25,7 +25,7 @@ public sealed class UnexpectedExitTests : IDisposable
     {
         Requires.Linux();
         await using LoopbackNetwork network = new();
-        using Node node = new(1, _folder, network, ["sh", "-c", script]);
+        using Node node = new(1, 1, _folder, network, ["sh", "-c", script]);
         await node.StartAsync();
         await Deadline.UntilAsync("the script", TimeSpan.FromMinutes(1), () => Task.FromResult(
             !node.IsRunning || LaunchedProcess.Tail(node.LogFile).EndsWith("up", StringComparison.Ordinal)), Token);

@@ -15,6 +15,8 @@ public sealed class LocalCommandTests
     [Theory]
     [InlineData("run --rate 0", "--rate 0: use 0.1 to")]
     [InlineData("run --faults program-kill", "unknown fault 'program-kill'")]
+    [InlineData("run --faults site-switch,isolate", "'isolate' cannot be combined with a site fault")]
+    [InlineData("run --faults site-loss --workload bank", "use workload queue or txn")]
     [InlineData("run --faults loss --network proxy", "'loss' needs --network namespaces")]
     [InlineData("run --set raft.tick.ms=fast", "raft.tick.ms: invalid value 'fast'")]
     [InlineData("run --set data.dir=data", "the run sets ids, addresses, paths and security")]

@@ -20,7 +20,7 @@ internal static class BrokerSettings
         "broker.id", "node.id", "broker.rack", "data.dir", "log.dir", "log.dirs", "listener", "listeners", "advertised",
         "peer", "http", "metadata.voters", "controller", "process.roles", "inter.broker", "ssl", "sasl", "security",
         "authorizer", "super.users", "allow.everyone", "metrics.otlp", "connections.max.reauth.ms",
-        "amqp.bind", "amqp.security",
+        "amqp.bind", "amqp.security", "site",
         "remote.storage.url", "remote.storage.endpoint", "remote.storage.s3", "remote.storage.azure",
     ];
 

@@ -34,10 +34,10 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
         await Tool.RunAsync(cluster.Executable[0],
         [
             .. cluster.Executable.Skip(1), "tls", "create", folder,
-            .. cluster.Nodes.Select(
+            .. cluster.All.Select(
                 node => $"--broker={node.Addresses.ClientAdvertised.Host},{node.Addresses.PeerAdvertised.Host}"),
         ]);
-        foreach (Node node in cluster.Nodes)
+        foreach (Node node in cluster.All)
             Configure(node);
         await cluster.StartAsync(token);
 
@@ -64,7 +64,7 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
     public ClientOptions Connection => OptionsOf(User);
 
     public ProxyTls LoadTls() => new(
-        [.. cluster.Nodes.Select(node => Certificates.LoadIdentity(FileNamed($"broker-{node.Id}.pem"), null, null))],
+        [.. cluster.All.Select(node => Certificates.LoadIdentity(FileNamed($"broker-{node.Host}.pem"), null, null))],
         Certificates.LoadTrust(FileNamed("ca.crt"), null));
 
     public X509ChainPolicy LoadChainPolicy() => new()
@@ -87,7 +87,7 @@ internal sealed class ClusterAccess(NodeCluster cluster, string folder)
         JsonNode settings = JsonNode.Parse(File.ReadAllText(node.ConfigurationFile))!;
         settings["listener.security.protocol.map"] = "client:SASL_SSL";
         settings["security.inter.broker.protocol"] = "SSL";
-        settings["ssl.keystore.location"] = FileNamed($"broker-{node.Id}.pem");
+        settings["ssl.keystore.location"] = FileNamed($"broker-{node.Host}.pem");
         settings["ssl.truststore.location"] = FileNamed("ca.crt");
         settings["sasl.bootstrap.user"] = Admin;
         settings["sasl.bootstrap.password"] = _password;

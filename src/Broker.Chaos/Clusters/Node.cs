@@ -9,7 +9,9 @@ namespace Broker.Chaos.Clusters;
 /// One broker: a process, its configuration, its log and its data. Faults overlap, so each verb does nothing where
 /// there is nothing to do for it.
 /// </summary>
-internal sealed class Node(int id, string folder, INetwork network, IReadOnlyList<string> executable) : IDisposable
+/// <param name="host">Its place in the network. That is its id, except at a second site.</param>
+internal sealed class Node(int id, int host, string folder, INetwork network, IReadOnlyList<string> executable)
+    : IDisposable
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(60);
 
@@ -25,23 +27,25 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
     // The processes whose exits have not been examined yet.
     private readonly List<LaunchedProcess> _unexamined = [];
 
-    private readonly string _bootFile = Path.Combine(folder, $"broker-{id}.boot");
+    private readonly string _bootFile = Path.Combine(folder, $"broker-{host}.boot");
     private IReadOnlyList<string> _wrapping = [];
     private IReadOnlyList<string> _libraries = [];
     private LaunchedProcess? _process;
 
     public int Id => id;
 
-    public NodeAddresses Addresses { get; } = network.AddressesOf(id);
+    public int Host => host;
+
+    public NodeAddresses Addresses { get; } = network.AddressesOf(host);
 
     /// <summary>Where its data directory is: a disk of its own may be mounted there.</summary>
-    public string Home { get; } = Path.Combine(folder, $"broker-{id}");
+    public string Home { get; } = Path.Combine(folder, $"broker-{host}");
 
     public string Data => Path.Combine(Home, "data");
 
-    public string ConfigurationFile { get; } = Path.Combine(folder, $"broker-{id}.json");
+    public string ConfigurationFile { get; } = Path.Combine(folder, $"broker-{host}.json");
 
-    public string LogFile { get; } = Path.Combine(folder, $"broker-{id}.log");
+    public string LogFile { get; } = Path.Combine(folder, $"broker-{host}.log");
 
     private string[] Arguments => ["serve", "--config", ConfigurationFile];
 
@@ -88,10 +92,10 @@ internal sealed class Node(int id, string folder, INetwork network, IReadOnlyLis
         if (!IsRunning)
         {
             _process = new LaunchedProcess(
-                [.. network.Enter(id), .. _wrapping, .. Preloading, .. Executable, .. Arguments],
+                [.. network.Enter(host), .. _wrapping, .. Preloading, .. Executable, .. Arguments],
                 LogFile,
                 [.. BrokerSettings.RemovedVariables(), BrokerSettings.ExitOnReplicaFailure]);
-            network.OnStarted(id, _process.Id);
+            network.OnStarted(host, _process.Id);
             lock (_unexamined)
                 _unexamined.Add(_process);
         }

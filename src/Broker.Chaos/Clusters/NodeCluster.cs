@@ -33,6 +33,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <param name="replicas">How many each partition has; at most one on each broker.</param>
     /// <param name="settings">Broker settings that replace the defaults of a run.</param>
     /// <param name="isSecure">Whether to use TLS, SASL and ACLs.</param>
+    /// <param name="sites">The number of sites, each with <paramref name="count"/> brokers.</param>
     public NodeCluster(
         string folder,
         int count,
@@ -40,27 +41,38 @@ internal sealed class NodeCluster : IAsyncDisposable
         IReadOnlyList<string> executable,
         int replicas = DefaultReplicas,
         IReadOnlyDictionary<string, string>? settings = null,
-        bool isSecure = false)
+        bool isSecure = false,
+        int sites = 1)
     {
         Executable = executable;
         _access = isSecure ? new ClusterAccess(this, Path.Combine(folder, "tls")) : null;
         _usesHttps = isSecure && settings?.GetValueOrDefault("http.ssl.enable") == "true";
         _requests = new(() => CreateHttpClient(TimeSpan.FromSeconds(_usesHttps ? 10 : 2)));
-        Nodes = [.. Enumerable.Range(1, count).Select(id => new Node(id, folder, network, executable))];
-        foreach (Node node in Nodes)
+        All =
+        [
+            .. from at in Enumerable.Range(0, sites * count)
+               select new Node((at % count) + 1, at + 1, folder, network, executable),
+        ];
+        Nodes = [.. All.Take(count)];
+        foreach (Node[] site in All.Chunk(count))
         {
-            File.WriteAllText(node.ConfigurationFile, BrokerSettings.Of(node, Nodes, replicas, settings).ToString());
+            foreach (Node node in site)
+                File.WriteAllText(node.ConfigurationFile, $"{BrokerSettings.Of(node, site, replicas, settings)}");
         }
     }
 
-    public IReadOnlyList<Node> Nodes { get; }
+    /// <summary>The brokers of the active site.</summary>
+    public IReadOnlyList<Node> Nodes { get; set; }
+
+    /// <summary>The brokers of all sites.</summary>
+    public IReadOnlyList<Node> All { get; }
 
     public TimeSpan HealTimeout { get; init; } = DefaultHealTimeout;
 
     /// <summary>How long <see cref="BootstrapAsync"/> took, which shows how slow the machine is.</summary>
     public TimeSpan BootstrapTime { get; private set; }
 
-    public string Bootstrap => string.Join(',', Nodes.Select(node => node.Addresses.ClientAdvertised));
+    public string Bootstrap => string.Join(',', All.Select(node => node.Addresses.ClientAdvertised));
 
     /// <summary>The command that runs <c>broker</c>.</summary>
     public IReadOnlyList<string> Executable { get; }
@@ -88,7 +100,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         string[] exits =
         [
-            .. from node in Nodes
+            .. from node in All
                from exit in node.TakeUnexpectedExits()
                select $"{exit}; {LaunchedProcess.Tail(node.LogFile)}",
         ];
@@ -99,9 +111,9 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <summary>Adds an AMQP listener to each broker's configuration, and returns their addresses.</summary>
     public IReadOnlyList<HostAndPort> EnableAmqp()
     {
-        foreach (Node node in Nodes)
+        foreach (Node node in All)
             node.AddSettings([new("amqp.bind", $"{node.Addresses.Amqp}"), .. _access?.AmqpSettings ?? []]);
-        return [.. Nodes.Select(node => node.Addresses.Amqp)];
+        return [.. All.Select(node => node.Addresses.Amqp)];
     }
 
     /// <summary>The first start, which also sets up security.</summary>
@@ -164,11 +176,11 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>All at once.</summary>
-    public Task StopAsync() => Task.WhenAll(Nodes.Select(node => node.StopAsync()));
+    public Task StopAsync() => Task.WhenAll(All.Select(node => node.StopAsync()));
 
     public ValueTask DisposeAsync()
     {
-        foreach (Node node in Nodes)
+        foreach (Node node in All)
         {
             node.Dispose();
         }

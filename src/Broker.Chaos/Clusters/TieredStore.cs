@@ -42,10 +42,10 @@ internal sealed class TieredStore(string brokers)
     public void Attach(NodeCluster cluster)
     {
         Directory.CreateDirectory(Objects);
-        foreach (Node node in cluster.Nodes)
+        foreach (Node node in cluster.All)
         {
             string gate = Directory.CreateDirectory(GateOf(node)).FullName;
-            string link = Path.Combine(_root, $"broker-{node.Id}");
+            string link = Path.Combine(_root, $"broker-{node.Host}");
             Directory.CreateSymbolicLink(link, Directory.CreateSymbolicLink($"{gate}/objects", Objects).FullName);
             node.AddSettings(Defaults.Append(new("remote.storage.url", new Uri(link).AbsoluteUri)));
         }
@@ -56,5 +56,5 @@ internal sealed class TieredStore(string brokers)
 
     public void Reconnect(Node node) => Directory.Move(GateOf(node) + ".off", GateOf(node));
 
-    private string GateOf(Node node) => Path.Combine(_root, $"gate-{node.Id}");
+    private string GateOf(Node node) => Path.Combine(_root, $"gate-{node.Host}");
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using Broker.Chaos.Clusters;
 using Broker.Chaos.Faults;
+using Broker.Chaos.Faults.Sites;
 using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
 using Broker.Chaos.Sweeps;
@@ -13,6 +14,7 @@ internal sealed class RunFlags
 {
     private readonly Option<string[]> _faults = new("--faults", "-f") { AllowMultipleArgumentsPerToken = true };
     private readonly Option<TimeSpan?> _longestFault;
+    private readonly bool _hasProgram;
 
     private readonly Option<string[]> _throughout = new("--throughout")
     {
@@ -65,7 +67,7 @@ internal sealed class RunFlags
 
     public RunFlags(Command command, ScenarioUse use, RunOptions defaults, string time)
     {
-        bool hasProgram = use == ScenarioUse.Exec;
+        bool hasProgram = _hasProgram = use == ScenarioUse.Exec;
         _faults.CustomParser = result => FaultNames.Parse(result, hasProgram);
         _faults.Description = "The faults to inject, separated by commas, or none "
             + $"[default: {string.Join(',', defaults.Faults)}]\n{FaultNames.Help(hasProgram)}";
@@ -153,7 +155,7 @@ internal sealed class RunFlags
 
     private static bool IsGiven(ParseResult parsed, Option option) => parsed.GetResult(option) is { Implicit: false };
 
-    private static RunOptions Validated(RunOptions options)
+    private RunOptions Validated(RunOptions options)
     {
         if (options.LongestFault < Schedule.ShortestFault)
             throw new ClusterException($"--longest-fault: must be at least {Schedule.ShortestFault.TotalSeconds}s");
@@ -161,6 +163,17 @@ internal sealed class RunFlags
             throw new ClusterException("the replication factor exceeds the number of brokers; add --nodes 5");
         if (!options.Sweep.IsEmpty && options is not { Scenario: null, Time: null, Objectives.MaxRecovery: not null })
             throw new ClusterException("--sweep conflicts with --scenario, --time and --recovery off");
+        string? local = options.AllFaults.FirstOrDefault(name => !FaultCatalogue.Make(name).FollowsSites);
+        if (options.Sites > 1 && local is not null)
+            throw new ClusterException($"'{local}' cannot be combined with a site fault; use a separate run");
+        if (options.Faults.Contains(SiteLoss.FaultName) && !_hasProgram
+            && !SiteLoss.Workloads.Contains(options.Workload))
+        {
+            throw new ClusterException(
+                $"'{SiteLoss.FaultName}' discards recent state, which workload '{options.Workload}' would report as "
+                + $"anomalies; use workload {string.Join(" or ", SiteLoss.Workloads)}, or 'broker chaos exec'");
+        }
+
         options.Scenario?.CheckTargets([.. Enumerable.Range(1, options.Nodes)]);
         return options;
     }

@@ -28,6 +28,9 @@ internal abstract class Fault
     /// <summary>Nothing else may be broken from its begin to its end.</summary>
     public virtual bool IsAlone => false;
 
+    /// <summary>It acts only on processes and the store, and so at whichever site is active.</summary>
+    public virtual bool FollowsSites => false;
+
     /// <summary>A cluster works, if slowly, while all brokers have it: it can be on during a whole run.</summary>
     public virtual bool IsBearable => false;
 

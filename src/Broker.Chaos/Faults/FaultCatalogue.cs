@@ -4,6 +4,7 @@ using Broker.Chaos.Disks;
 using Broker.Chaos.Faults.Hosts;
 using Broker.Chaos.Faults.Links;
 using Broker.Chaos.Faults.Processes;
+using Broker.Chaos.Faults.Sites;
 using Broker.Chaos.Faults.Storage;
 using Broker.Chaos.Programs;
 using Broker.Chaos.Programs.Aimed;
@@ -31,6 +32,7 @@ internal static class FaultCatalogue
         () => new OldSnapshot(), () => new ReattachedVolume(), () => new SlowElection(), () => new SaturatedLink(),
         () => new HeavyLoss(), () => new StarvedCpu(), () => new Minority(), () => new SilentDeath(),
         () => new ZoneLoss(), () => new QuorumLoss(), () => new IsolatedStart(),
+        () => new SiteSwitch(), () => new SiteLoss(),
     ];
 
     private static readonly ImmutableArray<Func<Fault>> ForProgram =

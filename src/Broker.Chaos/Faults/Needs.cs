@@ -16,4 +16,7 @@ internal enum Needs
 
     /// <summary>The run must be tiered.</summary>
     Store = 64,
+
+    /// <summary>The run must have a standby site.</summary>
+    Sites = 128,
 }

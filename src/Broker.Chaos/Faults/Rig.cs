@@ -17,6 +17,9 @@ internal sealed record Rig(NodeCluster Cluster, INetwork Network, MortalLibrary 
     /// <summary>Null unless the run is tiered.</summary>
     public TieredStore? Store { get; init; }
 
+    /// <summary>Null unless the run has a standby site.</summary>
+    public SitePair? Sites { get; init; }
+
     /// <summary>The time within which every operation must resume; null if that is not checked.</summary>
     public TimeSpan? RecoveryLimit { get; init; }
 

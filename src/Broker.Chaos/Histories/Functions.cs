@@ -128,4 +128,10 @@ internal static class Functions
 
     /// <summary><see cref="Told"/>, from the nemesis: a fault's own check exceeded the recovery limit.</summary>
     public const string Stalled = "stalled";
+
+    /// <summary>
+    /// <see cref="Steps"/>, from the nemesis after a site loss: a poll with the offsets, and no values, of the records
+    /// that <c>broker site rescue</c> has exported.
+    /// </summary>
+    public const string Rescued = "rescued";
 }

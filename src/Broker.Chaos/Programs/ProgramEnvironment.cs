@@ -19,7 +19,7 @@ internal sealed record ProgramEnvironment(
     public static void EnableListeners(NodeCluster cluster)
     {
         cluster.EnableAmqp();
-        foreach (Node node in cluster.Nodes)
+        foreach (Node node in cluster.All)
         {
             node.AddSettings(
                 [new("http.api.enable", "true"), new("schema.registry.bind", $"{node.Addresses.SchemaRegistry}")]);
@@ -36,9 +36,9 @@ internal sealed record ProgramEnvironment(
     /// <summary>For the run's own clients and the user's commands.</summary>
     public static ProgramEnvironment Direct(NodeCluster cluster) => new(
         cluster.Connection,
-        [.. cluster.Nodes.Select(node => node.Addresses.Amqp)],
-        [.. cluster.Nodes.Select(node => cluster.UrlOf(node.Addresses.Http, ""))],
-        [.. cluster.Nodes.Select(node => cluster.UrlOf(node.Addresses.SchemaRegistry, ""))]);
+        [.. cluster.All.Select(node => node.Addresses.Amqp)],
+        [.. cluster.All.Select(node => cluster.UrlOf(node.Addresses.Http, ""))],
+        [.. cluster.All.Select(node => cluster.UrlOf(node.Addresses.SchemaRegistry, ""))]);
 
     /// <summary>The text of a client properties file.</summary>
     public static string Profile(ClientOptions connection) =>

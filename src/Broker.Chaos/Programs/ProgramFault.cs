@@ -32,6 +32,8 @@ internal abstract class ProgramFault : Fault
             await waits.UntilCommittedAsync(program.Traffic, until);
     }
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _effect = null;

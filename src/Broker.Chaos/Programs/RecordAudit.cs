@@ -1,3 +1,4 @@
+using Broker.Chaos.Faults.Sites;
 using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Reports;
 using Broker.Chaos.Scenarios;
@@ -13,6 +14,7 @@ internal sealed class RecordAudit
     private const string Reordered = "record-reordered";
     private const string Delayed = "record-delayed";
     private const string DeadLettered = "record-dead-lettered";
+    private const string LostWithSite = "record-lost-with-site";
     private const int MaxDetails = 12;
     private const int MaxRanges = 8;
 
@@ -32,7 +34,9 @@ internal sealed class RecordAudit
             _found.Add((Reordered, record, When(record.SentAt, record.FirstSeenAt)));
         foreach (FedRecord record in ledger.Records)
         {
-            if (record.Copies > 1)
+            if (record is { IsLostWithSite: true, IsAcknowledged: true } && record.Copies <= record.LostCopies)
+                _found.Add((LostWithSite, record, LossAfter(record.SentAt)));
+            if (record.Copies - record.LostCopies > 1)
                 _found.Add((Duplicated, record, When(record.FirstSeenAt, record.SecondSeenAt)));
             if (record is { IsDeadLettered: true, Copies: 0 })
                 _found.Add((DeadLettered, record, When(record.SentAt, record.SentAt)));
@@ -67,6 +71,7 @@ internal sealed class RecordAudit
             Allowed = "it can be redriven",
             NoEvidence = "no job was dead-lettered",
         },
+        .. _faults.Any(fault => fault.Name == SiteLoss.FaultName) ? [SiteLossCheck] : (RunCheck[])[],
     ];
 
     /// <summary>The findings that hold although a command failed. A check without any has not passed.</summary>
@@ -98,6 +103,12 @@ internal sealed class RecordAudit
             .Where(record => record.SentAt < fault.To && record.FirstSeenAt > fault.From)
             .Select(DelayOf).DefaultIfEmpty().Max()),
     ];
+
+    private RunCheck SiteLossCheck =>
+        Check(LostWithSite, "A record has no result, because a failover lost it or its result", Objectives.Any) with
+        {
+            Allowed = "'broker site rescue' has exported what was lost",
+        };
 
     /// <summary>Lists every anomaly, if there is one.</summary>
     public void WriteCsv(string file)
@@ -139,6 +150,11 @@ internal sealed class RecordAudit
         string when = When(stopped, stopped + 1_000_000_000);
         _found.AddRange(gap.Select(record => (Unprocessed, record, when)));
     }
+
+    private string LossAfter(long sent) =>
+        _faults.FirstOrDefault(fault => fault.Name == SiteLoss.FaultName && fault.To >= sent) is { } loss
+            ? When(loss.From, loss.From)
+            : When(sent, sent);
 
     private string When(long from, long to)
     {

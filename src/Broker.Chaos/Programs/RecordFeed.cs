@@ -3,6 +3,7 @@ using Broker.Chaos.Programs.Inputs;
 using Broker.Chaos.Programs.Outputs;
 using Broker.Chaos.Programs.Traces;
 using Broker.Chaos.Workloads;
+using Broker.Chaos.Workloads.Liveness;
 using Broker.Client;
 using Broker.Protocol.Records;
 
@@ -31,6 +32,7 @@ internal sealed class RecordFeed(
     private readonly List<IResultReader> _readers = [];
     private readonly List<UserCommand> _commands = [];
     private readonly List<IRecordSource> _sources = [];
+    private Destination? _output;
     private UserCommand? _inputCommand;
     private string? _publishError;
     private string? _publishFailure;
@@ -71,6 +73,7 @@ internal sealed class RecordFeed(
                 () => new TopicSender(stage, BrokerCheckTopic, _known)));
         }
 
+        _output = output;
         if (output is not null)
         {
             _readers.Add(new TopicReader(output, cluster.Connection, ReceiveAsync));
@@ -144,6 +147,20 @@ internal sealed class RecordFeed(
     {
         await Task.WhenAll(_readers.Select(reader => reader.FinishAsync(token)));
         await (Expected?.FinishAsync(token) ?? Task.CompletedTask);
+    }
+
+    /// <summary>Takes the records that a failover has lost.</summary>
+    public void LoseWithSite(IEnumerable<ConsumedRecord> rescued)
+    {
+        RecordIds ids = _pipeline.Ids;
+        foreach (ConsumedRecord record in rescued.Where(each => each.Partition.Topic != BrokerCheckTopic))
+        {
+            (DeliveredRecord parts, string topic) = (RecordIds.PartsOf(record), record.Partition.Topic);
+            if (topic == _output?.Topic)
+                Ledger.LoseWithSite(ids.FindInTransit(parts), isResult: true);
+            else if (!Probes.Owns(topic))
+                Ledger.LoseWithSite(ids.FindInInput(parts), isResult: false);
+        }
     }
 
     public void Dispose()

@@ -25,7 +25,13 @@ internal sealed class FedRecord(long id, int partition, long sentAt, bool isWarm
 
     public long SecondSeenAt { get; set; }
 
-    public bool IsMissing => IsAcknowledged && !IsWarmUp && !IsDeadLettered && Copies == 0;
+    /// <summary>A failover has lost the input record, or a result.</summary>
+    public bool IsLostWithSite { get; set; }
+
+    /// <summary>The results that a failover has lost. <see cref="Copies"/> may include them.</summary>
+    public int LostCopies { get; set; }
+
+    public bool IsMissing => IsAcknowledged && !IsWarmUp && !IsDeadLettered && !IsLostWithSite && Copies == 0;
 }
 
 /// <summary>Matches a program's output records with its input records. Thread-safe.</summary>
@@ -205,6 +211,20 @@ internal sealed class RecordLedger(int partitions)
             FedRecord record = _records[(int)id - 1];
             Missing -= record.IsMissing ? 1 : 0;
             record.IsDeadLettered = true;
+        }
+    }
+
+    /// <summary>A failover has lost the record or a result of it, which is not the program's fault.</summary>
+    public void LoseWithSite(long? id, bool isResult)
+    {
+        lock (_gate)
+        {
+            if (id is null or < 1 || id > _records.Count)
+                return;
+            FedRecord record = _records[(int)id - 1];
+            Missing -= record.IsMissing ? 1 : 0;
+            record.IsLostWithSite = true;
+            record.LostCopies += isResult ? 1 : 0;
         }
     }
 

@@ -13,9 +13,10 @@ internal sealed class Report
 
     private Report(RunFacts facts, History history)
     {
-        Verdict judged = Judge.Check(history, facts.Promises);
+        SiteLosses losses = new(history);
+        Verdict judged = Judge.Check(losses.Surviving, facts.Promises);
         (Facts, History, Faults) = (facts, history, FaultEffects.Of(history));
-        _checks = [.. facts.Checks ?? [], .. FaultChecks.Of(facts, history, Faults)];
+        _checks = [.. facts.Checks ?? [], .. losses.Checks, .. FaultChecks.Of(facts, history, Faults)];
         _failovers = new(() => FailoverRow.Of(history, Faults, facts.Delays));
         _exercises = new(() => Coverage.Of(this));
 

@@ -23,7 +23,7 @@ internal sealed class FinalChecks(NodeCluster cluster, RunMonitor monitor, Progr
     {
         progress.Say("comparing the replicas");
         await cluster.StopAsync();
-        foreach (Node node in cluster.Nodes)
+        foreach (Node node in cluster.All)
             Observer.RecordExits(node, monitor);
         (int code, string output) = await Tool.TryAsync(
             cluster.Executable[0],

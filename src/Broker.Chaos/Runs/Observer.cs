@@ -22,12 +22,12 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
 
     public async Task RunAsync(CancellationToken until)
     {
-        foreach (Node node in cluster?.Nodes ?? [])
+        foreach (Node node in cluster?.All ?? [])
             node.OnStopped = () => Record(Functions.Stopped, node.Id);
 
         while (!until.IsCancellationRequested)
         {
-            foreach (Node node in cluster?.Nodes ?? [])
+            foreach (Node node in cluster?.All ?? [])
             {
                 await ReviveAsync(node);
             }
@@ -36,7 +36,7 @@ internal sealed class Observer(ClientOptions connection, NodeCluster? cluster, K
             await Deadline.SleepAsync(cluster is null ? DeployedPause : Pause, until);
         }
 
-        foreach (Node node in cluster?.Nodes ?? [])
+        foreach (Node node in cluster?.All ?? [])
             node.OnStopped = null;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Broker.Chaos.Clients;
 using Broker.Chaos.Clients.Killing;
 using Broker.Chaos.Clusters;
@@ -68,11 +69,13 @@ internal sealed class Run(
 
     private async Task RunClusterAsync(string folder, string brokers, CancellationToken token)
     {
-        await using INetwork network = await Choices.NetworkAsync(options.Network, options.Nodes);
+        int hosts = options.Sites * options.Nodes;
+        await using INetwork network = await Choices.NetworkAsync(options.Network, hosts);
         bool hasProxy = program is not null || Requirements.Of(options.Faults).HasFlag(Needs.Proxy);
-        await using ClientProxy? proxy = hasProxy ? new(network, options.Nodes) : null;
+        await using ClientProxy? proxy = hasProxy ? new(network, hosts) : null;
         await using NodeCluster cluster = new(
-            brokers, options.Nodes, proxy ?? network, options.Broker, options.Replicas, _settings, options.IsSecure)
+            brokers, options.Nodes, proxy ?? network, options.Broker, options.Replicas, _settings, options.IsSecure,
+            options.Sites)
         {
             HealTimeout = options.HealTimeout,
         };
@@ -83,11 +86,13 @@ internal sealed class Run(
         MortalLibrary clients = new(OverAmqp?.Invoke(chosen, cluster.EnableAmqp()) ?? chosen);
         TieredStore? store = options.IsTiered ? new(brokers) : null;
         store?.Attach(cluster);
+        SitePair? sites = options.Sites > 1 ? new(cluster, brokers) { OnLoss = RecordLoss } : null;
         Rig rig = new(cluster, network, clients)
         {
             Program = program?.Program,
             Proxy = proxy,
             Store = store,
+            Sites = sites,
             RecoveryLimit = options.Objectives.MaxRecovery,
             MinInSync = (int)(BrokerSettings.NumberOf("min.insync.replicas", _settings) ?? 1),
         };
@@ -102,6 +107,7 @@ internal sealed class Run(
 
         progress.Say($"starting {options.Nodes} brokers; seed {options.Seed}");
         await cluster.BootstrapAsync(token);
+        await (sites?.StartStandbysAsync(token) ?? Task.CompletedTask);
 
         // Before the program starts, which may run only briefly.
         await using Probes? probes = await PrepareProbesAsync(stage, token);
@@ -113,6 +119,7 @@ internal sealed class Run(
         }
 
         await workload.PrepareAsync(stage, token);
+        await (sites?.WaitForPointAsync(token) ?? Task.CompletedTask);
         FinalChecks final = new(cluster, _monitor, progress);
         await _monitor.WatchAsync(new Observer(cluster.Connection, cluster, stage.Keys, _monitor), async () =>
         {
@@ -133,6 +140,15 @@ internal sealed class Run(
             progress.Say($"the store holds {store.TopicObjects} objects of tiered topics");
             _checks.Add(store.Check);
         }
+    }
+
+    private void RecordLoss(IReadOnlyList<ConsumedRecord> rescued)
+    {
+        var offsets = rescued.Where(each => _keys.Contains(each.Partition)).GroupBy(each => _keys.KeyOf(each.Partition))
+            .ToImmutableSortedDictionary(
+                key => key.Key, key => key.Select(each => new PlacedValue(each.Offset.Value, 0)).ToImmutableArray());
+        _monitor.Record(Operation.Nemesis, OperationType.Info, Functions.Rescued, new Steps([new Poll(offsets)]));
+        program?.Feed?.LoseWithSite(rescued);
     }
 
     private async Task<Probes?> PrepareProbesAsync(Stage stage, CancellationToken token)

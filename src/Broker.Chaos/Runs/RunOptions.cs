@@ -54,6 +54,8 @@ internal sealed record RunOptions : LoadOptions
 
     public ImmutableArray<string> AllFaults => [.. Faults, .. Throughout];
 
+    public int Sites => Requirements.Of(Faults).HasFlag(Needs.Sites) ? 2 : 1;
+
     public bool HasAimedFaults => FaultCatalogue.Aimed.Any(fault => Faults.Contains(fault.Name));
 
     public bool UsesLongFaults => HasLongFaults || Scenario?.Faults.Any(step => step.IsLong) == true;

@@ -15,6 +15,8 @@ internal sealed class ClientKill : Fault
 
     public override string? Effect => _killed == 0 ? null : $"{_killed} clients lost their connections";
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _killed = await rig.Clients.KillHalfAsync(dice);

@@ -10,6 +10,8 @@ internal sealed class Kill : Fault
 
     public override string Description => "SIGKILL, then a restart";
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _killed = victims;

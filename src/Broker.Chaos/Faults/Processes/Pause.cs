@@ -14,6 +14,8 @@ internal sealed class Pause : Fault
 
     public override string? Effect => _wasUnresponsive ? "the broker did not respond" : null;
 
+    public override bool FollowsSites => true;
+
     public override Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _paused = victims;

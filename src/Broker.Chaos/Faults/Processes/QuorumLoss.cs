@@ -23,6 +23,8 @@ internal sealed class QuorumLoss : Fault
 
     public override bool IsAlone => true;
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         Node[] voters = [.. rig.Cluster.Nodes.Take(BrokerSettings.Voters)];

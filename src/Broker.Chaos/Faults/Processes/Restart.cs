@@ -10,6 +10,8 @@ internal sealed class Restart : Fault
 
     public override string Description => "SIGTERM, then a restart";
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _stopped = victims;

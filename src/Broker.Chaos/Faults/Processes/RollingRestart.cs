@@ -12,6 +12,8 @@ internal sealed class RollingRestart : Fault
 
     public override int Impairs(int victims, int brokers) => 1;
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         foreach (Node node in victims)

@@ -19,6 +19,8 @@ internal sealed class StoreOutage : Fault
 
     public override string? Effect => _errors > 0 ? $"{_errors} requests to the store failed" : null;
 
+    public override bool FollowsSites => true;
+
     public override async Task<string> BeginAsync(Rig rig, IReadOnlyList<Node> victims, Random dice)
     {
         _errorsBefore = await CountErrorsAsync(rig, victims);

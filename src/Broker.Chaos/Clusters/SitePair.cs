@@ -1,0 +1,137 @@
+using System.Text;
+using System.Text.Json;
+using Broker.Client;
+using Broker.Model;
+
+namespace Broker.Chaos.Clusters;
+
+/// <summary>The two sites of a run, which it operates with <c>broker site</c>, as an operator would.</summary>
+internal sealed class SitePair
+{
+    /// <summary>More than a run writes to a partition between two backup points.</summary>
+    private const int OffsetGap = 10_000_000;
+
+    private static readonly TimeSpan StandbyTimeout = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly NodeCluster _cluster;
+
+    /// <summary>Adds the sites to each broker's configuration. The user's settings stay.</summary>
+    public SitePair(NodeCluster cluster, string folder)
+    {
+        _cluster = cluster;
+        string store = new Uri(Directory.CreateDirectory(Path.Combine(folder, "site-store")).FullName).AbsoluteUri;
+        foreach (Node node in cluster.All)
+        {
+            node.AddSettings(
+            [
+                new("remote.storage.url", store),
+                new("site.name", NameOf(node)),
+                new("site.standby", node.Host == node.Id ? "false" : "true"),
+            ]);
+        }
+    }
+
+    /// <summary>Gets the records that each failover has lost.</summary>
+    public required Action<IReadOnlyList<ConsumedRecord>> OnLoss { get; init; }
+
+    public string ActiveName => NameOf(_cluster.Nodes[0]);
+
+    private Node[] Standbys => [.. _cluster.All.Except(_cluster.Nodes)];
+
+    public async Task StartStandbysAsync(CancellationToken token)
+    {
+        await Task.WhenAll(Standbys.Select(node => node.StartAsync()));
+        await WaitForStandbysAsync("ready", token);
+    }
+
+    /// <summary>Waits until the backup has the run's topics and users, which a site loss must not take.</summary>
+    public Task WaitForPointAsync(CancellationToken token)
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        return UntilAsync(
+            "a backup point",
+            status => status.GetProperty("pointTime") is { ValueKind: JsonValueKind.String } time
+                && time.GetDateTimeOffset() > now,
+            token);
+    }
+
+    public Task SwitchAsync() => MoveAsync("switch");
+
+    /// <summary>Call it after the active site has ended.</summary>
+    public async Task FailOverAsync()
+    {
+        // An earlier fault may have left the latest point partial.
+        string point = $"{(await StatusAsync()).GetProperty("lastCompletePoint")}";
+        await MoveAsync("failover", "--point", point, "--offset-gap", $"{OffsetGap}");
+    }
+
+    /// <summary>Restarts the lost site, which must retire, and makes it a standby.</summary>
+    /// <returns>The number of lost records.</returns>
+    public async Task<int> RescueAsync()
+    {
+        await Task.WhenAll(Standbys.Select(node => node.StartAsync()));
+        await WaitForStandbysAsync("retired", CancellationToken.None);
+        string output = await RunAsync(Standbys[0], ["rescue", .. Standbys.Select(node => node.Data)]);
+        ConsumedRecord[] lost = [.. output.Split('\n').Where(line => line.StartsWith('{')).Select(Parse)];
+        OnLoss(lost);
+        foreach (Node node in Standbys)
+            await RunAsync(node, ["rejoin", "--yes"]);
+        return lost.Length;
+    }
+
+    private static string NameOf(Node node) => node.Host == node.Id ? "a" : "b";
+
+    private static ConsumedRecord Parse(string line)
+    {
+        JsonElement json = JsonElement.Parse(line);
+        JsonElement[] headers = json.TryGetProperty("headers", out JsonElement all) ? [.. all.EnumerateArray()] : [];
+        return new(
+            new(json.GetProperty("topic").GetString()!, json.GetProperty("partition").GetInt32()),
+            new Offset(json.GetProperty("offset").GetInt64()), default, BytesOf(json, "key"), BytesOf(json, "value"),
+            [.. headers.Select(each => KeyValuePair.Create($"{each.GetProperty("key")}", BytesOf(each, "value")))]);
+    }
+
+    private static byte[]? BytesOf(JsonElement json, string name) =>
+        json.TryGetProperty($"{name}Base64", out JsonElement encoded) ? encoded.GetBytesFromBase64()
+        : json.TryGetProperty(name, out JsonElement text) && text.GetString() is { } utf8 ? Encoding.UTF8.GetBytes(utf8)
+        : null;
+
+    private async Task MoveAsync(params string[] command)
+    {
+        Node[] standbys = Standbys;
+        await RunAsync(standbys[0], [.. command, "--to", NameOf(standbys[0]), "--yes"]);
+        _cluster.Nodes = standbys;
+        await _cluster.StartAsync(CancellationToken.None);
+    }
+
+    private Task WaitForStandbysAsync(string state, CancellationToken token) => UntilAsync(
+        $"the hosts of site {NameOf(Standbys[0])} to be {state}",
+        status => status.GetProperty("isRunning").GetBoolean() && Standbys.Length == status.GetProperty("standbys")
+            .EnumerateArray().SelectMany(site => site.GetProperty("hosts").EnumerateArray())
+            .Count(host => host.GetProperty("state").ValueEquals(state)),
+        token);
+
+    private Task UntilAsync(string what, Func<JsonElement, bool> holds, CancellationToken token) => Deadline.UntilAsync(
+        what, StandbyTimeout,
+        async () =>
+        {
+            await Task.Delay(PollInterval, token);
+            return await StatusAsync() is { ValueKind: JsonValueKind.Object } status && holds(status);
+        },
+        token);
+
+    /// <summary>Undefined while the store has no sites.</summary>
+    private async Task<JsonElement> StatusAsync()
+    {
+        (_, string output) =
+            await Tool.TryAsync(_cluster.Executable[0], Arguments(Standbys[0], ["status", "--format", "json"]));
+        return output.StartsWith('{') ? JsonElement.Parse(output) : default;
+    }
+
+    private Task<string> RunAsync(Node host, string[] command) =>
+        Tool.RunAsync(_cluster.Executable[0], Arguments(host, command));
+
+    private string[] Arguments(Node host, string[] command) =>
+        [.. _cluster.Executable.Skip(1), "site", .. command, "--config", host.ConfigurationFile];
+}
