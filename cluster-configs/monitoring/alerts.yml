@@ -265,6 +265,30 @@ groups:
           summary: "The restore of a topic makes no progress"
           description: Run broker topic restores for the cause. See docs/operate/backup.md.
 
+      - alert: StandbyNotReady
+        expr: broker_health_condition{condition="standby_not_ready"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No standby site could take over at once"
+          description: Run broker site status for the cause. See docs/operate/second-site.md.
+
+      - alert: StandbyLagging
+        expr: broker_standby_lag_seconds > 120
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest backup point on standby broker {{ $labels.broker }} is {{ $value }} s old"
+          description: Check the active site and its backups with broker site status.
+
+      - alert: SiteLogUnavailable
+        expr: broker_health_condition{condition="site_log_unavailable"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} would not learn of a failover"
+          description: Check its access to the object store. See docs/operate/second-site.md.
+
       - alert: BackupCleanupFailing
         expr: broker_health_condition{condition="backup_cleanup_failing"} == 1
         for: 30m

@@ -66,6 +66,13 @@ restore:
   from: ""
   acceptDataLoss: false
 
+# One of two releases that share config's remote.storage.url, of which one serves clients.
+site:
+  # Empty: no second site.
+  name: ""
+  # This release is the standby: it creates no cluster, and runs no setup or finalize job. Swap it after a switch.
+  standby: false
+
 # For the broker and its restore, in Kubernetes' own syntax: a private CA or a directory store, for example.
 extraEnv: []
 extraVolumes: []

@@ -155,6 +155,36 @@ public sealed class HelmChartTests
             """));
     }
 
+    [Fact]
+    public async Task A_second_release_is_a_standby_and_takes_over()
+    {
+        await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
+        await cluster.ShellAsync("install -d -o 1654 -g 1654 bucket");
+        await new HelmRelease(cluster).InstallAsync(
+            "site.name=east,replicas=1,voters=1,security.enabled=false,config.remote.storage.url=file:///bucket",
+            $"extraVolumes[0].name=bucket,extraVolumes[0].hostPath.path={cluster.Folder}/bucket",
+            "extraVolumeMounts[0].name=bucket,extraVolumeMounts[0].mountPath=/bucket");
+
+        string output = await cluster.ShellAsync("""
+            site() { kubectl exec west-0 -- broker site "$@" --config /etc/broker/broker.json; }
+            kubectl exec broker-0 -- sh -c 'broker topic create kept && echo hello | broker produce kept'
+            helm get values broker -o json >values.json
+            helm install west ./chart -f values.json --set site.name=west,site.standby=true,hooks.finalize=true
+            kubectl rollout status statefulset/west --timeout 5m
+            until site status; do sleep 1; done
+            site switch --to west --yes
+            kubectl exec west-0 -- broker consume kept --from beginning --until-end
+
+            pods=$(kubectl get pods broker-0 west-0 -o 'jsonpath={..uid}')
+            helm upgrade broker ./chart --reuse-values --set site.standby=true
+            helm upgrade west ./chart --reuse-values --set site.standby=false
+            until site status; do sleep 1; done
+            [ "$pods" != "$(kubectl get pods broker-0 west-0 -o 'jsonpath={..uid}')" ] || echo same pods
+            """);
+
+        Assert.Matches(@"(?s)Site 'west' has taken over.*\nhello\n.*east +0 +ready.*same pods", output);
+    }
+
     /// <summary>The zone of each pod's node, by broker id.</summary>
     private static async Task<string[]> ZonesAsync(KubernetesCluster cluster)
     {

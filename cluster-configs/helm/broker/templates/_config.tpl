@@ -23,6 +23,11 @@ schema.registry.bind: "*:8082"
 {{- with include "broker.httpHosts" . | fromJsonArray }}
 http.api.allowed.hosts: {{ toJson . }}
 {{- end }}
+{{- with (.Values.site).name }}
+site.name: {{ quote . }}
+site.standby: {{ $.Values.site.standby | default false }}
+site.brokers: {{ until (int $.Values.replicas) | join "," | quote }}
+{{- end }}
 {{- if .Values.security.enabled }}
 listener.security.protocol.map: client:SASL_SSL{{ if (.Values.external).enabled }},external:SASL_SSL{{ end }}
 security.inter.broker.protocol: SSL

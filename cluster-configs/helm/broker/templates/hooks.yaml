@@ -9,7 +9,7 @@
 {{- $jobs = append $jobs (dict "events" $before "scripts" (list "api" "login" "drain")) }}
 {{- $jobs = append $jobs (dict "events" $after "scripts" (list "login" "unregister")) }}
 {{- end }}
-{{- if (.Values.hooks).finalize }}
+{{- if and (.Values.hooks).finalize (not (.Values.site).standby) }}
 {{- $_ := set $access "events" (print $before ",post-upgrade") }}
 {{- $jobs = append $jobs (dict "events" "post-upgrade" "scripts" (list "api" "login" "finalize")) }}
 {{- end }}
@@ -46,7 +46,7 @@ subjects:
   - { kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }} }
 {{- end }}
 {{- /* Not after a rollback: an older file could shorten retention or prune newer topics. */}}
-{{- if (.Values.setup).file }}
+{{- if and (.Values.setup).file (not (.Values.site).standby) }}
 {{- $jobs = append $jobs (dict "events" "post-install,post-upgrade" "scripts" (list "login" "setup") "setup" .Values.setup) }}
 ---
 apiVersion: v1

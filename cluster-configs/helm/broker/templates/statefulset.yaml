@@ -12,6 +12,12 @@
 {{- if and $restore.enabled (not (get $settings "remote.storage.url")) }}
 {{- fail "restore.enabled needs config.remote.storage.url" }}
 {{- end }}
+{{- if and (.Values.site).standby (not (.Values.site).name) }}{{ fail "site.standby needs site.name" }}{{ end }}
+{{- if and (.Values.site).name (not (get $settings "remote.storage.url")) }}
+{{- fail "site.name needs config.remote.storage.url" }}
+{{- end }}
+{{- /* The setting applies only to empty volumes, so swapping it restarts no pod. */}}
+{{- $checksum := $config | replace "\"site.standby\": true" "\"site.standby\": false" | sha256sum }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -31,7 +37,7 @@ spec:
         {{- range $key, $value := (.Values.remoteStorage).podLabels }}
         {{ quote $key }}: {{ include "broker.text" $value | quote }}
         {{- end }}
-      {{- $annotations := merge (dict "checksum/config" (sha256sum $config)) (.Values.podAnnotations | default dict) }}
+      {{- $annotations := merge (dict "checksum/config" $checksum) (.Values.podAnnotations | default dict) }}
       annotations: {{ include "broker.textMap" $annotations }}
     spec:
       terminationGracePeriodSeconds: 130
