@@ -22,6 +22,9 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
     /// <summary>Called when a fault has been injected.</summary>
     public Action? OnInjected { get; init; }
 
+    /// <summary>Waits until every kind of operation has succeeded, or has exceeded the recovery limit.</summary>
+    public Func<CancellationToken, Task> WaitForProbes { get; init; } = _ => Task.CompletedTask;
+
     /// <summary>Selects the topics that must stay available, besides the internal ones.</summary>
     public Func<string, bool> IsChecked { get; init; } = _ => true;
 
@@ -76,6 +79,10 @@ internal sealed class Nemesis(Rig rig, Sights sights, IRecorder recorder)
             await fault.WaitUntilReadyAsync(rig.Program!, until);
         if (await Deadline.SleepAsync(strike.After, until))
             await StrikeAsync(strike, () => Deadline.SleepAsync(strike.Lasts, until));
+
+        // Otherwise two changes of site can look like one outage, during which the cluster reported itself healthy.
+        if (strike.Fault.Needs.HasFlag(Needs.Sites))
+            await WaitForProbes(until);
     }
 
     /// <summary>Keeps a fault active until <paramref name="hold"/> has ended.</summary>

@@ -179,6 +179,7 @@ internal sealed class Run(
         Nemesis nemesis = new(rig, sights, _monitor)
         {
             OnInjected = () => probes?.Request(ProbeDelay),
+            WaitForProbes = until => probes?.FindStalledAsync(TimeSpan.Zero, until) ?? Task.CompletedTask,
             IsChecked = topic => Probes.Owns(topic) || stage.Keys.Contains(new TopicPartition(topic, 0)),
         };
         DeployedCluster view = new(stage, options.HealTimeout);
