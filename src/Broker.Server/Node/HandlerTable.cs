@@ -23,7 +23,8 @@ namespace Broker.Server.Node;
 internal static class HandlerTable
 {
     public static ApiDispatcher Create(
-        NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter, ClientAccess? access = null)
+        NodeServices services, ControlledShutdown shutdown, IPeerSender others, Meter meter,
+        ClientAccess? access = null)
     {
         List<ApiHandler> handlers =
         [
