@@ -17,7 +17,7 @@ public sealed class SettingsTests
                 .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
                 .Concat(RemoteStorageSettings.All).Concat(StreamsSettings.All)
                 .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
-                .Concat(RemoteLogSettings.All).Concat(BackupSettings.All)
+                .Concat(RemoteLogSettings.All).Concat(BackupSettings.All).Concat(SiteSettings.All)
                 .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
                 .Concat(SchemaRegistrySettings.All).Concat(LegacySettings.All)
                 .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
