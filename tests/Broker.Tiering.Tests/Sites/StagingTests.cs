@@ -81,6 +81,7 @@ public sealed class StagingTests
 
         // The standby restarts, so what it has is on its disk.
         await TwoSites.KillAsync(sites.B);
+        sites.ForgetReports("b");
         long downloaded = 0;
         sites.B[0].Wrap = store => new WatchedStore(store) { OnRead = bytes => Interlocked.Add(ref downloaded, bytes) };
         sites.B[0].Start();

@@ -66,13 +66,20 @@ public sealed class SwitchTests
         await client.Admin.CreateTopicAsync("orders", new() { Partitions = 1 }, Token);
         await sites.UntilReadyAsync("b");
         await TwoSites.KillAsync(sites.B);
+        var reports = new HostReports(sites.Files.Archive.Store);
+        HostReport ready = HostReport.Of(sites.B[0].Options, HostRole.Standby);
         sites.B[0].Wrap = store => new WatchedStore(store) { Hides = data => data.AsSpan().IndexOf("unlucky"u8) >= 0 };
         await using var producer = client.CreateProducer<string, string>();
         await producer.SendAsync(new("orders", "unlucky", ""), Token);
 
-        // The standby's last report is still current.
+        // The standby seems to be ready, and finds the corrupt object only in its promotion.
+        await reports.WriteAsync(ready, Token);
         Task switching = sites.Operations.SwitchAsync("b", Token);
-        await sites.UntilSurveyAsync("the promotion", survey => survey.Record.Phase == SitePhase.Promoting);
+        await sites.UntilAsync("the promotion", async () =>
+        {
+            await reports.WriteAsync(ready, Token);
+            return (await sites.Operations.SurveyAsync(Token)).Record.Phase == SitePhase.Promoting;
+        });
         sites.B[0].Start();
         await sites.Operations.FailOverAsync(new("b", null, Force: false, AcceptsLoss: true, 0), Token);
         await switching;
@@ -110,7 +117,11 @@ public sealed class SwitchTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => command);
         await TwoSites.KillAsync(sites.All);
         host.Wrap = store => store;
-        Array.ForEach(sites.All, each => each.Start());
+        sites.ForgetReports("b");
+        sites.B[0].Start();
+        if (writer == "a")
+            await sites.UntilSurveyAsync("the standby", survey => survey.Standbys is [{ SwitchProblem: null }]);
+        sites.A[0].Start();
 
         Task resumed = sites.Operations.SwitchAsync("b", Token);
         await sites.UntilAsync("the switch", () =>

@@ -63,6 +63,10 @@ internal sealed class TwoSites : IAsyncDisposable
     public Task UntilReadyAsync(string site) => UntilSurveyAsync($"standby {site}", survey =>
         survey.Standbys.Any(each => each.Name == site) && SiteOperations.FindSwitchProblem(survey, site) is null);
 
+    /// <summary>Call it while the site is down, so that its last reports do not count as current.</summary>
+    public void ForgetReports(string site) =>
+        Array.ForEach(Directory.GetFiles(Files.PathOf(BackupSite.Bucket, "sites", "hosts", site)), File.Delete);
+
     public async Task SwitchAsync(string site)
     {
         await UntilReadyAsync(site);
