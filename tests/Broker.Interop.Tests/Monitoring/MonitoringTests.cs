@@ -39,8 +39,17 @@ public sealed class MonitoringTests : IDisposable
             config["offsets.topic.num.partitions"] = 1;
             config["transaction.state.log.num.partitions"] = 1;
             config["group.initial.rebalance.delay.ms"] = 0;
+            config["site.name"] = "east";
         });
-        using var prometheus = new Prometheus(cluster.Brokers.Select(broker => broker.Http));
+        await using ProcessCluster standby = await ProcessCluster.StartAsync(1, configure: config =>
+        {
+            config["schema.registry.bind"] = "127.0.0.1:0";
+            config["amqp.bind"] = "127.0.0.1:0";
+            config["remote.storage.url"] = new Uri($"{_certificates}/remote-storage").AbsoluteUri;
+            config["site.name"] = "west";
+            config["site.standby"] = true;
+        });
+        using var prometheus = new Prometheus(cluster.Brokers.Concat(standby.Brokers).Select(broker => broker.Http));
         using IAdminClient admin = new AdminClientBuilder(ConfigOf(cluster)).Build();
         await admin.CreateTopicsAsync([
             new() { Name = "orders", NumPartitions = 3, Configs = new() { ["min.insync.replicas"] = "3" } },
