@@ -329,10 +329,8 @@ public sealed class BrokerNode
             QuorumSetup.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity };
 
         // The wait for the other voters never ends if the site is lost, and a failover must interrupt it.
-        IMetadataLog log = _options.Site.Name is null
-            ? await _environment.OpenMetadataLog(quorum, peers.Channel, Fail, stop)
-            : await UnlessFailedAsync(
-                async token => await _environment.OpenMetadataLog(quorum, peers.Channel, Fail, token), stop);
+        IMetadataLog log = await UnlessFailedAsync(
+            async token => await _environment.OpenMetadataLog(quorum, peers.Channel, Fail, token), stop);
         try
         {
             await ServeAsync(

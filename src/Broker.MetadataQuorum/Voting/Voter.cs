@@ -438,13 +438,11 @@ internal sealed class Voter : IAsyncDisposable
     {
         while (_feed.Image.ClusterId.IsEmpty && !leading.IsCancellationRequested)
         {
-            var record = new ClusterCreated(ClusterId.New(_environment.Random), _options.FoundingLevel);
-            MetadataRecord[] records = record.Level >= FeatureLevel.DefaultReplication
-                ? [record, new ReplicationDefaultSet(Factor: 3)]
-                : [record];
+            var cluster = ClusterId.New(_environment.Random);
+            MetadataRecord[] records = Bootstrap.Records(cluster, _options.FoundingLevel);
             if ((await CommitAsync(term, records, leading)).Status == ProposeStatus.Committed)
             {
-                _environment.Log.ClusterFounded(record.Cluster);
+                _environment.Log.ClusterFounded(cluster);
             }
         }
 

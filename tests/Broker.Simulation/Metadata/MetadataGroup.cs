@@ -174,7 +174,7 @@ internal sealed class MetadataGroup
         _leaderlessSince = 0;
         _queue.Trace.Note(_queue.Now, "metadata", $"broker {leader} leads in term {Leadership.Term}");
         if (Last == 0)
-            Commit([new ClusterCreated(ClusterId.New(_queue.Random), FoundingLevel)]);
+            Commit([.. Bootstrap.Records(ClusterId.New(_queue.Random), FoundingLevel)]);
         foreach (MetadataMember member in _members.Values)
             member.Hear();
     }
