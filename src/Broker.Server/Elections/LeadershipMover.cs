@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Partitions;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Elections;
@@ -43,6 +44,9 @@ internal sealed partial class LeadershipMover(
     private readonly ChangedPartitions _elected = new();
     private readonly TransferSchedule _schedule = new();
     private long _preferences = -1;
+
+    /// <summary>Delays the transfers to preferred leaders, because a backup point needs stable leaders.</summary>
+    public BackupPause Pause { get; } = new();
 
     private int Rate => options.At(watch.Image).Leadership.RebalanceRate;
 
@@ -109,6 +113,9 @@ internal sealed partial class LeadershipMover(
 
         foreach (Handover due in _schedule.NextRound(_preferred.Misplaced.Count(), Rate, FindDue))
         {
+            while (Pause.Pending is { } paused)
+                await paused.OrCancelledAsync(cancellation);
+
             // Votes that take this long to flush would leave the partition without a leader for several elections.
             if (diskLatency() > options.Own.Raft.ElectionMin)
                 break;

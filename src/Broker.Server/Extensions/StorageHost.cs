@@ -24,6 +24,9 @@ internal sealed class StorageHost : ClusterHost
 
     public required TransactionCoordinators Transactions { get; init; }
 
+    /// <summary>Delays the transfers to preferred leaders.</summary>
+    public required BackupPause Transfers { get; init; }
+
     public required ShareReplicas Queues { get; init; }
 
     public required DiskReserve Reserve { get; init; }

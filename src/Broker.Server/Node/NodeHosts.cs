@@ -27,6 +27,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
         Replicas = replicas.Host,
         Partitions = replicas.Partitions,
         Transactions = replicas.Transactions,
+        Transfers = replicas.Leaders.Pause,
         Queues = replicas.Queues.Replicas,
         Reserve = parts.Storage.Resources.Reserve,
         KeepFrom = replicas.Retention.KeepFrom,

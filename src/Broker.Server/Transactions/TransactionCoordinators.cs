@@ -28,7 +28,7 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     private readonly ConcurrentDictionary<PartitionId, TransactionCoordinator> _coordinators = new();
     private readonly IdEvictor _evictor = new(cluster, resources);
 
-    public CommitPause Pause => resources.Pause;
+    public BackupPause Pause => resources.Pause;
 
     /// <summary>Returns the coordinators in partition order.</summary>
     public IReadOnlyList<TransactionCoordinator> All() => [.. _coordinators.Values.OrderBy(each => each.Id)];

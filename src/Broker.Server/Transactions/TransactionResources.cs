@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Budgets;
+using Broker.Server.Partitions;
 using Broker.Server.Timing;
 using Broker.Server.Transactions.Ending;
 using Microsoft.Extensions.Logging;
@@ -30,7 +31,8 @@ internal sealed record TransactionResources
     /// <summary>False in an upgraded cluster, which evicts only Flink's form of id, from a full budget.</summary>
     public Func<bool> EvictsEarly { get; init; } = () => false;
 
-    public CommitPause Pause { get; } = new();
+    /// <summary>Delays EndTxn requests.</summary>
+    public BackupPause Pause { get; } = new();
 
     public required ILogger Logger { get; init; }
 

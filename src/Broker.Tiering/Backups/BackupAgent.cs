@@ -25,6 +25,9 @@ internal sealed class BackupAgent(
     private static readonly TimeSpan UploadPoll = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(45);
 
+    /// <summary>Far longer than a cut takes. A stuck round must not keep leaders from returning.</summary>
+    private static readonly TimeSpan TransferPause = TimeSpan.FromSeconds(10);
+
     private readonly Turns _turn = new(1);
 
     // For each queue, the last point whose cut has older delivery state than records, and so must not be reused.
@@ -104,6 +107,7 @@ internal sealed class BackupAgent(
 
         var round = _round = new Round(
             request.Round, request.MayCarry, _uploader, CancellationTokenSource.CreateLinkedTokenSource(stopping));
+        host.Transfers.Until(round.Confirmed.Task.WithinAsync(TransferPause, time, CancellationToken.None));
         var coordinators = host.Transactions.All().ToDictionary(each => each.Id);
         return Report(host.Replicas.Replicas.Where(replica => replica.Status.IsLeaderReady).Select(TermOf).Select(
             report => report is not null && coordinators.TryGetValue(report.Id, out var coordinator)
@@ -257,6 +261,7 @@ internal sealed class BackupAgent(
 
     private async Task<BackupResponse> PollUploadAsync(Round round)
     {
+        round.Confirmed.TrySetResult();
         round.Upload ??= UploadAsync(round);
         return await round.Upload.WithinAsync(UploadPoll, time, round.Ending.Token)
             ? await round.Upload
@@ -294,6 +299,7 @@ internal sealed class BackupAgent(
         {
             _round = null;
             round.Resumed.TrySetResult();
+            round.Confirmed.TrySetResult();
             round.Ending.Cancel();
 
             // Waits for the upload however it ends, since the next round pins the same logs.
@@ -309,6 +315,9 @@ internal sealed class BackupAgent(
     private sealed record Round(Guid Id, bool MayCarry, PointUploader Uploader, CancellationTokenSource Ending)
     {
         public TaskCompletionSource Resumed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes once all brokers have reported their terms, so that leaders may change again.</summary>
+        public TaskCompletionSource Confirmed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public SortedDictionary<PartitionId, PartitionCut> Cuts { get; } = [];
 

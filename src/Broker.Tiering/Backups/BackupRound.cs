@@ -26,6 +26,8 @@ internal sealed class BackupRound(
     /// <summary>Bounds how long logs stay pinned. The next attempt continues the uploads.</summary>
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan TransferTime = TimeSpan.FromMilliseconds(250);
+
     // The brokers that have completed every step so far.
     private BrokerId[] _brokers = [];
     private string? _firstError;
@@ -86,13 +88,22 @@ internal sealed class BackupRound(
     private async Task BeginAsync(ClusterImage image, CancellationToken cancellation)
     {
         List<ReplicaReport> leaders = await ReportsAsync(BackupStep.Begin, cancellation);
-        PartitionId[] leaderless =
-            [.. ConsistentCut.PartitionsOf(image).Select(each => each.Id).Except(leaders.Select(each => each.Id))];
+        if (FindLeaderless().Length > 0)
+        {
+            // The brokers now begin no transfer to a preferred leader, but one may have been in flight.
+            await Task.Delay(TransferTime, time, cancellation);
+            leaders = await ReportsAsync(BackupStep.Begin, cancellation);
+        }
+
+        PartitionId[] leaderless = FindLeaderless();
         if (leaderless.Length > 0 && !request.MayCarry)
             throw ConsistentCut.NoLeader(leaderless.Length);
         _needsNoProof = MayBeUnproven && leaderless.Length > 0;
         if (!_needsNoProof)
             CarriedCuts.Validate(image, leaderless, leaders, previous);
+
+        PartitionId[] FindLeaderless() =>
+            [.. ConsistentCut.PartitionsOf(image).Select(each => each.Id).Except(leaders.Select(each => each.Id))];
     }
 
     private bool CanCarry(ClusterImage image, PartitionId[] carried, IEnumerable<ReplicaReport> coordinators)
