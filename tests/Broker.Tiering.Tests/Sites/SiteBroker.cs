@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Reflection;
 using Broker.Server;
 using Broker.Server.Configuration;
+using Broker.Server.Recovery;
+using Broker.Storage;
 using Broker.Testing.Faults;
 using Broker.Tiering.Sites;
 using Broker.Tiering.Stores;
@@ -19,6 +22,7 @@ internal sealed class SiteBroker(BrokerOptions options)
 
     public StoreFaults Faults { get; } = new();
 
+    /// <summary>These spare the site's record, so that it can overtake the logs.</summary>
     public ActiveFaults Disk { get; } = new();
 
     /// <summary>Wraps the stores of the next broker.</summary>
@@ -59,7 +63,7 @@ internal sealed class SiteBroker(BrokerOptions options)
             BrokerEnvironment real = NewEnvironment();
             resources.Enqueue(real.Files as IDisposable);
             var files = new FencedFileSystem(real.Files, new DiskFaults(Disk, stop), Options.DataDirectory);
-            BrokerEnvironment environment = real.WithFiles(files).WithWrappedTiering(
+            BrokerEnvironment environment = real.WithFiles(SplitFiles.Of(real.Files, files)).WithWrappedTiering(
                 store => Wrap(new FaultyStore(Keep(store), Faults, TimeProvider.System, new Random())));
             BrokerNode node = Node = new(Options, environment with { NewMeter = name => Keep(new Meter(name)) });
             try
@@ -82,5 +86,25 @@ internal sealed class SiteBroker(BrokerOptions options)
                 return resource;
             }
         }
+    }
+
+    internal class SplitFiles : DispatchProxy
+    {
+        private (IFileSystem Site, IFileSystem Other) _files;
+
+        public static IFileSystem Of(IFileSystem site, IFileSystem other)
+        {
+            IFileSystem split = Create<IFileSystem, SplitFiles>();
+            ((SplitFiles)split)._files = (site, other);
+            return split;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(
+            IsSpared(targetMethod, args) ? _files.Site : _files.Other,
+            BindingFlags.DoNotWrapExceptions, null, args, null);
+
+        private static bool IsSpared(MethodInfo method, object?[]? args) =>
+            method.Name == nameof(IFileSystem.FlushDirectory)
+            || (args is [string path, ..] && path.Contains($"/{RecoveryFiles.SiteFolder}/"));
     }
 }

@@ -45,7 +45,7 @@ public sealed class SwitchTests
         // The followers' disks are slow for the partition, but not for the site's record.
         BrokerId leader = (await client.Admin.DescribeTopicAsync("fast", Token)).Partitions[0].Leader;
         foreach (SiteBroker follower in sites.A.Where(host => host.Options.Id != leader))
-            follower.Disk.Add(FaultKinds.SlowDisk, TimeSpan.FromMilliseconds(700));
+            follower.Disk.Add(FaultKinds.SlowDisk, TimeSpan.FromMilliseconds(1500));
         Task switching = sites.Operations.SwitchAsync("b", Token);
         List<string> sent = ["first"];
         while (!switching.IsCompleted)
