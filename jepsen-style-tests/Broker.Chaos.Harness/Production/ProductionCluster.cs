@@ -38,11 +38,12 @@ internal sealed class ProductionCluster : IAsyncDisposable
     };
 
     /// <param name="folder">An existing folder for configuration, logs, data and the store.</param>
-    public ProductionCluster(string folder, INetwork network)
+    /// <param name="sites">With 2, the second site is a standby that <see cref="Sites"/> starts.</param>
+    public ProductionCluster(string folder, INetwork network, int sites = 1)
     {
         (Folder, Store) = (folder, new(folder));
-        Cluster = new(folder, Brokers, network, [Tree.Broker], settings: BaseSettings, isSecure: true);
-        foreach (Node node in Cluster.Nodes)
+        Cluster = new(folder, Brokers, network, [Tree.Broker], settings: BaseSettings, isSecure: true, sites: sites);
+        foreach (Node node in Cluster.All)
             node.Wrap(["env", $"DOTNET_GCHeapHardLimit={MemoryLimit / 4 * 3:X}"]);
     }
 
@@ -52,6 +53,9 @@ internal sealed class ProductionCluster : IAsyncDisposable
 
     public TieredStore Store { get; }
 
+    /// <summary>Null unless the profile has two sites, and has started.</summary>
+    public SitePair? Sites { get; private set; }
+
     /// <summary>A user with all ACLs, who is no super user.</summary>
     public ClientOptions Connection => Cluster.Connection;
 
@@ -59,14 +63,14 @@ internal sealed class ProductionCluster : IAsyncDisposable
     /// <param name="configure">Prepares each broker before its first start.</param>
     /// <exception cref="ClusterException">The test failed, or a broker exited. The logs are kept.</exception>
     public static async Task RunAsync(
-        Func<ProductionCluster, Task> test, CancellationToken token, Action<Node>? configure = null)
+        Func<ProductionCluster, Task> test, CancellationToken token, Action<Node>? configure = null, int sites = 1)
     {
         string folder = Directory.CreateTempSubdirectory("production-").FullName;
         try
         {
             await using LoopbackNetwork network = new();
-            await using ProductionCluster profile = new(folder, network);
-            foreach (Node node in profile.Cluster.Nodes)
+            await using ProductionCluster profile = new(folder, network, sites);
+            foreach (Node node in profile.Cluster.All)
                 configure?.Invoke(node);
             await profile.StartAsync(release: null, [], token);
             await profile.GrantSubjectsAsync(token);
@@ -140,7 +144,7 @@ internal sealed class ProductionCluster : IAsyncDisposable
 
     private void AddNewSettings(IReadOnlyCollection<KeyValuePair<string, string>> settings)
     {
-        foreach (Node node in Cluster.Nodes)
+        foreach (Node node in Cluster.All)
         {
             node.AddSettings([new("broker.rack", $"rack-{node.Id}")]);
             node.AddSettings([new("schema.registry.bind", $"{node.Addresses.SchemaRegistry}"), .. settings]);
@@ -148,6 +152,8 @@ internal sealed class ProductionCluster : IAsyncDisposable
 
         Cluster.EnableAmqp();
         Store.Attach(Cluster);
+        if (Cluster.All.Count > Brokers)
+            Sites = new(Cluster, Folder) { OnLoss = _ => { } };
     }
 
     private Task WaitForUserAsync(ClientOptions user, CancellationToken token) =>

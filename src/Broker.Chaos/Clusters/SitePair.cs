@@ -9,7 +9,7 @@ namespace Broker.Chaos.Clusters;
 internal sealed class SitePair
 {
     /// <summary>More than a run writes to a partition between two backup points.</summary>
-    private const int OffsetGap = 10_000_000;
+    public const int OffsetGap = 10_000_000;
 
     private static readonly TimeSpan StandbyTimeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);

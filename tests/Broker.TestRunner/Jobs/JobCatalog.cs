@@ -105,6 +105,7 @@ internal static class JobCatalog
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
         new("sites", "Commands.SiteCommandTests."),
+        new("production-sites", "Production.Sites."),
         new("detection", "Detection.") { Parts = 3 },
         new("histories", "Checkers.LargeHistoryTests.") { Parts = 3, Lane = Lane.Background },
         new("") { Parts = 3 },

@@ -12,9 +12,9 @@ namespace Broker.Chaos.Tests.Production.Admin;
 /// <summary>Compares what the scenarios ran with what the product offers. Anything new is required.</summary>
 internal sealed class AdminCoverage
 {
-    /// <summary>These work on files or start their own brokers, and never log in.</summary>
+    /// <summary>These work on files or the store, or start their own brokers, and never log in.</summary>
     private const string OfflineCommands =
-        "^(backup|chaos|config|dev|log|recover|remote-storage|restore|serve|tls)( |$)";
+        "^(backup|chaos|config|dev|log|recover|remote-storage|restore|serve|site|tls)( |$)";
 
     private const string ReadingCommands =
         " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop)$";
