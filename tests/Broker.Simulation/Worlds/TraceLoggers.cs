@@ -1,3 +1,4 @@
+using Broker.Server.Security;
 using Broker.Simulation.Time;
 using Microsoft.Extensions.Logging;
 
@@ -8,7 +9,8 @@ namespace Broker.Simulation.Worlds;
 internal sealed class TraceLoggers(EventQueue queue, string who, Action<EventId, Exception>? failed = null)
     : ILoggerFactory
 {
-    public ILogger CreateLogger(string categoryName) => new TraceLogger(queue, who, failed);
+    public ILogger CreateLogger(string categoryName) =>
+        new TraceLogger(queue, who, failed, isAudit: categoryName == AuditLog.Category);
 
     public void AddProvider(ILoggerProvider provider)
     {
@@ -18,13 +20,16 @@ internal sealed class TraceLoggers(EventQueue queue, string who, Action<EventId,
     {
     }
 
-    private sealed class TraceLogger(EventQueue queue, string who, Action<EventId, Exception>? failed) : ILogger
+    private sealed class TraceLogger(EventQueue queue, string who, Action<EventId, Exception>? failed, bool isAudit)
+        : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) =>
-            queue.Trace.IsOn ? logLevel >= LogLevel.Debug : failed is not null && logLevel >= LogLevel.Warning;
+        // A broker does more work if it audits, and a trace must not change the run that it explains.
+        public bool IsEnabled(LogLevel logLevel) => queue.Trace.IsOn || isAudit
+            ? logLevel >= LogLevel.Debug
+            : failed is not null && logLevel >= LogLevel.Warning;
 
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,

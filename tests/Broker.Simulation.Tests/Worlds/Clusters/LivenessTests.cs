@@ -79,11 +79,6 @@ public sealed class LivenessTests
     public void Distant_brokers_stay_available() => Searches.RunWorlds("distant", 1);
 
     [Fact]
-    [Trait("Tier", "Full")]
-    public void A_restored_broker_learns_of_its_rollback_from_a_peer_that_met_the_witness_first() =>
-        Searches.RunWorlds<ClusterWorld>("distant", [130737165], world => Assert.Equal(1, world.Seat(new(3)).Resets));
-
-    [Fact]
     public void A_broker_whose_disk_stays_hung_loses_its_replicas_and_returns_when_it_recovers()
     {
         var world = new ClusterWorld(2, Calm with { Brokers = 4, LosesABroker = true, HasStalls = true });

@@ -50,6 +50,52 @@ public sealed class StaleDiskTests : IDisposable
     }
 
     [Fact]
+    public void A_witness_that_has_written_nothing_still_knows_the_rollback_after_a_restart()
+    {
+        Destination queue = _routed.Create("jobs", replicas: 2);
+        BrokerId[] replicas = [.. Intact.Cluster!.Image.FindTopic(queue.Id)!.Partitions[0].Replicas];
+        (BrokerSeat restored, BrokerSeat idle) =
+            (World.Seat(replicas[0]), World.Seats.Single(seat => !replicas.Contains(seat.Id)));
+        Produce(queue, "seen");
+        World.RunFor(RollbackTrial.Remembered);
+        SimulatedFileSystem snapshot = restored.Disk.Durable();
+        Produce(queue, "precious");
+        KillAll();
+        World.Losses.RollBack(restored, snapshot);
+
+        Array.ForEach([restored, idle], seat => seat.Start());
+        World.RunFor(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(1, restored.Resets);
+    }
+
+    [Fact]
+    public void A_restored_broker_learns_of_its_rollback_from_a_peer_that_meets_the_witness_later()
+    {
+        Destination queue = Create();
+        Lagging.Kill();
+        SimulatedFileSystem snapshot = Stale.Disk.Durable();
+        Produce(queue, "precious");
+        Stale.Kill();
+        World.Losses.RollBack(Stale, snapshot);
+        World.Network.Distance = TimeSpan.FromMilliseconds(150);
+        foreach (BrokerSeat seat in (BrokerSeat[])[Stale, Lagging])
+        {
+            World.Network.Cut(Intact.Id, seat.Id);
+            World.Network.Cut(seat.Id, Intact.Id);
+            seat.Start();
+        }
+
+        World.RunFor(TimeSpan.FromSeconds(3));
+        Assert.Equal(0, Stale.Resets);
+        World.Network.Mend(Intact.Id, Lagging.Id);
+        World.Network.Mend(Lagging.Id, Intact.Id);
+        World.RunFor(TimeSpan.FromSeconds(20));
+
+        Assert.Equal((1, null), (Stale.Resets, ConditionOf(Lagging, "history_diverged")));
+    }
+
+    [Fact]
     public void A_reattached_volume_counts_as_a_power_loss()
     {
         Destination queue = _routed.Create("jobs", configs: [new(TopicConfigTable.Durability, "relaxed")]);
