@@ -9,7 +9,10 @@ public sealed class DiskFaultTests
     [Fact]
     public async Task A_full_disk_hands_leadership_over_and_recovers_by_itself()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        // The old leader learns the outcome from the next one, and a slow election can outlast the default limit.
+        ClusterOptions options = new();
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            options with { Host = options.Host with { UncertainLimit = TimeSpan.FromMinutes(1) } });
         await cluster.ProposeAsync(0, 10);
         TestBroker full = await cluster.LeaderAsync();
         Replica replica = full.ReplicaOf(TestCluster.Group());
