@@ -57,12 +57,13 @@ public sealed class NamingTests
             .Select(token => token.ValueText)
             .ToHashSet(StringComparer.Ordinal);
 
-        // BenchmarkDotNet derives from the classes that it measures.
+        // BenchmarkDotNet derives from the classes that it measures, and the runtime from each proxy.
         Report.None(
             from file in Repository.Sources.Where(file => file.Project != "Broker.Benchmarks")
             from type in file.Unit.DescendantNodes().OfType<TypeDeclarationSyntax>()
             where type.IsKind(SyntaxKind.ClassDeclaration) || type.IsKind(SyntaxKind.RecordDeclaration)
             where !type.Modifiers.Any(IsSealedStaticAbstractOrPartial) && !bases.Contains(type.Identifier.ValueText)
+            where $"{type.BaseList?.Types}" != nameof(System.Reflection.DispatchProxy)
             select $"{file.At(type)} {type.Identifier.ValueText}",
             "classes are sealed unless a subclass exists");
     }

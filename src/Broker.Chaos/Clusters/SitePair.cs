@@ -27,6 +27,7 @@ internal sealed class SitePair
             [
                 new("remote.storage.url", store),
                 new("site.name", NameOf(node)),
+                new("site.brokers", string.Join(',', cluster.Nodes.Select(each => each.Id))),
                 new("site.standby", node.Host == node.Id ? "false" : "true"),
             ]);
         }
