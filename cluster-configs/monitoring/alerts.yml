@@ -488,6 +488,14 @@ groups:
           summary: "Broker {{ $labels.broker }} lacks the memory to order the whole backlog of a queue"
           description: Add workers or memory. See queue_index_full in docs/operate/runbooks.md.
 
+      - alert: QueueDeduplicationShort
+        expr: broker_health_condition{condition="queue_deduplication_short"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Broker {{ $labels.broker }} lacks the memory for a queue's whole deduplication window"
+          description: Shorten it, or add memory. See queue_deduplication_short in docs/operate/runbooks.md.
+
       - alert: DeadLettersBlocked
         expr: broker_health_condition{condition="dead_letters_blocked"} == 1
         for: 5m

@@ -57,6 +57,7 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
             Flow = host.Flow,
             MaxMessageBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxMessageBytes),
             MaxBodyBytes = HeapShare.AmqpMessage.Of(limits, _clients.Options.Amqp.MaxBodyBytes),
+            ReportedVersion = _clients.Options.Amqp.ReportedVersion,
             IdleTimeout = _clients.Options.Amqp.IdleTimeout,
             StallTimeout = _clients.Options.Connections.StallTime,
             Legacy = _clients.Options.Legacy,

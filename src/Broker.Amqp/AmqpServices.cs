@@ -26,6 +26,9 @@ internal sealed record AmqpServices(IRouter Router, ConsumerRegistry Consumers, 
     /// <summary>The largest body of an AMQP 0-9-1 message.</summary>
     public int MaxBodyBytes { get; init; }
 
+    /// <inheritdoc cref="AmqpOptions.ReportedVersion"/>
+    public string? ReportedVersion { get; init; }
+
     /// <summary>Zero: clients need not send heartbeats.</summary>
     public required TimeSpan IdleTimeout { get; init; }
 

@@ -54,7 +54,10 @@ internal sealed class RabbitHandshake(ConnectionHost host)
     /// <exception cref="ReplyException">The client broke the protocol or did not authenticate.</exception>
     public async Task<string> RunAsync()
     {
-        new FrameWriter(host.Stream, 0, Method.ConnectionStart).Raw(0, 9).LongString(ServerProperties.Encoded.Span)
+        FieldTable server = host.Services.ReportedVersion is { } version
+            ? ServerProperties.With("version", FieldValue.Of(version))
+            : ServerProperties;
+        new FrameWriter(host.Stream, 0, Method.ConnectionStart).Raw(0, 9).LongString(server.Encoded.Span)
             .LongString(Encoding.ASCII.GetBytes(string.Join(' ', Login.Mechanisms))).LongString("en_US"u8).Send();
         Login.RequireMechanism();
         await LogInAsync(await ReadAsync(Method.ConnectionStartOk));

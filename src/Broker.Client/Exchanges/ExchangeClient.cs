@@ -6,7 +6,7 @@ using Broker.Protocol.Admin.Exchanges;
 namespace Broker.Client.Exchanges;
 
 /// <summary>
-/// Manages the virtual hosts, exchanges, queues and bindings of AMQP 0-9-1 clients. Thread-safe.
+/// Manages the virtual hosts, exchanges, queues, bindings and policies of AMQP 0-9-1 clients. Thread-safe.
 /// </summary>
 /// <remarks>
 /// A change returns once all brokers route by it. Its result is false if there was nothing to do, which is also
@@ -75,6 +75,21 @@ public sealed class ExchangeClient : IExchangeClient
     {
         ArgumentNullException.ThrowIfNull(binding);
         return ChangeAsync(ExchangeOperations.Unbind, binding, $"unbind '{binding.Destination}'", token);
+    }
+
+    /// <summary>
+    /// Creates, replaces and deletes policies in one atomic change, and returns the effect of each, in that order.
+    /// Needs feature level 12, and Alter on the cluster or, except for operator policies, all permissions on the
+    /// virtual host. A protection refuses it with <see cref="ErrorCode.PolicyViolation"/>.
+    /// </summary>
+    public async Task<IReadOnlyList<PolicyEffect>> ChangePoliciesAsync(
+        ChangePoliciesRequest request, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        const string Failed = "cannot change policies";
+        return (await _admin.Operations.TryRunAsync(ExchangeOperations.ChangePolicies, request, Failed, token)
+            .ConfigureAwait(false))?.Effects
+            ?? throw ApacheKafka.OrOlder(Failed, "policies need brokers of release 1.3.0; upgrade them");
     }
 
     private async Task<bool> ChangeAsync<T>(

@@ -37,4 +37,9 @@ public interface IExchangeClient
 
     /// <inheritdoc cref="ExchangeClient.UnbindAsync"/>
     Task<bool> UnbindAsync(BindingDefinition binding, CancellationToken token = default);
+
+    /// <inheritdoc cref="ExchangeClient.ChangePoliciesAsync"/>
+    Task<IReadOnlyList<PolicyEffect>> ChangePoliciesAsync(
+        ChangePoliciesRequest request, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ChangePoliciesAsync)}.");
 }

@@ -73,6 +73,15 @@ public static class DeliverySchedule
         this ProducerRecord<TKey, TValue> record, string id) =>
         record with { Headers = Set(record.Headers, QueueHeaders.CorrelationId, id) };
 
+    /// <summary>Sets the id by which a queue deduplicates. With several partitions, also use it as the key.</summary>
+    public static ProducerRecord WithMessageId(this ProducerRecord record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.MessageId, id) };
+
+    /// <summary>Sets the id by which a queue deduplicates. With several partitions, also use it as the key.</summary>
+    public static ProducerRecord<TKey, TValue> WithMessageId<TKey, TValue>(
+        this ProducerRecord<TKey, TValue> record, string id) =>
+        record with { Headers = Set(record.Headers, QueueHeaders.MessageId, id) };
+
     private static string TextOf(int priority) => priority is >= 0 and <= 9
         ? priority.ToString(CultureInfo.InvariantCulture)
         : throw new ArgumentOutOfRangeException(nameof(priority), priority, "A priority is from 0 to 9.");

@@ -14,6 +14,8 @@ public static class GroupConfigPlanner
     public static Refusal? Require(ClusterImage image, IEnumerable<ConfigChange> changes)
     {
         ConfigChange[] sets = [.. changes.Where(each => each.Operation == ConfigOperation.Set)];
+        if (Array.Find(sets, each => each.Name == ShareConfigTable.DeduplicationWindowMs) is { } window)
+            return FeatureLevelPlanner.Require(image, FeatureLevel.Deduplication, $"Group config '{window.Name}'");
         if (Array.Find(sets, IsQueuePolicy) is { } policy)
             return FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Group config '{policy.Name}'");
         string[] names = Array.ConvertAll(sets, each => each.Name);

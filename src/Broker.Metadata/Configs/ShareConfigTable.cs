@@ -13,6 +13,7 @@ public static class ShareConfigTable
     public const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
     public const string AutoOffsetReset = "share.auto.offset.reset";
     public const string ConsumerTimeoutMs = "share.consumer.timeout.ms";
+    public const string DeduplicationWindowMs = "share.deduplication.window.ms";
     public const string DeliveryCountLimit = "share.delivery.count.limit";
     public const string HeartbeatIntervalMs = "share.heartbeat.interval.ms";
     public const string IsolationLevel = "share.isolation.level";
@@ -34,6 +35,8 @@ public static class ShareConfigTable
 
     /// <summary>The user who set the dead-letter topic. The broker stores it; clients cannot see or set it.</summary>
     public const string DeadLetterOwner = "errors.deadletterqueue.owner";
+
+    internal const long MaxDeduplicationWindowMs = 7 * 86_400_000;
 
     private const string ByDuration = "by_duration:";
 
@@ -57,6 +60,9 @@ public static class ShareConfigTable
             text => text is "latest" or "earliest" || ResetDurationOf(text) is not null,
             "Where the group starts in a partition for which it has no delivery state."),
         Whole(ConsumerTimeoutMs, 0, 0, int.MaxValue, "A consumer's time to settle its oldest job; 0: no limit."),
+        Whole(
+            DeduplicationWindowMs, 0, 0, MaxDeduplicationWindowMs,
+            "A record is dropped if an earlier one within this time has its message id; 0: never."),
         Whole(DeliveryCountLimit, 5, 1, int.MaxValue, "The maximum number of deliveries of a record."),
         Whole(HeartbeatIntervalMs, 5_000, 1, int.MaxValue, "How often share group members heartbeat."),
         Choice(

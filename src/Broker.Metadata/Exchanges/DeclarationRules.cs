@@ -31,6 +31,7 @@ public static class DeclarationRules
         ("x-single-active-consumer", null, value => value.AsBool is null ? "expected a boolean" : null),
         ("x-delivery-limit", Quorum, Number(long.MinValue)),
         ("x-dead-letter-strategy", Quorum, Choice("at-most-once", "at-least-once")),
+        (QueueArguments.DeduplicationWindow, null, Number(1, ShareConfigTable.MaxDeduplicationWindowMs)),
 
         // These tune RabbitMQ's storage and placement, and have no effect here.
         ("x-queue-mode", Classic, Choice("default", "lazy")),
@@ -47,13 +48,13 @@ public static class DeclarationRules
 
     public static string? Check(ExchangeDeclaration exchange) =>
         CheckSizes(exchange.Arguments, exchange.Name) ?? CheckType(exchange.Type)
-        ?? Check(exchange, exchange.Arguments, ExchangeDeclaration.AlternateArgument, ShortText);
+        ?? Check(exchange, exchange.Arguments, ExchangeDeclaration.AlternateArgument, ShortText)
+        ?? (exchange.Type == ExchangeDeclaration.Delayed ? CheckDelayed(exchange) : null)
+        ?? (exchange.MatchType == ExchangeDeclaration.ConsistentHash ? ConsistentHash.Check(exchange) : null);
 
-    public static string? CheckType(string type) => type
-        is ExchangeDeclaration.Direct or ExchangeDeclaration.Fanout or ExchangeDeclaration.Topic
-        or ExchangeDeclaration.Headers
+    public static string? CheckType(string type) => ExchangeDeclaration.Types.Contains(type)
         ? null
-        : $"unknown exchange type '{type}'; use direct, fanout, topic or headers";
+        : $"unknown exchange type '{type}'; use one of {string.Join(", ", ExchangeDeclaration.Types)}";
 
     public static string? Check(QueueDeclaration queue) => Check(queue, queue.Arguments) ?? Check(queue, queue.Policy);
 
@@ -65,7 +66,9 @@ public static class DeclarationRules
                 ? null
                 : $"unsupported queue type '{type}'; use classic or quorum, or bind the exchange to a topic"))
             ?? Check(queue, table, "x-consumer-timeout", Number(1))
-            ?? Check(queue, table, "x-message-deduplication", on => on.AsBool == false ? null : "it needs a plugin");
+            ?? Check(queue, table, "x-message-deduplication", on => on.AsBool == false
+                ? null
+                : $"use {QueueArguments.DeduplicationWindow}, which drops repeated message ids for a time");
         foreach ((string name, string? only, Rule check) in QueueRules)
             problem ??= Check(queue, table, name, (only ?? type) == type ? check : _ => $"only a {only} queue has it");
 
@@ -87,7 +90,8 @@ public static class DeclarationRules
         ?? Compare(current, "durable", current.IsDurable, next.IsDurable)
         ?? Compare(current, "auto_delete", current.IsAutoDelete, next.IsAutoDelete)
         ?? Compare(current, "internal", current.IsInternal, next.IsInternal)
-        ?? Compare(current, ExchangeDeclaration.AlternateArgument, current.Arguments, next.Arguments);
+        ?? Compare(current, ExchangeDeclaration.AlternateArgument, current.Arguments, next.Arguments)
+        ?? Compare(current, "x-delayed-type", FieldValue.Of(current.MatchType), FieldValue.Of(next.MatchType));
 
     public static string? Compare(ClusterImage image, QueueDeclaration current, QueueDeclaration next)
     {
@@ -108,9 +112,14 @@ public static class DeclarationRules
     }
 
     public static string? Check(BindingDeclaration binding, ExchangeDeclaration source) =>
-        CheckSizes(binding.Arguments, binding.RoutingKey) ?? (source.Type != ExchangeDeclaration.Headers
-            ? null
-            : Check(source, binding.Arguments, "x-match", Choice("all", "any", "all-with-x", "any-with-x")));
+        CheckSizes(binding.Arguments, binding.RoutingKey) ?? source.MatchType switch
+        {
+            ExchangeDeclaration.Headers =>
+                Check(source, binding.Arguments, "x-match", Choice("all", "any", "all-with-x", "any-with-x")),
+            ExchangeDeclaration.ConsistentHash when ConsistentHash.WeightOf(binding) < 1 =>
+                $"the binding key for {source} is a weight, and must be an integer greater than 0",
+            _ => null,
+        };
 
     public static string? CheckSizes(FieldTable arguments, string name) =>
         Encoding.UTF8.GetByteCount(name) > TopologyNames.MaxBytes
@@ -118,6 +127,11 @@ public static class DeclarationRules
         : arguments.Encoded.Length > MaxArgumentBytes
             ? $"the arguments have {arguments.Encoded.Length} bytes, and the limit is {MaxArgumentBytes}"
         : null;
+
+    private static string? CheckDelayed(ExchangeDeclaration exchange) =>
+        exchange.MatchType != ExchangeDeclaration.Delayed && CheckType(exchange.MatchType) is null
+            ? null
+            : $"invalid arg 'x-delayed-type' for {exchange}: it must be another exchange type, such as direct";
 
     /// <summary>A native queue keeps its configs, so it must already do what the arguments request.</summary>
     private static string? CompareConfigs(ClusterImage image, QueueDeclaration current, QueueDeclaration next)
@@ -162,22 +176,22 @@ public static class DeclarationRules
         static string Quote(FieldValue value) => value.IsMissing ? "none" : $"'{value}'";
     }
 
-    private static string? Check(TopologyRecord subject, FieldTable table, string name, Rule rule) =>
+    internal static string? Check(TopologyRecord subject, FieldTable table, string name, Rule rule) =>
         table[name] is { IsMissing: false } value && rule(value) is { } problem
             ? $"invalid arg '{name}' for {subject}: {problem}"
             : null;
 
-    private static string? ShortText(FieldValue value) =>
+    internal static string? ShortText(FieldValue value) =>
         value is { Kind: FieldKind.Text, Payload.Length: <= TopologyNames.MaxBytes }
             ? null
             : $"expected a string of at most {TopologyNames.MaxBytes} bytes";
 
-    private static Rule Number(long min, long max = long.MaxValue) => value =>
+    internal static Rule Number(long min, long max = long.MaxValue) => value =>
         value.AsInteger is not { } number ? "expected an integer"
         : number < min ? $"{number} is less than {min}"
         : number > max ? $"{number} is more than {max}"
         : null;
 
-    private static Rule Choice(params string[] choices) => value =>
+    internal static Rule Choice(params string[] choices) => value =>
         value.AsText is { } text && choices.Contains(text) ? null : $"expected one of {string.Join(", ", choices)}";
 }

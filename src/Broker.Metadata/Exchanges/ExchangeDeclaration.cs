@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 using MessagePack;
 
@@ -24,14 +26,32 @@ public sealed record ExchangeDeclaration(
     public const string Topic = "topic";
     public const string Headers = "headers";
 
+    /// <summary>Holds a message for its <c>x-delay</c>, and then routes it as its <c>x-delayed-type</c>.</summary>
+    public const string Delayed = "x-delayed-message";
+
+    /// <summary>Selects one binding by a hash of the routing key. The binding keys are weights.</summary>
+    public const string ConsistentHash = "x-consistent-hash";
+
     internal const string AlternateArgument = "alternate-exchange";
+
+    public static ImmutableArray<string> Types { get; } = [Direct, Fanout, Topic, Headers, Delayed, ConsistentHash];
+
+    [IgnoreMember]
+    public override int RequiredLevel =>
+        Type is Delayed or ConsistentHash ? FeatureLevel.ExchangePlugins : FeatureLevel.Exchanges;
 
     /// <summary>Gets the messages that match no binding. It need not exist.</summary>
     [IgnoreMember]
-    public string? Alternate => Arguments[AlternateArgument].AsText;
+    public string? Alternate => Arguments[AlternateArgument].AsText ?? Applied?["x-" + AlternateArgument].AsText;
 
     [IgnoreMember]
     public bool IsBuiltIn => Name == "" || TopologyNames.IsReserved(Name);
+
+    /// <summary>The type by which it matches its bindings.</summary>
+    internal string MatchType => Type == Delayed ? Arguments["x-delayed-type"].AsText ?? "" : Type;
+
+    /// <summary>Set in the image, and not stored with the declaration.</summary>
+    internal AppliedPolicies? Applied { get; init; }
 
     public override string ToString() => TopologyNames.OfExchange(VirtualHost, Name);
 }

@@ -13,7 +13,7 @@ public sealed record ExchangeImage(ExchangeDeclaration Declaration)
     internal ExchangeImage With(BindingDeclaration binding, bool isBound) => this with
     {
         Bindings = isBound ? Bindings.Add(binding) : Bindings.Remove(binding),
-        Keys = Declaration.Type switch
+        Keys = Declaration.MatchType switch
         {
             ExchangeDeclaration.Direct => Keys.With([binding.RoutingKey], binding, isBound),
             ExchangeDeclaration.Topic => Keys.With(KeyTrie.WordsOf(binding.RoutingKey), binding, isBound),

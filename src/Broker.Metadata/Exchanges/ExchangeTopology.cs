@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Bindings = System.Collections.Immutable.ImmutableSortedSet<Broker.Metadata.Exchanges.BindingDeclaration>;
 using End = (Broker.Model.TopicId Target, string Host, string Exchange);
@@ -7,8 +8,8 @@ using Scoped = (string Host, string Name);
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>
-/// The virtual hosts, exchanges, declared queues and bindings of an image (decision 0105). Both ends of every binding
-/// exist. Immutable, and the same object until something in it changes.
+/// The virtual hosts, exchanges, declared queues, bindings and policies of an image (decision 0105). Both ends of every
+/// binding exist. Immutable, and the same object until something in it changes.
 /// </summary>
 public sealed record ExchangeTopology
 {
@@ -44,6 +45,16 @@ public sealed record ExchangeTopology
     /// <summary>Without native queues. Sorts them at each call.</summary>
     public IEnumerable<QueueDeclaration> Queues => InOrder(QueuesByName);
 
+    /// <summary>Sorts them at each call.</summary>
+    internal IEnumerable<PolicyDeclaration> Policies => Hosts.Keys.SelectMany(host =>
+        PoliciesOf(host).OrderBy(each => each.IsOperator).ThenBy(each => each.Name, StringComparer.Ordinal));
+
+    /// <summary>The queues of delayed exchanges that do not exist. The same object until that changes.</summary>
+    internal ImmutableHashSet<TopicId> OrphanedQueues { get; private init; } = [];
+
+    private ImmutableDictionary<string, ImmutableDictionary<(string, bool), PolicyDeclaration>> PoliciesByHost
+    { get; init; } = [];
+
     private ImmutableDictionary<Scoped, ExchangeImage> ExchangesByName { get; init; } = [];
 
     private ImmutableDictionary<Scoped, QueueDeclaration> QueuesByName { get; init; } = [];
@@ -65,6 +76,9 @@ public sealed record ExchangeTopology
             BindingDeclaration b => Of(
                 3 + b.RoutingKey.AsSpan().Count('.'), b.Arguments.Encoded.Length, b.VirtualHost, b.Source,
                 b.Destination, b.RoutingKey, b.Principal),
+            PolicyDeclaration p => Of(
+                3, p.Definition.Encoded.Length + (2 * p.Pattern.Length), p.VirtualHost, p.Name, p.Pattern, p.Principal,
+                p.Creator),
             _ => 0,
         };
 
@@ -80,11 +94,13 @@ public sealed record ExchangeTopology
     public bool Contains(BindingDeclaration binding) =>
         FindExchange(binding.VirtualHost, binding.Source)?.Bindings.Contains(binding) == true;
 
-    /// <summary>The stored form of a declaration, which is the same object until it is removed.</summary>
+    /// <summary>The stored form of a declaration, which is the same object until it or its policies change.</summary>
     public TopologyRecord? Find(TopologyRecord? declaration) => declaration switch
     {
         ExchangeDeclaration exchange => FindExchange(exchange.VirtualHost, exchange.Name)?.Declaration,
         QueueDeclaration queue => FindQueue(queue.Id),
+        PoliciesApplied { Queue.IsEmpty: false } applied => FindQueue(applied.Queue),
+        PoliciesApplied applied => FindExchange(applied.VirtualHost, applied.Name)?.Declaration,
         BindingDeclaration binding when FindExchange(binding.VirtualHost, binding.Source) is { } source
             && source.Bindings.TryGetValue(binding, out BindingDeclaration stored) => stored,
         _ => null,
@@ -101,7 +117,28 @@ public sealed record ExchangeTopology
         .. Queues,
         .. Exchanges.SelectMany(each => each.Bindings),
         .. new[] { MessageKey }.OfType<TopologyRecord>(),
+        .. Policies,
+        .. Exchanges.Select(at => at.Declaration).Where(each => each.Applied is not null).Select(PoliciesApplied.To),
+        .. Queues.Where(each => each.Applied is not null).Select(PoliciesApplied.To),
     ];
+
+    internal IEnumerable<PolicyDeclaration> PoliciesOf(string host) =>
+        PoliciesByHost.GetValueOrDefault(host)?.Values ?? [];
+
+    /// <summary>The stored policy with the same name and kind.</summary>
+    internal PolicyDeclaration? FindPolicy(PolicyDeclaration policy) =>
+        FindPolicy(policy.VirtualHost, policy.Name, policy.IsOperator);
+
+    /// <summary>The selected exchanges and queues of a virtual host, in order.</summary>
+    internal IEnumerable<TopologyRecord> ResourcesOf(string host, Func<TopologyRecord, bool> selects) =>
+    [
+        .. InOrder(ExchangesByName.Where(each => each.Key.Host == host && selects(each.Value.Declaration)))
+            .Select(each => each.Declaration),
+        .. InOrder(QueuesByName.Where(each => each.Key.Host == host && selects(each.Value))),
+    ];
+
+    internal QueueDeclaration? FindDelayQueue(ExchangeDeclaration exchange) =>
+        FindDeclared(exchange.VirtualHost, DelayQueues.NameOf(exchange.Name));
 
     internal QueueDeclaration? FindDeclared(string host, string name) => QueuesByName.GetValueOrDefault((host, name));
 
@@ -109,12 +146,11 @@ public sealed record ExchangeTopology
     internal ExchangeTopology Apply(MetadataRecord record) => record switch
     {
         VirtualHostDeclaration host => AddHost(host.Name).Count(host, 1),
-        ExchangeDeclaration exchange => Set(new(exchange)).Count(exchange, 1),
-        QueueDeclaration queue => Count(queue, 1) with
-        {
-            QueuesByName = QueuesByName.Add((queue.VirtualHost, queue.Name), queue),
-            QueuesById = QueuesById.Add(queue.Id, queue),
-        },
+        ExchangeDeclaration exchange => Set(new ExchangeImage(exchange)).Count(exchange, 1).TrackOrphan(exchange),
+        QueueDeclaration queue => Set(queue).Count(queue, 1).TrackOrphan(queue),
+        PolicyDeclaration policy => Set(policy, isSet: true),
+        PoliciesApplied applied => Set(applied),
+        DeclarationRemoved { Declaration: PolicyDeclaration policy } => Set(policy, isSet: false),
         BindingDeclaration binding => Set(binding, isBound: true),
         MessageKeyCreated key => this with { MessageKey = key },
         DeclarationRemoved { Declaration: VirtualHostDeclaration host } => RemoveHost(host),
@@ -133,13 +169,14 @@ public sealed record ExchangeTopology
         {
             QueuesByName = QueuesByName.Remove((queue.VirtualHost, queue.Name)),
             QueuesById = QueuesById.Remove(id),
+            OrphanedQueues = next.OrphanedQueues.Remove(id),
         };
     }
 
     internal ExchangeTopology RemoveTransient(Func<QueueDeclaration, bool> isLost) => QueuesById.Values
         .Where(queue => queue.IsTransient && isLost(queue)).Aggregate(this, (all, queue) => all.RemoveTarget(queue.Id));
 
-    private static IEnumerable<T> InOrder<T>(ImmutableDictionary<Scoped, T> all) => all
+    private static IEnumerable<T> InOrder<T>(IEnumerable<KeyValuePair<Scoped, T>> all) => all
         .OrderBy(each => each.Key.Host, StringComparer.Ordinal).ThenBy(each => each.Key.Name, StringComparer.Ordinal)
         .Select(each => each.Value);
 
@@ -151,14 +188,61 @@ public sealed record ExchangeTopology
 
     private ExchangeTopology AddHost(string host) => BuiltIn.Aggregate(
         this with { Hosts = Hosts.Add(host, TopologyNames.PrefixOf(host)) },
-        (all, each) => all.Set(new(new ExchangeDeclaration(host, each.Name, each.Type))));
+        (all, each) => all.Set(new ExchangeImage(new(host, each.Name, each.Type))));
 
     private ExchangeTopology RemoveHost(VirtualHostDeclaration host)
     {
         ExchangeTopology next = RemoveTransient(queue => queue.VirtualHost == host.Name)
             .Remove(from each in ExchangesByName where each.Key.Host == host.Name select each.Value.Declaration);
+        next = PoliciesOf(host.Name).Aggregate(next, (all, policy) => all.Set(policy, isSet: false));
         return next.Count(host, -1) with { Hosts = Hosts.Remove(host.Name) };
     }
+
+    private PolicyDeclaration? FindPolicy(string host, string? name, bool isOperator) =>
+        name is null ? null : PoliciesByHost.GetValueOrDefault(host)?.GetValueOrDefault((name, isOperator));
+
+    private ExchangeTopology Set(PolicyDeclaration policy, bool isSet)
+    {
+        (string host, var key) = (policy.VirtualHost, (policy.Name, policy.IsOperator));
+        var all = PoliciesByHost.GetValueOrDefault(host, []);
+        all = isSet ? all.SetItem(key, policy) : all.Remove(key);
+        return this with
+        {
+            Bytes = Bytes + (isSet ? SizeOf(policy) : 0) - (FindPolicy(policy) is { } old ? SizeOf(old) : 0),
+            PoliciesByHost = all.IsEmpty ? PoliciesByHost.Remove(host) : PoliciesByHost.SetItem(host, all),
+        };
+    }
+
+    private ExchangeTopology Set(PoliciesApplied record)
+    {
+        string host = record.VirtualHost;
+        var applied = AppliedPolicies.Of(
+            FindPolicy(host, record.Policy, isOperator: false),
+            FindPolicy(host, record.OperatorPolicy, isOperator: true));
+        if (!record.Queue.IsEmpty)
+            return Set(QueuesById[record.Queue] with { Applied = applied });
+        ExchangeImage exchange = ExchangesByName[(host, record.Name)];
+        return Set(exchange with { Declaration = exchange.Declaration with { Applied = applied } });
+    }
+
+    private ExchangeTopology Set(QueueDeclaration queue) => this with
+    {
+        QueuesByName = QueuesByName.SetItem((queue.VirtualHost, queue.Name), queue),
+        QueuesById = QueuesById.SetItem(queue.Id, queue),
+    };
+
+    private ExchangeTopology TrackOrphan(ExchangeDeclaration exchange) =>
+        exchange.Type == ExchangeDeclaration.Delayed && FindDelayQueue(exchange) is { } queue
+            ? TrackOrphan(queue)
+            : this;
+
+    private ExchangeTopology TrackOrphan(QueueDeclaration queue) => !queue.HoldsDelays ? this : this with
+    {
+        OrphanedQueues = FindExchange(queue.VirtualHost, queue.Settings.DeadLetterExchange!)
+            is { Declaration.Type: ExchangeDeclaration.Delayed }
+            ? OrphanedQueues.Remove(queue.Id)
+            : OrphanedQueues.Add(queue.Id),
+    };
 
     private ExchangeTopology Set(ExchangeImage image) => this with
     {
@@ -199,6 +283,7 @@ public sealed record ExchangeTopology
                 next = exchange.Bindings.Aggregate(next, (all, each) => all.Set(each, isBound: false));
                 next = next.Count(exchange.Declaration, -1);
                 next = next with { ExchangesByName = next.ExchangesByName.Remove((host, name)) };
+                next = next.TrackOrphan(exchange.Declaration);
                 foreach (BindingDeclaration incoming in next.BindingsTo((TopicId.Empty, host, name)))
                     pending.Push(incoming);
             }

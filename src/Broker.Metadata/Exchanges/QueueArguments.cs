@@ -1,4 +1,5 @@
 using System.Globalization;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 
 namespace Broker.Metadata.Exchanges;
@@ -6,6 +7,9 @@ namespace Broker.Metadata.Exchanges;
 /// <summary>The meaning of a queue's validated arguments. Each property searches the table. Null is not set.</summary>
 public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
 {
+    internal const string DeduplicationWindow = "x-deduplication-window";
+
+    private const string Overflow = "x-overflow";
     private const long MinExpiresMs = 1000;
     private const long QuorumDeliveryLimit = 20;
 
@@ -22,9 +26,9 @@ public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy
     public long? MaxLengthBytes => this["x-max-length-bytes"].AsInteger;
 
     /// <summary>Whether a full queue dead-letters its oldest messages. Otherwise it refuses new ones.</summary>
-    public bool DropsHead => this["x-overflow"].AsText is null or "drop-head";
+    public bool DropsHead => this[Overflow].AsText is null or "drop-head";
 
-    public bool DeadLettersRejected => this["x-overflow"].AsText == "reject-publish-dlx";
+    public bool DeadLettersRejected => this[Overflow].AsText == "reject-publish-dlx";
 
     /// <summary>0 without priorities.</summary>
     public int MaxPriority => (int)(this["x-max-priority"].AsInteger ?? 0);
@@ -43,20 +47,25 @@ public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy
         (this["x-delivery-limit"].AsInteger ?? (IsQuorum ? QuorumDeliveryLimit : -1)) is >= 0 and < int.MaxValue
             and long limit ? (int)limit + 1 : int.MaxValue;
 
+    internal AppliedPolicies? Applied { get; init; }
+
+    internal long? DeduplicationWindowMs => this[DeduplicationWindow].AsInteger;
+
     /// <summary>As in RabbitMQ, the lower of two limits applies, and otherwise the client's argument.</summary>
-    public FieldValue this[string name]
-    {
-        get
-        {
-            (FieldValue own, FieldValue policy) = (Table[name], Policy[name]);
-            return own.IsMissing || (policy.AsInteger >= 0 && policy.AsInteger < own.AsInteger) ? policy : own;
-        }
-    }
+    public FieldValue this[string name] => !IsFromPolicy(name) ? Declared(name)
+        : name == Overflow && IsQuorum && Applied![name].AsText == "reject-publish-dlx" ? FieldValue.Of("drop-head")
+        : Applied![name];
 
     /// <summary>The given arguments that are stored as topic or group configs. The others are read from here.</summary>
     public IEnumerable<(string Argument, string Config, string Value)> ToConfigs()
     {
         QueueArguments given = this;
+        return AllConfigs().Where(each => !given[each.Argument].IsMissing);
+    }
+
+    /// <summary>The arguments that have a config, whether they are given or not.</summary>
+    internal (string Argument, string Config, string Value)[] AllConfigs()
+    {
         (string Argument, string Config, string Value)[] all =
         [
             ("x-message-ttl", ShareConfigTable.RecordTtlMs, Text(MessageTtlMs)),
@@ -66,9 +75,24 @@ public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy
             ("x-max-priority", ShareConfigTable.PriorityEnable, Text(MaxPriority > 0)),
             ("x-single-active-consumer", ShareConfigTable.SingleActiveConsumer, Text(HasSingleActiveConsumer)),
             ("x-consumer-timeout", ShareConfigTable.ConsumerTimeoutMs, Text(ConsumerTimeoutMs, int.MaxValue)),
+            (DeduplicationWindow, ShareConfigTable.DeduplicationWindowMs, Text(DeduplicationWindowMs)),
         ];
-        return all.Where(each => !given[each.Argument].IsMissing);
+        return all;
     }
+
+    /// <summary>The policy whose value applies; null if the declaration's does.</summary>
+    internal PolicyDeclaration? PolicyOf(string name) =>
+        IsFromPolicy(name) ? Applied!.SourceOf(AppliedPolicies.KeyOf(name)) : null;
+
+    private FieldValue Declared(string name)
+    {
+        (FieldValue own, FieldValue policy) = (Table[name], Policy[name]);
+        return own.IsMissing || (policy.AsInteger >= 0 && policy.AsInteger < own.AsInteger) ? policy : own;
+    }
+
+    /// <summary>A quorum queue also takes the policy's overflow, in spite of an argument.</summary>
+    private bool IsFromPolicy(string name) => Applied?[name] is { IsMissing: false } policy && Declared(name) is var own
+        && (own.IsMissing || AppliedPolicies.IsLower(policy, own) || (name == Overflow && IsQuorum));
 
     private static string Text(long? number, long max = long.MaxValue / 4) =>
         Math.Min(number ?? 0, max).ToString(CultureInfo.InvariantCulture);

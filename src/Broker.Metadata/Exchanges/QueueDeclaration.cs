@@ -1,3 +1,4 @@
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 using Broker.Model;
 using MessagePack;
@@ -55,7 +56,19 @@ public sealed record QueueDeclaration(
     public bool IsExclusive => Connection != 0;
 
     [IgnoreMember]
-    public QueueArguments Settings => new(Arguments, Policy);
+    public QueueArguments Settings => new(Arguments, Policy) { Applied = Applied };
+
+    /// <summary>Set in the image, and not stored with the declaration.</summary>
+    internal AppliedPolicies? Applied { get; init; }
+
+    /// <summary>The waiting messages of a delayed exchange, which is also its dead-letter exchange.</summary>
+    internal bool HoldsDelays => Name.StartsWith(DelayQueues.Prefix, StringComparison.Ordinal);
+
+    /// <summary>The policy that has set its dead-letter exchange; null if none has.</summary>
+    internal PolicyDeclaration? DeadLetterPolicy => Settings.PolicyOf("x-dead-letter-exchange");
+
+    /// <summary>The user on whose behalf its dead letters are published.</summary>
+    internal string DeadLetterCreator => DeadLetterPolicy?.Creator ?? Creator;
 
     public override string ToString() => TopologyNames.OfQueue(VirtualHost, Name);
 }

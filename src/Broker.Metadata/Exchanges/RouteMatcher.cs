@@ -20,6 +20,9 @@ public sealed class RouteMatcher
     private readonly Queue<string> _pending = [];
     private Dictionary<string, FieldValue>? _headers;
 
+    /// <summary>After a match: an exchange that should have delayed the message, but whose queue is deleted.</summary>
+    internal ExchangeDeclaration? LacksDelayQueue { get; private set; }
+
     /// <summary>The text of a PRECONDITION_FAILED if the <c>CC</c> or <c>BCC</c> header is invalid, or null.</summary>
     public static string? CheckKeys(FieldTable headers)
     {
@@ -37,15 +40,22 @@ public sealed class RouteMatcher
     }
 
     /// <summary>Also routes by the <c>CC</c> and <c>BCC</c> headers. A missing exchange has no targets.</summary>
-    public RouteTarget[] Match(ClusterImage image, string host, string exchange, string routingKey, FieldTable headers)
+    public RouteTarget[] Match(
+        ClusterImage image, string host, string exchange, string routingKey, FieldTable headers) =>
+        Match(image, host, exchange, routingKey, headers, properties: null);
+
+    internal RouteTarget[] Match(
+        ClusterImage image, string host, string exchange, string routingKey, FieldTable headers,
+        IRoutedProperties? properties)
     {
+        LacksDelayQueue = null;
         _keys.Add(routingKey);
         AddKeys(headers["CC"]);
         AddKeys(headers["BCC"]);
         Visit(exchange);
         while (_pending.TryDequeue(out string? name))
         {
-            if (image.Topology.FindExchange(host, name) is { } next && !Follow(image, next, headers)
+            if (image.Topology.FindExchange(host, name) is { } next && !Follow(image, next, headers, properties)
                 && next.Declaration.Alternate is { } alternate)
             {
                 Visit(alternate);
@@ -84,9 +94,21 @@ public sealed class RouteMatcher
     }
 
     /// <summary>Returns whether any binding matched.</summary>
-    private bool Follow(ClusterImage image, ExchangeImage exchange, FieldTable headers)
+    private bool Follow(ClusterImage image, ExchangeImage exchange, FieldTable headers, IRoutedProperties? properties)
     {
-        string type = exchange.Declaration.Type;
+        ExchangeDeclaration declared = exchange.Declaration;
+        if (declared.Type == ExchangeDeclaration.Delayed && DelayQueues.DelayOf(headers) is not null)
+        {
+            if (image.Topology.FindDelayQueue(declared) is { } queue)
+                Add(image, queue.Id, isByName: false);
+            else
+                LacksDelayQueue = declared;
+            return true;
+        }
+
+        string type = declared.MatchType;
+        if (type == ExchangeDeclaration.ConsistentHash)
+            return ConsistentHash.Select(exchange, _keys[0], headers, properties) is { } one && Follow(image, one);
         if (type is ExchangeDeclaration.Fanout or ExchangeDeclaration.Headers)
             return Follow(image, exchange.Bindings, type == ExchangeDeclaration.Headers ? headers : null);
 
@@ -111,16 +133,20 @@ public sealed class RouteMatcher
         bool hasMatch = false;
         foreach (BindingDeclaration binding in bindings)
         {
-            if (headers is { } table && !Matches(binding.Arguments, table))
-                continue;
-            hasMatch = true;
-            if (binding.Kind == BindingKind.Exchange)
-                Visit(binding.Destination);
-            else
-                Add(image, binding.Target, isByName: false);
+            if (headers is not { } table || Matches(binding.Arguments, table))
+                hasMatch = Follow(image, binding);
         }
 
         return hasMatch;
+    }
+
+    private bool Follow(ClusterImage image, BindingDeclaration binding)
+    {
+        if (binding.Kind == BindingKind.Exchange)
+            Visit(binding.Destination);
+        else
+            Add(image, binding.Target, isByName: false);
+        return true;
     }
 
     private bool Matches(FieldTable arguments, FieldTable headers)

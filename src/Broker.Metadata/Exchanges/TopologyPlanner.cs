@@ -1,3 +1,5 @@
+using Broker.Metadata.Exchanges.Policies;
+
 namespace Broker.Metadata.Exchanges;
 
 /// <summary>
@@ -13,9 +15,12 @@ public static class TopologyPlanner
     {
         if ((RequireLevel(image) ?? Invalid(FindProblem(image.Topology, record))) is { } refusal)
             return refusal;
+        if (record is ExchangeDeclaration { Type: var type } && record.RequiredLevel > image.Level)
+            return FeatureLevelPlanner.Require(image, record.RequiredLevel, $"The exchange type {type}")!;
         if (IsDone(image.Topology, record))
             return Plan.Nothing;
-        return FindConflict(image, record) is { } conflict ? conflict : Plan.Of(record);
+        return FindConflict(image, record) is { } conflict ? conflict
+            : Plan.Of([record, .. PolicyPlanner.Adopt(image, record)]);
     }
 
     /// <summary>Why the record cannot be applied. Logs are replayed with these rules, so never tighten them.</summary>
@@ -25,16 +30,20 @@ public static class TopologyPlanner
         ExchangeDeclaration exchange => RequireHost(image, exchange.VirtualHost),
         QueueDeclaration queue => RequireHost(image, queue.VirtualHost) ?? FindConflict(image, queue),
         BindingDeclaration binding => FindMissingEnd(image, binding),
+        PolicyDeclaration policy => RequireHost(image, policy.VirtualHost),
+        PoliciesApplied applied when image.Topology.Find(applied) is null => Missing($"'{applied.Name}'"),
         _ => null,
     };
 
-    private static bool IsDone(ExchangeTopology topology, MetadataRecord record) => record switch
+    internal static bool IsDone(ExchangeTopology topology, MetadataRecord record) => record switch
     {
         VirtualHostDeclaration host => topology.Hosts.ContainsKey(host.Name),
         ExchangeDeclaration exchange => topology.FindExchange(exchange.VirtualHost, exchange.Name) is not null,
         QueueDeclaration queue => topology.FindQueue(queue.Id) is not null,
         BindingDeclaration binding => topology.Contains(binding),
         MessageKeyCreated => topology.MessageKey is not null,
+        PolicyDeclaration policy => policy.HasSameEffectAs(topology.FindPolicy(policy)),
+        DeclarationRemoved { Declaration: PolicyDeclaration policy } => topology.FindPolicy(policy) is null,
         DeclarationRemoved removed => !IsDone(topology, removed.Declaration),
         _ => false,
     };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Broker.Metadata.Exchanges;
 
 namespace Broker.Metadata;
 
@@ -31,6 +32,8 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             : "retention also deletes unfinished jobs",
         ShareConfigTable.RecordTtlMs when Limit(after(key), min: 1) < Limit(before(key), min: 1) =>
             $"jobs that have waited for {Time(key)} {Fate}",
+        ShareConfigTable.DeduplicationWindowMs when Limit(after(key) ?? "0") > Limit(before(key) ?? "0") =>
+            $"jobs that repeat a message id within {Time(key)} are dropped",
         QueueConfigs.MaxBacklogRecords when Shrinks(key) && DropsOldest => Overflow,
         QueueConfigs.Overflow when DropsOldest => Overflow,
         QueueConfigs.UnusedExpiryMs when Shrinks(key) =>
@@ -51,6 +54,31 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             "older backup points are deleted",
         _ => null,
     };
+
+    /// <summary>What a declared queue discards if its effective arguments change; null for nothing.</summary>
+    public static string? OfArguments(QueueArguments before, QueueArguments after)
+    {
+        string fate = after.DeadLetterExchange is null ? "are dropped" : "become dead letters";
+        return IsLower(after.MessageTtlMs, before.MessageTtlMs)
+                ? $"messages that have waited for {Units.Milliseconds.Format(after.MessageTtlMs!.Value)} {fate}"
+            : DropsMore(each => each.MaxLength) ? $"the oldest messages beyond {after.MaxLength} {fate}"
+            : DropsMore(each => each.MaxLengthBytes)
+                ? $"the oldest messages beyond {Units.Bytes.Format(after.MaxLengthBytes!.Value)} {fate}"
+            : IsLower(after.ExpiresMs, before.ExpiresMs)
+                ? $"it is deleted after {Units.Milliseconds.Format(after.ExpiresMs!.Value)} without a consumer"
+            : before.DeadLetterExchange is not null && after.DeadLetterExchange is null
+                ? "rejected and expired messages are dropped"
+            : after.DeadLetterExchange is null && after.MaxDeliveries < before.MaxDeliveries
+                ? $"messages are dropped after {after.MaxDeliveries} deliveries"
+            : after.DeduplicationWindowMs > (before.DeduplicationWindowMs ?? 0)
+                ? "messages that repeat a message id are dropped"
+            : null;
+
+        static bool IsLower(long? limit, long? old) => limit < (old ?? long.MaxValue);
+
+        bool DropsMore(Func<QueueArguments, long?> limit) =>
+            after.DropsHead && IsLower(limit(after), before.DropsHead ? limit(before) : null);
+    }
 
     private bool HasDeadLetters => after(ShareConfigTable.DeadLetterTopic) is { Length: > 0 };
 

@@ -194,4 +194,13 @@ public static class FeatureLevel
 
     /// <summary>The site log in the bucket, and the peer call that closes a site to its clients.</summary>
     public const int Sites = 12;
+
+    /// <summary>Policies, and the report of each queue's length.</summary>
+    internal const int Policies = 12;
+
+    /// <summary>The delayed-message and consistent-hash exchange types.</summary>
+    internal const int ExchangePlugins = 12;
+
+    /// <summary>A share group can drop the records that repeat a message id.</summary>
+    internal const int Deduplication = 12;
 }

@@ -1,4 +1,5 @@
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using MessagePack;
 
 namespace Broker.Metadata;
@@ -41,6 +42,8 @@ namespace Broker.Metadata;
 [Union(41, typeof(DeclarationRemoved))]
 [Union(42, typeof(MessageKeyCreated))]
 [Union(43, typeof(ProtectionChanged))]
+[Union(44, typeof(PolicyDeclaration))]
+[Union(45, typeof(PoliciesApplied))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -27,6 +27,12 @@ public static class QueueHeaders
     /// <summary>The value of <c>JMSCorrelationID</c> in selectors. Queues index it.</summary>
     public const string CorrelationId = "amqp.correlation-id";
 
+    /// <summary>With <c>share.deduplication.window.ms</c>, a record that repeats this id is dropped.</summary>
+    public const string MessageId = "amqp.message-id";
+
+    /// <summary>Deduplication does not drop a record that has it. A redrive and a migration add it.</summary>
+    public const string Redriven = "broker-redriven";
+
     /// <summary>The prefix of every header that the broker adds to a dead letter.</summary>
     public const string DeadLetterPrefix = "broker-dlq-";
 

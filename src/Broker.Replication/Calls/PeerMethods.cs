@@ -67,4 +67,5 @@ public static class PeerMethods
     public static readonly PeerMethod TopicReaders = new(205);
     public static readonly PeerMethod ReadClaim = new(206);
     public static readonly PeerMethod ApplySiteRecord = new(207);
+    public static readonly PeerMethod QueueDepths = new(208);
 }

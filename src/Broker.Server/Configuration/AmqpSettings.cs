@@ -9,6 +9,9 @@ internal sealed record AmqpOptions(HostAndPort? Bind = null, int MaxMessageBytes
 {
     /// <summary>The largest body of an AMQP 0-9-1 message.</summary>
     public int MaxBodyBytes { get; init; }
+
+    /// <summary>The server version that RabbitMQ's clients see; null for the product's own.</summary>
+    public string? ReportedVersion { get; init; }
 }
 
 /// <summary>The settings of the AMQP listener.</summary>
@@ -32,14 +35,20 @@ internal static class AmqpSettings
         "amqp.idle.timeout.ms", 60_000, 0, int.MaxValue,
         "An AMQP client that sends nothing for this long is disconnected and loses its locks; 0: never.");
 
+    private static readonly Setting<string> ReportedVersion = new(
+        "amqp.rabbitmq.version", "", "a version such as 4.2.0, or empty",
+        "The server version that AMQP 0-9-1 clients see, for those that require a RabbitMQ release.",
+        text => text == "" || (Version.TryParse(text, out Version? parsed) && parsed.Build >= 0) ? text : null);
+
     public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Bind, SecurityProtocol, MaxMessageBytes, IdleTimeout];
+        [Bind, SecurityProtocol, MaxMessageBytes, IdleTimeout, ReportedVersion];
 
     public static AmqpOptions Read(SettingValues values) =>
         new(values.Address(Bind), values.Get(MaxMessageBytes), values.Get(IdleTimeout))
         {
             // Unless it is set, RabbitMQ's clients get RabbitMQ's limit.
             MaxBodyBytes = values.Given.ContainsKey(MaxMessageBytes.Key) ? values.Get(MaxMessageBytes) : 16 << 20,
+            ReportedVersion = values.Get(ReportedVersion) is { Length: > 0 } version ? version : null,
         };
 
     public static void Check(BrokerOptions options, List<string> errors)

@@ -17,6 +17,8 @@ public sealed record HttpApiOptions
 
     internal int MaxWaitingRequestsPerUser { get; init; } = 5_000;
 
+    internal bool ServesRabbitMq { get; init; }
+
     /// <summary>Null if the console has no single sign-on.</summary>
     internal OidcOptions? Oidc { get; init; }
 }

@@ -8,6 +8,10 @@ internal static class HttpApiSettings
     public static readonly Setting<bool> Enable = SettingKind.Flag(
         "http.api.enable", false, "Serve the [HTTP API](http-api.md) and the web console at `http.bind`.");
 
+    public static readonly Setting<bool> RabbitMq = SettingKind.Flag(
+        "http.api.rabbitmq.enable", false,
+        "With the HTTP API, also serve a part of [RabbitMQ's management API](rabbitmq-api.md).");
+
     private static readonly HttpApiOptions Defaults = new();
 
     private static readonly Setting<string> AllowedHosts = new(
@@ -49,7 +53,7 @@ internal static class HttpApiSettings
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [
         Enable, AllowedHosts, MaxRequestBytes, MaxConcurrentRequests, MaxWaitingRequests, MaxWaitingRequestsPerUser,
-        OidcClientId, OidcClientSecret, OidcScope, OidcAudience,
+        RabbitMq, OidcClientId, OidcClientSecret, OidcScope, OidcAudience,
     ];
 
     public static HttpApiOptions Read(SettingValues values) => new()
@@ -59,6 +63,7 @@ internal static class HttpApiSettings
         MaxConcurrentRequests = values.Get(MaxConcurrentRequests),
         MaxWaitingRequests = values.Get(MaxWaitingRequests),
         MaxWaitingRequestsPerUser = values.Get(MaxWaitingRequestsPerUser),
+        ServesRabbitMq = values.Get(RabbitMq),
         Oidc = Text(values, OidcClientId) is not { } clientId ? null : new OidcOptions
         {
             ClientId = clientId,

@@ -28,6 +28,8 @@ internal sealed record QueueRules(Guid Id)
 
     public int MaxPriority { get; init; }
 
+    public long DeduplicationWindowMs { get; init; }
+
     /// <summary>The maximum is no limit.</summary>
     public int MaxDeliveries { get; init; } = int.MaxValue;
 
@@ -51,6 +53,7 @@ internal sealed record QueueRules(Guid Id)
         MaxBytes = queue.Settings.MaxLengthBytes,
         Rejects = !queue.Settings.DropsHead,
         MaxPriority = queue.Settings.MaxPriority,
+        DeduplicationWindowMs = queue.Settings.DeduplicationWindowMs ?? 0,
         MaxDeliveries = queue.Settings.MaxDeliveries,
         HasOwnDeliveryLimit = !queue.Settings["x-delivery-limit"].IsMissing,
         HasDeadLetterExchange = queue.Settings.DeadLetterExchange is not null,
@@ -80,6 +83,7 @@ internal sealed record QueueRules(Guid Id)
         DeliveryCountLimit = MaxDeliveries,
         LocksByMemory = true,
         RecordTtlMs = Math.Min(TtlMs ?? 0, long.MaxValue / 4),
+        DeduplicationWindowMs = DeduplicationWindowMs,
         HasPriorities = MaxPriority > 0,
         HasSingleActiveConsumer = HasSingleActiveConsumer,
     };

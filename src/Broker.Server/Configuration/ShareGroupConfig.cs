@@ -20,6 +20,11 @@ internal sealed record ShareGroupConfig
     /// <summary>A record expires this long after its timestamp, or after its delay. Zero: never.</summary>
     public long RecordTtlMs { get; init; }
 
+    /// <summary>A record is dropped if an earlier one within this time has its message id. Zero: never.</summary>
+    public long DeduplicationWindowMs { get; init; }
+
+    public bool Deduplicates => DeduplicationWindowMs > 0;
+
     /// <summary>Later records pass an ungrouped one that backs off, even for a lone sequential consumer.</summary>
     public bool OvertakesRetries { get; init; }
 

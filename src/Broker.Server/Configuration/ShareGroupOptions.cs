@@ -43,8 +43,8 @@ internal sealed record ShareGroupOptions
                 ?? rules?.MaxDeliveries ?? Defaults.DeliveryCountLimit,
             MaxRecordLocks = (byMemory ? null : Number(ShareConfigTable.MaxRecordLocks)) ?? Defaults.MaxRecordLocks,
             LocksByMemory = byMemory,
-            RecordTtlMs = long.Parse(
-                configs.GetValueOrDefault(ShareConfigTable.RecordTtlMs, "0"), CultureInfo.InvariantCulture),
+            RecordTtlMs = Long(ShareConfigTable.RecordTtlMs),
+            DeduplicationWindowMs = Long(ShareConfigTable.DeduplicationWindowMs),
             OvertakesRetries = Text(ShareConfigTable.RetryOvertaking) == "true",
             HasSingleActiveConsumer = Text(ShareConfigTable.SingleActiveConsumer) == "true",
             ConsumerTimeout = Time(ShareConfigTable.ConsumerTimeoutMs) ?? TimeSpan.Zero,
@@ -68,6 +68,8 @@ internal sealed record ShareGroupOptions
         };
 
         string Text(string name) => configs.GetValueOrDefault(name, "");
+
+        long Long(string name) => long.Parse(configs.GetValueOrDefault(name, "0"), CultureInfo.InvariantCulture);
 
         TimeSpan? Time(string name) => Number(name) is { } number ? TimeSpan.FromMilliseconds(number) : null;
 

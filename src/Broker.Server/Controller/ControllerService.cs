@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
@@ -171,6 +172,8 @@ internal sealed class ControllerService
             RequireNoNewRestore check => TopicDecisions.CheckRestores(image, check),
             ChangeTopology change => Decision.Of(
                 _budget.Admit(image, TopologyPlanner.Change(image, change.Decode())), new(ControllerStatus.Done)),
+            ChangePolicies change => Decision.Of(
+                _budget.Admit(image, PolicyPlanner.Change(image, change.Decode(), out _)), new(ControllerStatus.Done)),
             SetTeam set => Decision.Of(TeamPlanner.Set(image, set.Team), new(ControllerStatus.Done)),
             RemoveTeam remove => Decision.Of(TeamPlanner.Remove(image, remove.Prefix), new(ControllerStatus.Done)),
             ChangeProtection change => Decision.Of(

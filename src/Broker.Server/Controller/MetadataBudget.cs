@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Broker.Server.Budgets;
+
 using static Broker.Metadata.ImageSizes;
 using static Broker.Server.Budgets.StateBudget;
 
@@ -32,6 +34,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
     {
         string? caller = plan.Records.OfType<TopicCharged>().FirstOrDefault()?.Principal;
         bool isRestore = purpose == TopicPurpose.Restore;
+        long policyBytes = 0;
         foreach (MetadataRecord record in plan.Records)
         {
             string? refusal = record switch
@@ -50,6 +53,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
                     HolderOfGroup(image, group),
                     OfGroup(group, changed.Configs) - OfGroup(group, image.ConfigsOfGroup(group)),
                     image.GroupConfigs.ContainsKey(group) || IsRestoring(group)),
+                PolicyDeclaration policy => AdmitPolicy(policy),
                 TopologyRecord and not DeclarationRemoved => AdmitMetadata(
                     HolderOf(record),
                     ExchangeTopology.SizeOf(record),
@@ -65,6 +69,14 @@ internal sealed class MetadataBudget(StateBudgets budgets)
 
         bool IsRestoring(string queue) =>
             image.FindTopic(queue) is { } topic && image.TopicRestores.ContainsKey(topic.Id);
+
+        // One change can have thousands of policies, so they add up.
+        string? AdmitPolicy(PolicyDeclaration policy)
+        {
+            PolicyDeclaration? old = image.Topology.FindPolicy(policy);
+            policyBytes += ExchangeTopology.SizeOf(policy) - (old is null ? 0 : ExchangeTopology.SizeOf(old));
+            return AdmitMetadata(HolderOf(policy), policyBytes, isExisting: old is not null);
+        }
 
         string? AdmitPartitions(Holder topic, ImmutableArray<ImmutableArray<BrokerId>> partitions, long topicBytes) =>
             AdmitReplicas(image, topic, partitions.SelectMany(replicas => replicas), isRestore)
@@ -84,6 +96,7 @@ internal sealed class MetadataBudget(StateBudgets budgets)
         QueueDeclaration queue => new(queue.Topic, queue.Principal),
         ExchangeDeclaration each => new(TopologyNames.PrefixOf(each.VirtualHost) + each.Name, each.Principal),
         BindingDeclaration each => new(TopologyNames.PrefixOf(each.VirtualHost) + each.Source, each.Principal),
+        PolicyDeclaration each => new(TopologyNames.PrefixOf(each.VirtualHost) + each.Name, each.Principal),
         _ => new("vhosts", null),
     };
 

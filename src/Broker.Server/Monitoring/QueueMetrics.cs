@@ -24,6 +24,7 @@ internal sealed class QueueMetrics(ShareReplicas replicas, QueueTraffic traffic,
         Count("broker.queue.exhausted", "Records that reached the delivery limit.", DeliveryEvent.Exhausted);
         Count("broker.queue.expired", "Records that expired.", DeliveryEvent.Expired);
         Count("broker.queue.purged", "Records that a purge removed.", DeliveryEvent.Purged);
+        Count("broker.queue.deduplicated", "Records dropped for a repeated message id.", DeliveryEvent.Deduplicated);
         Count("broker.queue.dropped", "Records that newer ones displaced at the length limit.", DeliveryEvent.Dropped);
         Count("broker.queue.dead.letters", "Records written to a dead-letter topic.", DeliveryEvent.DeadLettered);
         Count("broker.queue.removed", "Unfinished records deleted from the log.", DeliveryEvent.Removed);

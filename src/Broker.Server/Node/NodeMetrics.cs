@@ -145,7 +145,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             control.View, replicas.Partitions, new TopicRates(_traffic!, environment.Time), _lag!, replicas.Groups,
             replicas.Queues.Replicas);
         var queues = new QueueActivity(_traffic!, replicas.Queues.Traffic, environment.Time);
-        var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, parts.Listeners.Clients!.Describe);
+        var depths = new QueueDepths(replicas.Queues.Replicas, replicas.Queues.Transient);
+        var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, depths, parts.Listeners.Clients!.Describe);
         reports.Serve();
         return reports;
     }

@@ -125,6 +125,9 @@ internal sealed partial class NodeSecurity
         return _endpoints[^1];
     }
 
+    /// <summary>Of the listeners' certificates and their CAs; null without TLS.</summary>
+    public DateTimeOffset? FirstExpiry => _endpoints.Min(each => (DateTimeOffset?)each.Store.Current.Expiry);
+
     private void PublishExpiry(Meter meter, BrokerId broker) => meter.CreateObservableGauge(
         "broker.tls.certificate.expiry",
         () => _endpoints.Select(endpoint => new Measurement<long>(

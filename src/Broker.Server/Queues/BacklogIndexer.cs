@@ -56,7 +56,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     public bool HasFailed { get; private set; }
 
     /// <summary>Whether jobs must be indexed without a consumer, even if that takes downloads.</summary>
-    private bool HasPolicy => share.DropsOldest
+    private bool HasPolicy => share.DropsOldest || share.Config.Deduplicates
         || share.Config is { RecordTtlMs: > 0 } or { Rules: not null } or { IndexesRemoteRecords: true };
 
     public void Schedule(long withinMs = FollowMs)
@@ -108,7 +108,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     private bool Reaches(long limit)
     {
         using (share.Enter(out DeliveryMachine? machine))
-            return machine?.Index is not { } index || index.End >= limit;
+            return !(machine?.IndexedEnd < limit);
     }
 
     private async Task RunAsync()
@@ -166,20 +166,26 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         await _turns.EnterAsync(CancellationToken.None);
         try
         {
+            if (!await FindWindowAsync())
+                return false;
             BacklogIndex? index;
+            RecentIds? ids;
             long from;
             using (share.Enter(out DeliveryMachine? machine))
             {
-                (index, from) = (machine?.Index, machine?.Index?.End ?? limit);
-                if (index is null || from >= limit || !CanGrow(index)
+                (index, ids, from) = (machine?.Index, machine?.Ids, machine?.IndexedEnd ?? limit);
+                if (index is null || from < 0 || from >= limit || !CanGrow(index)
                     || (from < share.Store.LocalStart && from >= index.Demand && !HasPolicy))
                 {
                     return false;
                 }
             }
 
-            long reached = await VisitAsync(index, from, read, (machine, records, end) =>
+            long reached = await VisitAsync(index, from, read, readsIds: ids is not null, (machine, records, end) =>
             {
+                if (machine.Ids != ids)
+                    return false;
+                machine.Deduplicate(_scanner.Ids, end);
                 machine.AddToIndex(records, end);
                 return CanGrow(index);
             });
@@ -192,6 +198,41 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             _scanner.Trim();
             _turns.Leave();
         }
+    }
+
+    /// <summary>
+    /// Makes the search for message ids start one window before the oldest unfinished record. False if that failed.
+    /// </summary>
+    private async ValueTask<bool> FindWindowAsync()
+    {
+        RecentIds ids;
+        long start;
+        using (share.Enter(out DeliveryMachine? machine))
+        {
+            if (machine?.Ids is not { } current)
+                return true;
+            if (current.End >= 0)
+            {
+                current.End = Math.Max(current.End, share.Store.LogStart);
+                return true;
+            }
+
+            (ids, start) = (current, machine.Ledger.Start);
+        }
+
+        if (share.Store.Partition is { } partition)
+        {
+            await share.Reader.FindOldestAsync();
+            long time = resources.Now - share.Reader.OldestAgeMs - ids.WindowMs - RecentIds.MaxLatenessMs;
+            OffsetOutcome first = await partition.LookUpAsync(Math.Max(0, time), share.Term, readCommitted: false);
+            if (first.Fault != PartitionFault.None)
+                return false;
+            start = first.Offset.Value < 0 ? start : Math.Min(start, first.Offset.Value);
+        }
+
+        using (share.Enter(out _))
+            ids.End = Math.Max(start, share.Store.LogStart);
+        return true;
     }
 
     /// <summary>Expires the indexed records that are due, unless it has just done so.</summary>
@@ -268,7 +309,7 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
             await _turns.EnterAsync(CancellationToken.None);
             try
             {
-                return await VisitAsync(index, from, read, Visit);
+                return await VisitAsync(index, from, read, readsIds: false, Visit);
             }
             finally
             {
@@ -291,9 +332,10 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     }
 
     /// <summary>Passes the records of one read to a visitor, until it declines. Returns the offset reached.</summary>
-    private async ValueTask<long> VisitAsync(BacklogIndex index, long from, LogSlices read, Visitor visit)
+    private async ValueTask<long> VisitAsync(
+        BacklogIndex index, long from, LogSlices read, bool readsIds, Visitor visit)
     {
-        var classifier = new RecordClassifier(share.Config);
+        var classifier = new RecordClassifier(share.Config) { ReadsIds = readsIds };
         FetchOutcome outcome = await share.Reader.ReadAsync(from, ReadBytes, read, share.Config.ReadCommitted);
         if (outcome.Download is not null && HasPolicy)
             Schedule();

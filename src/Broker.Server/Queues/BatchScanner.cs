@@ -20,9 +20,13 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
     private static readonly DeliveryWindow Unknown = new(1, long.MaxValue);
 
     private readonly List<ScheduledRun> _runs = [];
+    private readonly List<IdentifiedRecord> _ids = [];
 
     /// <summary>The result of the last scan.</summary>
     public ReadOnlySpan<ScheduledRun> Runs => CollectionsMarshal.AsSpan(_runs);
+
+    /// <summary>Of the last scan, if its classifier reads them.</summary>
+    public ReadOnlySpan<IdentifiedRecord> Ids => CollectionsMarshal.AsSpan(_ids);
 
     /// <summary>Lists the records from an offset on.</summary>
     /// <param name="classifier">Null reads only delays and expiry times.</param>
@@ -37,6 +41,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
     {
         _runs.Clear();
         _runs.Capacity = Math.Min(_runs.Capacity, RetainedRuns);
+        _ids.Clear();
+        _ids.Capacity = Math.Min(_ids.Capacity, RetainedRuns);
     }
 
     /// <summary>Applies the group's TTL, which starts when a record is due. One without a timestamp has none.</summary>
@@ -58,6 +64,7 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
         try
         {
             _runs.Clear();
+            _ids.Clear();
             return Scan(batch, from, classifier, rules);
         }
         catch (ProtocolException)
@@ -85,6 +92,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
             long offset = header.BaseOffset.Value + records.OffsetDelta;
             if (offset < from || offset > header.LastOffset.Value)
                 continue;
+            if (_ids.Count == MaxRuns)
+                return offset;
 
             (from, bool isUnmatched) = (offset + 1, false);
             long timestamp = StoredBatches.TimestampOf(header, records.TimestampDelta);
@@ -101,6 +110,8 @@ internal sealed class BatchScanner(SharePartition share, QueueResources resource
                 _runs.Add(new(offset, from, window) { Traits = traits, IsUnmatched = isUnmatched, BodyBytes = bytes });
             else
                 return offset;
+            if (classifier is { ReadsIds: true } && isRead && RecordClassifier.IdOf(record) is { } id)
+                _ids.Add(new(offset, id, timestamp));
         }
 
         return header.NextOffset.Value;

@@ -72,6 +72,7 @@ internal sealed class QueueCleaner(
     {
         try
         {
+            deletable = Math.Min(deletable, replica.Led().Min(share => share.RememberedFrom) ?? deletable);
             if (replica.Partition.Settings.IsQueue && deletable > replica.Partition.Replica.LogStart.Value)
                 await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
             foreach (SharePartition share in replica.Led())

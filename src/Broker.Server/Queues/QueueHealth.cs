@@ -40,6 +40,10 @@ internal static class QueueHealth
             () => replicas.Led().Count(share => share.Indexer.IsFull),
             "lack the memory to order their whole backlog, so later jobs wait; add workers or memory");
         Add(
+            "queue_deduplication_short",
+            () => replicas.Led().Count(share => share.HasShortWindow),
+            "lack the memory for the message ids of their whole deduplication window; shorten it, or add memory");
+        Add(
             "queue_cleanup_failed",
             () => replicas.InUse().Count(replica =>
                 replica.HasCleanupFailed || replica.Led().Any(share => share.NeedsIndex && share.Indexer.HasFailed)),

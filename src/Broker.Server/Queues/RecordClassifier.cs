@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Broker.Protocol.Records;
 using Broker.Server.Configuration;
@@ -11,6 +13,32 @@ namespace Broker.Server.Queues;
 internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? filter = null)
 {
     public bool HasFilter => filter is not null;
+
+    /// <summary>Whether a scan also lists the message ids.</summary>
+    public bool ReadsIds { get; init; }
+
+    /// <summary>
+    /// A hash of the record's message id. Null if it has none, or if it returns on purpose: as a dead letter, from a
+    /// redrive or after a delayed exchange.
+    /// </summary>
+    public static UInt128? IdOf(in RecordView record)
+    {
+        scoped ReadOnlySpan<byte> id = default;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Ascii.Equals(header.Key, QueueHeaders.MessageId))
+                id = header.Value;
+            else if (header.Key.SequenceEqual("x-death"u8) || header.Key.SequenceEqual("x-delay"u8)
+                || header.Key.StartsWith("broker-dlq-"u8) || Ascii.Equals(header.Key, QueueHeaders.Redriven))
+                return null;
+        }
+
+        if (id.IsEmpty)
+            return null;
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(id, hash);
+        return BinaryPrimitives.ReadUInt128LittleEndian(hash);
+    }
 
     public bool Matches(in RecordView record, long timestamp)
     {

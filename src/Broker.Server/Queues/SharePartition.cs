@@ -156,7 +156,7 @@ internal sealed class SharePartition : Deadline
             lock (_gate)
             {
                 ClusterImage image = _resources.Cluster.Image;
-                if (field is null || !ReferenceEquals(image, _configImage))
+                if (field is null || !ReferenceEquals(image, _configImage) || !IsReplicated)
                     (field, _configImage) = (Store.ConfigOf(Group, image), image);
                 return field;
             }
@@ -177,6 +177,18 @@ internal sealed class SharePartition : Deadline
     }
 
     public bool HasLoopingRecord => Has(static machine => machine.HasLoopingRecord);
+
+    public bool HasShortWindow => Has(machine => Uptime - machine.Ids?.LastEviction < HealthWindowMs);
+
+    /// <summary>The first offset that a later leader needs for its message ids. Null without deduplication.</summary>
+    public long? RememberedFrom
+    {
+        get
+        {
+            using (Enter(out DeliveryMachine? machine))
+                return Config.Deduplicates ? machine?.Ids?.First ?? 0 : null;
+        }
+    }
 
     public bool WaitsForRetries => Has(static machine => machine.WaitsForRetries);
 
@@ -640,6 +652,15 @@ internal sealed class SharePartition : Deadline
         LeaderMemory memory = _resources.LeaderMemory;
         if (machine.Index is { } index)
             index.LimitUnpacked(memory.LimitFor(index.Entries) / 8);
+        if (machine.Ids is { } ids)
+        {
+            long entries = Math.Min(memory.LimitFor(machine.DerivedEntries), _resources.MaxEntries / 2) / 4 * 3;
+            long fitting = Math.Min(entries / RecentIds.EntriesPerId, _budget.HasSpare ? int.MaxValue : ids.Count);
+            ids.Limit = (int)Math.Max(fitting, RecentIds.Guaranteed);
+            if (ids.End >= Limit)
+                ids.Advance(_resources.Now - RecentIds.MaxLatenessMs, Uptime);
+        }
+
         if (machine.Config.LocksByMemory)
             machine.Allowance.MaxExtra = _budget.HasSpare ? memory.LimitFor(machine.Allowance.Extra) / 2 : 0;
     }
@@ -649,7 +670,7 @@ internal sealed class SharePartition : Deadline
     {
         DeliveryMachine? machine = _isClosed ? null : _machine;
         int entries = (machine?.Entries + machine?.IndexEntries) ?? 0;
-        int optional = (machine?.Index?.Entries ?? 0) + (machine?.Allowance.Extra ?? 0);
+        int optional = (machine?.DerivedEntries + machine?.Allowance.Extra) ?? 0;
         _budget.Add(working: entries - _charged);
         _resources.LeaderMemory.Add(optional - _chargedToLeader);
         (_charged, _chargedToLeader) = (entries, optional);

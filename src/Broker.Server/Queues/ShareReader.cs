@@ -80,7 +80,8 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             return PartitionFault.NotLeader;
 
         Acquisition fetch = into.Acquisition;
-        bool isIndexCurrent = (share.Config.Reorders || fetch.Selector is not null || share.DropsOldest)
+        bool deduplicates = share.Config.Deduplicates;
+        bool isIndexCurrent = (share.Config.Reorders || fetch.Selector is not null || share.DropsOldest || deduplicates)
             && await share.Indexer.CatchUpAsync(into);
         BacklogTrimmer.DropOverflow(share);
         if (share is { Config.Rules: not null, DropsOldest: true })
@@ -100,7 +101,12 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
             }
 
             var turn = new Turn(machine, into, maxBytes);
-            return await (fetch.Picker is { } picker ? PickAsync(turn, picker, isIndexCurrent) : FillAsync(turn));
+            PartitionFault fault =
+                await (fetch.Picker is { } picker ? PickAsync(turn, picker, isIndexCurrent) : FillAsync(turn));
+
+            // Nothing wakes the fetch when the indexer has examined more message ids.
+            bool awaitsIds = deduplicates && !isIndexCurrent && fetch.Count == 0;
+            return fault == PartitionFault.None && awaitsIds ? PartitionFault.Busy : fault;
         }
         finally
         {

@@ -16,6 +16,9 @@ internal sealed record Destination(string Name, TopicId Id, int Partitions, bool
     /// <summary>The broker that has a transient queue in its memory; null for a topic.</summary>
     public BrokerId? Owner { get; init; }
 
+    /// <summary>The queue of a delayed exchange.</summary>
+    public bool HoldsDelays { get; init; }
+
     /// <summary>An ordinary topic from which the share group of the same name receives, as from a queue.</summary>
     public bool IsDeadLetterTopic => !IsQueue && DeadLetterTopics.IsDefaultName(Name);
 }

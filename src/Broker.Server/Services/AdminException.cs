@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Protocol;
+using Broker.Server.Exchanges.Services;
 
 namespace Broker.Server.Services;
 
@@ -8,6 +9,9 @@ namespace Broker.Server.Services;
 internal sealed class AdminException(ErrorCode code, string? message) : Exception(message ?? ErrorText.MessageFor(code))
 {
     public ErrorCode Code => code;
+
+    /// <summary>The code that an AMQP 0-9-1 client would get, for an operation on exchanges.</summary>
+    public ReplyCode? Reply { get; init; }
 
     /// <summary>Whether a protection has refused the operation, which no force option overrides.</summary>
     public bool IsProtection => code == ErrorCode.PolicyViolation && ProtectedNames.IsRefusal(Message);

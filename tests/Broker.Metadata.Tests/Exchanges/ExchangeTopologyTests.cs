@@ -118,7 +118,7 @@ public sealed class ExchangeTopologyTests
     [InlineData("'x-overflow':'drop-tail'", "expected one of")]
     [InlineData("'x-delivery-limit':3", "only a quorum queue")]
     [InlineData("'x-queue-type':'stream'", "unsupported queue type")]
-    [InlineData("'x-message-deduplication':true", "plugin")]
+    [InlineData("'x-message-deduplication':true", "x-deduplication-window")]
     [InlineData("'x-dead-letter-routing-key':'k'", "no_dlx")]
     public void Queue_arguments_are_validated(string arguments, string? problem) => Assert.Contains(
         problem ?? "accepted",

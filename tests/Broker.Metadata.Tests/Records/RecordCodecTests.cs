@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using FsCheck.Xunit;
@@ -24,6 +25,8 @@ public sealed class RecordCodecTests
             new VirtualHostDeclaration("v"),
             new ExchangeDeclaration("v", "x", "topic"),
             new MessageKeyCreated("00FF"),
+            new PolicyDeclaration("v", "p", IsOperator: true, "^q", Priority: -1) { Creator = ",red" },
+            new PoliciesApplied("v", "q", Cluster.Topic(1), null, "p"),
             new QueueDeclaration("v", "q") { Id = Cluster.Topic(1), Policy = FieldTable.Of(("a", FieldValue.Of(1))) },
             new BindingDeclaration("v", "x", BindingKind.Topic, "t", "#"),
             new DeclarationRemoved(new VirtualHostDeclaration("v")),

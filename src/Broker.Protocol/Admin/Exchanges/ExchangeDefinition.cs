@@ -3,7 +3,9 @@ using System.Text.Json;
 namespace Broker.Protocol.Admin.Exchanges;
 
 /// <summary>An exchange, which routes messages to queues, topics and other exchanges.</summary>
-/// <param name="Type"><c>direct</c>, <c>fanout</c>, <c>topic</c> or <c>headers</c>.</param>
+/// <param name="Type">
+/// <c>direct</c>, <c>fanout</c>, <c>topic</c>, <c>headers</c>, <c>x-delayed-message</c> or <c>x-consistent-hash</c>.
+/// </param>
 /// <param name="Durable">Later declarations must match it. Every exchange survives a restart.</param>
 /// <param name="AutoDelete">It is deleted with the last binding of which it is the source.</param>
 /// <param name="Internal">Clients cannot publish to it.</param>
@@ -19,4 +21,10 @@ public sealed record ExchangeDefinition(
 {
     /// <summary>One of the <c>amq.*</c> exchanges that every virtual host has. Set by the broker.</summary>
     public bool IsBuiltIn { get; init; }
+
+    /// <summary>Null if no policy matches it. Set by the broker.</summary>
+    public PolicyStatus? AppliedPolicies { get; init; }
+
+    /// <summary>The settings that a policy can have, with their sources. Null for none. Set by the broker.</summary>
+    public IReadOnlyList<EffectiveSetting>? Settings { get; init; }
 }

@@ -33,6 +33,10 @@ public static class ExchangeOperations
     public static AdminOperation<BindingDefinition, DeclarationResponse> Unbind { get; } =
         Change("Unbind", Json.BindingDefinition);
 
+    /// <summary>Needs feature level 12.</summary>
+    public static AdminOperation<ChangePoliciesRequest, ChangePoliciesResponse> ChangePolicies { get; } =
+        new("ChangePolicies", Json.ChangePoliciesRequest, Json.ChangePoliciesResponse) { IsIdempotent = true };
+
     private static ExchangeJson Json => ExchangeJson.Default;
 
     private static AdminOperation<T, DeclarationResponse> Change<T>(string name, JsonTypeInfo<T> request)
@@ -51,4 +55,6 @@ public static class ExchangeOperations
 [JsonSerializable(typeof(DeclareRequest<BindingDefinition>))]
 [JsonSerializable(typeof(RemoveDeclarationRequest))]
 [JsonSerializable(typeof(DeclarationResponse))]
+[JsonSerializable(typeof(ChangePoliciesRequest))]
+[JsonSerializable(typeof(ChangePoliciesResponse))]
 internal sealed partial class ExchangeJson : JsonSerializerContext;

@@ -25,4 +25,13 @@ public sealed record QueueDefinition(
 
     /// <summary>Whether it belongs to one connection. Set by the broker.</summary>
     public bool Exclusive { get; init; }
+
+    /// <summary>The delayed exchange whose waiting messages it holds; otherwise null. Set by the broker.</summary>
+    public string? DelayedExchange { get; init; }
+
+    /// <summary>Null if no policy matches it. Set by the broker.</summary>
+    public PolicyStatus? AppliedPolicies { get; init; }
+
+    /// <summary>The settings that a policy can have, with their sources. Null for none. Set by the broker.</summary>
+    public IReadOnlyList<EffectiveSetting>? Settings { get; init; }
 }

@@ -7,4 +7,8 @@ public sealed record TopologyDefinitions(
     IReadOnlyList<VirtualHostDefinition> VirtualHosts,
     IReadOnlyList<ExchangeDefinition> Exchanges,
     IReadOnlyList<QueueDefinition> Queues,
-    IReadOnlyList<BindingDefinition> Bindings);
+    IReadOnlyList<BindingDefinition> Bindings)
+{
+    /// <summary>Null if the cluster does not support policies yet.</summary>
+    public IReadOnlyList<PolicyDefinition>? Policies { get; init; }
+}

@@ -1,6 +1,8 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
+using Broker.Protocol;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Security;
@@ -31,6 +33,13 @@ internal static class RestoredDeclarations
         IsCopy(saved, current, source, name)
         || saved.Topology.FindQueue(source.Id) is { IsAutoDelete: true, Settings.ExpiresMs: null };
 
+    /// <summary>The backup's image without the effects of policies, since a queue gets the current ones.</summary>
+    public static ClusterImage WithoutPolicies(ClusterImage saved, TopicImage source) =>
+        saved.Topology.FindQueue(source.Id) is { Applied: not null } queue
+            ? saved.Apply(
+                [.. PolicyPlanner.RecordsOf(saved, new(queue, queue with { Applied = null }))], saved.Index + 1)
+            : saved;
+
     /// <summary>Null if the source was not a declared queue.</summary>
     public static QueueDeclaration? Plan(
         in CallContext call, Authorizer authorizer, ClusterImage saved, ClusterImage current, TopicImage source,
@@ -47,7 +56,17 @@ internal static class RestoredDeclarations
             Topic = copy.Name,
             Principal = copy.Principal,
             Creator = DeadLetterOwner.Encode(call),
+            Applied = null,
         };
+        if (old.HoldsDelays && (IsCopy(saved, current, source, copy.Name)
+            || current.Topology.FindExchange(old.VirtualHost, old.Settings.DeadLetterExchange!) is null))
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRequest,
+                $"{source.Name} has delayed messages, which only their exchange can route. Declare and bind the "
+                + $"exchange, delete its empty {old}, and restore the topic under its own name.");
+        }
+
         string? prefix = current.Topology.Hosts.GetValueOrDefault(old.VirtualHost);
         if (IsCopy(saved, current, source, copy.Name))
         {
@@ -55,10 +74,14 @@ internal static class RestoredDeclarations
                 ? queue with { Name = copy.Name[prefix.Length..] }
                 : queue with { Name = copy.Name, VirtualHost = TopologyNames.DefaultHost };
             notes.Add($"{copy.Name} is {queue}, without a TTL, an expiry, auto-delete or a dead-letter exchange.");
-            return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = Strip(old.Policy) };
+            FieldTable policy = Strip(old.Policy);
+            if (current.Topology.PoliciesOf(queue.VirtualHost).Any())
+                policy = policy.With(PolicyRules.ExemptArgument, FieldValue.Of(true));
+            return queue with { IsAutoDelete = false, Arguments = Strip(old.Arguments), Policy = policy };
         }
 
-        if (old.Settings is not { MessageTtlMs: null, ExpiresMs: null })
+        AppliedPolicies? applied = PolicyRules.Select(current.Topology.PoliciesOf(queue.VirtualHost), queue);
+        if ((queue with { Applied = applied }).Settings is not { MessageTtlMs: null, ExpiresMs: null })
             notes.Add($"{copy.Name} keeps its TTL or expiry. To keep all messages, restore it under another name.");
         try
         {

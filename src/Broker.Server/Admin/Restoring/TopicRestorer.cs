@@ -250,7 +250,8 @@ internal sealed class TopicRestorer(
         int factor = request.ReplicationFactor ?? Math.Max(
             source.Partitions.Max(partition => partition.Target.Length),
             TeamPlanner.MinReplicationFactor(cluster.Image, name));
-        Dictionary<string, string?> configs = ConfigsOf(draft, source, name, request);
+        Dictionary<string, string?> configs = ConfigsOf(
+            draft, RestoredDeclarations.WithoutPolicies(draft.Point.Image, source).Topics[source.Name], name, request);
         var spec = AsRestored(call, new(name, ids.NewTopicId(), source.Partitions.Count, factor, [], [.. configs]));
         (ErrorCode code, string? message) = (await topics.CreateAsync(call, [spec], validateOnly: true))[0];
         AdminException.ThrowIfFailed(code, message);
@@ -284,14 +285,15 @@ internal sealed class TopicRestorer(
         draft.Copies.Add(new(source.Name, name, effective));
         if (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster))
             draft.Notes.AddRange(RestoreNotes.OfAcls(draft.Point.Image, cluster.Image, source, name));
+        if (source.Settings.IsQueue)
+            await AddQueueAsync(call, draft, request, name, token);
+
+        // Last, because its policies change the configs of the earlier steps.
         if (RestoredDeclarations.Plan(call, authorizer, draft.Point.Image, cluster.Image, source, spec, draft.Notes)
             is { } declared && effective.IsQueue)
         {
             draft.Steps.Add(ChangeTopology.Of(declared));
         }
-
-        if (source.Settings.IsQueue)
-            await AddQueueAsync(call, draft, request, name, token);
     }
 
     private async Task AddQueueAsync(
@@ -299,9 +301,9 @@ internal sealed class TopicRestorer(
     {
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Read, Resource.Group(name))
             ?? authorizer.Denial(call, AclOperation.AlterConfigs, Resource.Group(name)));
-        var configs = draft.Point.Image.ConfigsOfGroup(request.Topic).Remove(ShareConfigTable.DeadLetterOwner)
-            .ToDictionary(each => each.Key, string? (each) => each.Value);
         TopicImage source = draft.Point.Image.Topics[request.Topic];
+        var configs = RestoredDeclarations.WithoutPolicies(draft.Point.Image, source).ConfigsOfGroup(request.Topic)
+            .Remove(ShareConfigTable.DeadLetterOwner).ToDictionary(each => each.Key, string? (each) => each.Value);
         if (RestoredDeclarations.IsCopy(draft.Point.Image, cluster.Image, source, name))
             configs.Remove(ShareConfigTable.RecordTtlMs);
         ImmutableSortedDictionary<string, string> existing = cluster.Image.ConfigsOfGroup(name);

@@ -34,6 +34,7 @@ namespace Broker.Server.Controller.Messages;
 [JsonDerivedType(typeof(AlterAccess), "alter-access")]
 [JsonDerivedType(typeof(RequireNoNewRestore), "require-no-new-restore")]
 [JsonDerivedType(typeof(ChangeTopology), "change-topology")]
+[JsonDerivedType(typeof(ChangePolicies), "change-policies")]
 [JsonDerivedType(typeof(SetTeam), "set-team")]
 [JsonDerivedType(typeof(RemoveTeam), "remove-team")]
 [JsonDerivedType(typeof(ChangeProtection), "change-protection")]
@@ -150,6 +151,14 @@ internal sealed record ChangeTopology(byte[] Encoded) : ControllerRequest
     public static ChangeTopology Of(TopologyRecord record) => new(RecordCodec.Encode([record]));
 
     public TopologyRecord Decode() => (TopologyRecord)RecordCodec.Decode(new(Encoded))[0];
+}
+
+/// <param name="Encoded">Policies and removals of policies, as the metadata log stores them.</param>
+internal sealed record ChangePolicies(byte[] Encoded) : ControllerRequest
+{
+    public static ChangePolicies Of(TopologyRecord[] changes) => new(RecordCodec.Encode([.. changes]));
+
+    public TopologyRecord[] Decode() => [.. RecordCodec.Decode(new(Encoded)).Cast<TopologyRecord>()];
 }
 
 internal sealed record SetTeam(Team Team) : ControllerRequest;

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -22,9 +23,19 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
             throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"no vhost '{named}'");
 
         bool isOperator = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
-        ExchangeImage[] exchanges =
-            [.. topology.Exchanges.Where(each => SeesExchange(each.Declaration.VirtualHost, each.Declaration.Name))];
-        QueueDeclaration[] queues = [.. topology.Queues.Where(each => IsWanted(each.VirtualHost) && SeesQueue(each))];
+
+        // Programs poll single queues, so that does not list the others.
+        IEnumerable<QueueDeclaration> candidates = request.Queue is null ? topology.Queues
+            : topology.FindDeclared(request.VirtualHost ?? TopologyNames.DefaultHost, request.Queue) is { } one ? [one]
+            : [];
+        QueueDeclaration[] queues = [.. candidates.Where(each => IsWanted(each.VirtualHost) && SeesQueue(each))];
+        ExchangeImage[] exchanges = request.Queue is not null
+            ? []
+            : [.. topology.Exchanges.Where(each => SeesExchange(each.Declaration.VirtualHost, each.Declaration.Name))];
+        IEnumerable<BindingDeclaration> bindings = request.Queue is null
+            ? exchanges.SelectMany(each => each.Bindings)
+            : queues.SelectMany(each => topology.BindingsTo(each.Id))
+                .Where(each => each.Kind == BindingKind.Queue && SeesExchange(each.VirtualHost, each.Source));
         HashSet<string> used =
             [.. exchanges.Select(each => each.Declaration.VirtualHost), .. queues.Select(each => each.VirtualHost)];
         return new(
@@ -34,8 +45,26 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
                    select new VirtualHostDefinition(host.Key) { Prefix = host.Value },
             ],
             [.. exchanges.Select(each => Describe(each.Declaration))],
-            [.. queues.Select(Describe)],
-            [.. exchanges.SelectMany(each => each.Bindings).Where(SeesBinding).Select(Describe)]);
+            [.. queues.Select(each => Describe(image, each))],
+            [.. bindings.Where(SeesBinding).Select(Describe)])
+        {
+            Policies = image.Level < FeatureLevel.Policies ? null : [.. VisiblePolicies().Select(Describe)],
+        };
+
+        // Others see only the policies of what they may describe.
+        IEnumerable<PolicyDeclaration> VisiblePolicies()
+        {
+            TopologyAccess access = new(authorizer);
+            var applied = exchanges.Select(each => each.Declaration.Applied).Concat(queues.Select(each => each.Applied))
+                .SelectMany(each => each?.All ?? []).Select(each => each.Id).ToHashSet();
+            return request.Queue is not null ? queues.SelectMany(each => each.Applied?.All ?? [])
+                : from host in topology.Policies.GroupBy(each => each.VirtualHost)
+                  where IsWanted(host.Key)
+                  let seesAll = isOperator || access.OwnsHost(call, host.Key)
+                  from policy in host
+                  where seesAll || applied.Contains(policy.Id)
+                  select policy;
+        }
 
         bool IsWanted(string host) => (request.VirtualHost ?? host) == host;
 
@@ -61,16 +90,25 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
         exchange.IsInternal, FieldJson.FromTable(exchange.Arguments))
     {
         IsBuiltIn = exchange.IsBuiltIn,
+        AppliedPolicies = EffectiveSettings.StatusOf(exchange.Applied),
+        Settings = EffectiveSettings.Of(exchange),
     };
 
-    private static QueueDefinition Describe(QueueDeclaration queue) => new(
+    private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue) => new(
         queue.Name, queue.VirtualHost, queue.IsDurable, queue.IsAutoDelete, FieldJson.FromTable(queue.Arguments),
         FieldJson.FromTable(queue.Policy))
     {
         Topic = queue.IsTransient ? null : queue.Topic,
         Owner = queue.IsTransient ? queue.Owner.Value : null,
         Exclusive = queue.IsExclusive,
+        DelayedExchange = queue.HoldsDelays ? queue.Settings.DeadLetterExchange : null,
+        AppliedPolicies = EffectiveSettings.StatusOf(queue.Applied),
+        Settings = EffectiveSettings.Of(image, queue),
     };
+
+    private static PolicyDefinition Describe(PolicyDeclaration policy) => new(
+        policy.Name, policy.Pattern, FieldJson.FromTable(policy.Definition) ?? [], policy.VirtualHost, policy.ApplyTo,
+        policy.Priority, policy.IsOperator);
 
     private static BindingDefinition Describe(BindingDeclaration binding) => new(
         binding.Source, binding.Destination, ExchangeAdmin.DestinationTypes[(int)binding.Kind], binding.RoutingKey,

@@ -31,6 +31,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
         Add(ExchangeOperations.DeleteQueue, DeleteQueueAsync);
         Declare(ExchangeOperations.Bind, BindAsync);
         Add(ExchangeOperations.Unbind, UnbindAsync);
+        PolicyAdmin policies = new(topology, log, access);
+        admin.Add(ExchangeOperations.ChangePolicies, (call, change) => TranslateAsync(policies.RunAsync(call, change)));
 
         void Add<T>(AdminOperation<T, DeclarationResponse> operation, Func<CallContext, T, Task<bool>> run)
             where T : class => admin.Add(operation, (call, request) => RespondAsync(run(call, request)));
@@ -43,15 +45,17 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
                 call, request.Definition ?? throw Invalid("the definition is null"), request.ValidateOnly));
     }
 
-    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change)
+    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change) => new(await TranslateAsync(change));
+
+    private static async Task<T> TranslateAsync<T>(Task<T> change)
     {
         try
         {
-            return new(await change);
+            return await change;
         }
         catch (ReplyException refusal)
         {
-            throw new AdminException(refusal.KafkaCode, refusal.Message);
+            throw new AdminException(refusal.KafkaCode, refusal.Message) { Reply = refusal.Code };
         }
         catch (FormatException arguments)
         {
@@ -86,12 +90,13 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
         TopologySession session = await topology.OpenForAdminAsync(call, request.VirtualHost);
         try
         {
-            return await session.DeleteExchangeAsync(request.Name, ifUnused: !request.Force);
+            return await session.DeleteExchangeAsync(request.Name, !request.Force, keepsDelayed: !request.Force);
         }
-        catch (ReplyException inUse) when (inUse.Code == ReplyCode.PreconditionFailed)
+        catch (ReplyException inUse) when (inUse.Code == ReplyCode.PreconditionFailed
+            && !ProtectedNames.IsRefusal(inUse.Message))
         {
-            throw new AdminException(
-                ErrorCode.PolicyViolation, $"{inUse.Message}; remove its bindings, or use the force option");
+            string remedy = inUse.KafkaCode == ErrorCode.InvalidRequest ? "remove its bindings" : "wait for its delays";
+            throw new AdminException(ErrorCode.PolicyViolation, $"{inUse.Message}; {remedy}, or use the force option");
         }
     }
 

@@ -70,7 +70,7 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
     {
         (string exchange, string key, _, _) = pending.Message;
         RouteTarget[] targets = connection.Flow.FullTeams.Exclude(
-            connection.Topology.Route(exchange, key, pending.Headers), OriginOf(pending), counts: isFinal);
+            connection.Topology.Route(exchange, key, pending.Headers, pending.Message), OriginOf(pending), isFinal);
         if (exchange != "" || ReplyAddress.Resolve(connection.Topology.VirtualHost, key) is not { } reply)
             return targets;
         QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };
@@ -102,11 +102,12 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         {
             if (!_outboxes.TryGetValue(target.Id, out Outbox? outbox))
             {
-                outbox = new(this, connection, QueueDirectory.DestinationOf(target), target.Queue);
+                outbox = new(this, connection, QueueDirectory.DestinationOf(target));
                 _outboxes.Add(target.Id, outbox);
                 Writer.Hold();
             }
 
+            outbox.Queue = target.Queue;
             outbox.Add(message);
         }
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
@@ -11,6 +12,7 @@ using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Security;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Exchanges.Messaging;
 
@@ -37,6 +39,8 @@ internal sealed class DeadLetterRouter(
         {
             try
             {
+                if (queue.Settings.DeadLetterExchange is null)
+                    return "A policy has removed the dead-letter exchange.";
                 await topology.RefreshAsync(self);
                 pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
                 var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
@@ -86,15 +90,25 @@ internal sealed class DeadLetterRouter(
             if (letters.Reason is null && HeaderOf(dead, QueueHeaders.DeadLetterOmitted) is not null)
                 continue;
             string cause = letters.Reason ?? HeaderOf(dead, QueueHeaders.DeadLetterReason)!;
-            BasicMessage message =
-                DeathHistory.Add(BasicRecord.Read(dead, queue.Name, signer: signer), queue, cause, now);
+            (BasicMessage message, FieldTable? routed) = (BasicRecord.Read(dead, queue.Name, signer: signer), null);
+            if (queue.HoldsDelays)
+                (message, routed) = DelayedMessage.Unwrap(message, RemainingMsOf(dead));
+            else
+                message = DeathHistory.Add(message, queue, cause, now);
             var properties = BasicProperties.Parse(message.Properties);
             OutgoingRecord record = BasicRecord.Write(message, properties, signer) with { Key = dead.Key };
-            decoded.Add(new(message.RoutingKey, properties.Headers!.Value.With("BCC", message.HiddenKeys), record));
+            decoded.Add(new(message, (routed ?? properties.Headers!.Value).With("BCC", message.HiddenKeys), record));
         }
 
         return decoded;
     }
+
+    private long RemainingMsOf(IncomingRecord delayed) =>
+        long.TryParse(HeaderOf(delayed, DelayedMessage.DelayHeader), CultureInfo.InvariantCulture, out long delay)
+        && long.TryParse(HeaderOf(delayed, QueueHeaders.DeadLetterTimestamp), CultureInfo.InvariantCulture, out long at)
+        && delay > DelayedMessage.MaxStayMs
+            ? Math.Max(0, delay - Math.Max(0, router.Leaders.Deadlines.Time.ExpiryNow() - at))
+            : 0;
 
     /// <summary>Returns the targets that lack the letter, and resets its error.</summary>
     private IEnumerable<Destination> Route(QueueDeclaration queue, Letter letter)
@@ -102,17 +116,18 @@ internal sealed class DeadLetterRouter(
         (string exchange, letter.Error) = (queue.Settings.DeadLetterExchange!, null);
         try
         {
-            RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers);
+            RouteTarget[] targets = topology.RouteDeadLetter(queue, letter.Key, letter.Headers, letter.Message);
             if (targets.Length == 0 && KeepsUnrouted(queue))
                 letter.Error = $"Exchange '{exchange}' routes '{letter.Key}' to no queue. Bind one.";
-            else if (Topology.FindExchange(queue.VirtualHost, exchange) is null)
+            else if (Topology.FindExchange(queue.VirtualHost, exchange) is null && !queue.HoldsDelays)
                 monitor.ReportLoss("a queue's dead-letter exchange does not exist; declare it");
 
             // A dead letter waits for a full team unless another target keeps it.
-            MessageOrigin origin = new(DeadLetterOwner.Decode(queue.Creator), queue.VirtualHost, exchange);
+            MessageOrigin origin = new(DeadLetterOwner.Decode(queue.DeadLetterCreator), queue.VirtualHost, exchange);
             targets = Array.FindAll(targets, each => !letter.Written.Contains(each.Id));
             return (letter.Written.Count > 0 ? fullTeams.Exclude(targets, origin) : targets)
-                .Where(each => each.Queue is null || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
+                .Where(each => each.Queue is null || queue.HoldsDelays
+                    || !DeathHistory.IsCycle(letter.Headers, each.Queue.Name))
                 .Select(QueueDirectory.DestinationOf);
         }
         catch (ReplyException denial)
@@ -125,11 +140,12 @@ internal sealed class DeadLetterRouter(
     /// <summary>Otherwise, deleting an exchange or binding would discard a protected queue's dead letters.</summary>
     private bool KeepsUnrouted(QueueDeclaration queue) =>
         queue.Settings["x-dead-letter-strategy"].AsText == "at-least-once"
-        || (!queue.IsTransient && ProtectedNames.Covering(router.Leaders.Cluster.Image, queue.Topic).Any());
+        || (queue is { IsTransient: false, HoldsDelays: false }
+            && ProtectedNames.Covering(router.Leaders.Cluster.Image, queue.Topic).Any());
 
     private async Task WriteAsync(ICallerSession session, Destination target, Letter[] letters)
     {
-        OutgoingRecord[] records = Array.ConvertAll(letters, each => BasicRecord.For(target, each.Record, each.Key));
+        OutgoingRecord[] records = [.. letters.Select(at => BasicRecord.For(target, at.Record, at.Key, at.Headers))];
         foreach ((Letter letter, ProduceResult result) in letters.Zip(await session.ProduceAsync(target, records)))
         {
             // The writes to other targets complete on other threads.
@@ -144,8 +160,10 @@ internal sealed class DeadLetterRouter(
     }
 
     /// <param name="Headers">For routing, so including <c>BCC</c>.</param>
-    private sealed record Letter(string Key, FieldTable Headers, OutgoingRecord Record)
+    private sealed record Letter(BasicMessage Message, FieldTable Headers, OutgoingRecord Record)
     {
+        public string Key => Message.RoutingKey;
+
         public HashSet<TopicId> Written { get; } = [];
 
         /// <summary>Why the last attempt did not reach all targets.</summary>

@@ -15,9 +15,7 @@ namespace Broker.Server.Exchanges.Messaging;
 /// this class decides what a refusal means. With confirms it is reported. Without them the connection is blocked, and
 /// the refused messages are offered again until they are written. Not thread-safe.
 /// </summary>
-/// <param name="queue">Null unless the target is a declared queue.</param>
-internal sealed class Outbox(
-    ChannelPublisher owner, MessageConnection connection, Destination target, QueueDeclaration? queue)
+internal sealed class Outbox(ChannelPublisher owner, MessageConnection connection, Destination target)
 {
     /// <summary>Below one record batch, so that a refusal does not let later messages overtake.</summary>
     private const int MaxBatchBytes = 384 << 10;
@@ -32,10 +30,13 @@ internal sealed class Outbox(
 
     public Destination Target => target;
 
+    /// <summary>As of the latest message, since policies change. Null unless the target is a declared queue.</summary>
+    public QueueDeclaration? Queue { private get; set; }
+
     public long Count => _added - _completed;
 
     /// <summary>The log knows only the size of whole records, so publishers enforce this limit on bodies.</summary>
-    private long? MaxBytes => queue is { IsTransient: false, Settings: { DropsHead: false, MaxLengthBytes: var max } }
+    private long? MaxBytes => Queue is { IsTransient: false, Settings: { DropsHead: false, MaxLengthBytes: var max } }
         ? max
         : null;
 
@@ -89,7 +90,7 @@ internal sealed class Outbox(
             ProduceResult[] results =
                 await (MaxBytes is { } max ? WriteWithinAsync(records, max) : owner.Writer.WriteAsync(target, records));
             connection.Copies.Leave(SizeOf(batch));
-            if (queue is { Settings: { DeadLettersRejected: true, DeadLetterExchange: not null } })
+            if (Queue is { Settings: { DeadLettersRejected: true, DeadLetterExchange: not null } })
                 await DeadLetterAsync([.. records.Where((_, i) => results[i].Error is { IsLengthLimit: true })]);
 
             (List<PendingMessage> done, List<PendingMessage> left, string? reason) = (new(batch.Count), [], null);
@@ -124,7 +125,7 @@ internal sealed class Outbox(
             return false;
         }
 
-        bool isExpected = error.IsLengthLimit && queue is { Settings.DropsHead: false };
+        bool isExpected = error.IsLengthLimit && Queue is { Settings.DropsHead: false };
         bool isConfirmed = message.Confirm is not null;
         if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
             return true;

@@ -33,5 +33,5 @@ internal sealed class PendingMessage(BasicMessage message, FieldTable headers, O
 
     public bool IsRefused { get; set; }
 
-    public OutgoingRecord RecordFor(Destination target) => BasicRecord.For(target, record, message.RoutingKey);
+    public OutgoingRecord RecordFor(Destination target) => BasicRecord.For(target, record, message.RoutingKey, headers);
 }

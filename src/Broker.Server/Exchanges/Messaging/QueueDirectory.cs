@@ -26,6 +26,9 @@ internal sealed class QueueDirectory(
 
     public static Destination DestinationOf(RouteTarget target) => target.Topic is { } topic
         ? new(topic.Name, topic.Id, topic.Partitions.Count, topic.Settings.IsQueue)
+        {
+            HoldsDelays = target.Queue is { HoldsDelays: true },
+        }
         : new(target.Queue!.Topic, target.Id, 1, IsQueue: true) { Owner = target.Queue.Owner };
 
     public Destination DestinationOf(QueueDeclaration queue) =>

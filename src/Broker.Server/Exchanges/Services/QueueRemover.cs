@@ -93,7 +93,7 @@ internal sealed class QueueRemover(
             lock (_gate)
             {
                 if (_owned.TryGetValue(queue.Connection, out owned) && owned.Count == owned.Capacity)
-                    owned.RemoveAll(each => !ReferenceEquals(image.Topology.FindQueue(each.Id), each));
+                    owned.RemoveAll(each => image.Topology.FindQueue(each.Id) is null);
                 owned?.Add(queue);
             }
 

@@ -29,6 +29,19 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         || AllowsAny(call, AclOperation.Describe, host) || AllowsAny(call, AclOperation.Create, host)
         || authorizer.Allows(call, AclOperation.Create, Resource.Cluster);
 
+    /// <summary>Whether the caller may change, read and write everything in a virtual host.</summary>
+    public bool OwnsHost(in CallContext call, string host)
+    {
+        (Resource topics, Resource exchanges) = (Resource.Topic(TopologyNames.PrefixOf(host)), ResourceOf(host, ""));
+        foreach (AclOperation operation in (AclOperation[])[AclOperation.Read, AclOperation.Write, AclOperation.Delete])
+        {
+            if (!authorizer.AllowsAll(call, operation, topics) || !authorizer.AllowsAll(call, operation, exchanges))
+                return false;
+        }
+
+        return authorizer.AllowsAll(call, AclOperation.AlterConfigs, topics);
+    }
+
     public void RequireExchange(in CallContext call, AclOperation operation, string host, string name)
     {
         if (authorizer.IsEnabled && Denial(call, operation, ResourceOf(host, name)) is { } denial)
@@ -50,8 +63,13 @@ internal sealed class TopologyAccess(Authorizer authorizer)
     /// <summary>A dead-letter exchange reads the queue, and publishes on the caller's behalf.</summary>
     public void RequireDeadLetters(in CallContext call, ClusterImage image, QueueDeclaration queue)
     {
-        if (queue is not { VirtualHost: var host, Settings.DeadLetterExchange: { } exchange })
+        // The author of a policy was authorized for the whole virtual host. A delay queue belongs to its exchange.
+        if (queue is not { VirtualHost: var host, Settings.DeadLetterExchange: { } exchange, DeadLetterPolicy: null }
+            || queue.HoldsDelays)
+        {
             return;
+        }
+
         RequireQueue(call, AclOperation.Read, queue);
         if (exchange != "")
             RequireExchange(call, AclOperation.Write, host, exchange);

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Replication;
@@ -95,6 +96,18 @@ internal sealed class TopologyLog(
         return plan.Records.Count > 0;
     }
 
+    /// <summary>Authorize and plan first.</summary>
+    /// <param name="changes">Policies and removals of policies, which are committed together.</param>
+    public async Task ChangePoliciesAsync(CallContext call, TopologyRecord[] changes)
+    {
+        (ControllerFault fault, Refusal? refusal) =
+            await controller.ChangeAsync([ChangePolicies.Of(changes)], call.Timeout, AuditLog.Uncancelled);
+        (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
+        foreach ((string action, Resource resource, string detail) in changes.Select(Describe))
+            audit.Changed(call, action, resource, code, detail);
+        AdminException.ThrowIfFailed(code, message);
+    }
+
     /// <summary>
     /// Waits until no broker routes with an older topology. A repeated declaration needs this too, because the first
     /// one may still be in flight, but it calls no peer once that is known to have arrived.
@@ -130,6 +143,12 @@ internal sealed class TopologyLog(
                 isRemoval ? "Unbind" : "Bind",
                 TopologyAccess.ResourceOf(binding.VirtualHost, binding.Source),
                 $"to={binding.Kind}:{binding.Destination} key={binding.RoutingKey} {binding.Arguments}".TrimEnd()),
+            PolicyDeclaration policy when isRemoval => ("DeletePolicy", Resource.Cluster, $"{policy}"),
+            PolicyDeclaration policy => (
+                "SetPolicy",
+                Resource.Cluster,
+                $"{policy} pattern={policy.Pattern} apply-to={policy.ApplyTo} priority={policy.Priority} "
+                + $"{policy.Definition}"),
             MessageKeyCreated => ("CreateMessageKey", Resource.Cluster, ""),
             var host => ($"{verb}VirtualHost", Resource.Cluster, ((VirtualHostDeclaration)host).Name),
         };

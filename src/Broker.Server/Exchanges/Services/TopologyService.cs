@@ -58,13 +58,16 @@ internal sealed class TopologyService(
     /// <exception cref="ReplyException">
     /// The queue's creator may not write to the exchange, or to a queue that the default exchange selects.
     /// </exception>
-    public RouteTarget[] RouteDeadLetter(QueueDeclaration queue, string routingKey, FieldTable headers)
+    public RouteTarget[] RouteDeadLetter(
+        QueueDeclaration queue, string routingKey, FieldTable headers, IRoutedProperties? properties = null)
     {
         (string host, string exchange) = (queue.VirtualHost, queue.Settings.DeadLetterExchange!);
-        RouteTarget[] targets = new RouteMatcher().Match(log.Image, host, exchange, routingKey, headers);
+        RouteMatcher matcher = new();
+        RouteTarget[] targets = matcher.Match(log.Image, host, exchange, routingKey, headers, properties);
+        TopologySession.RequireDelayQueue(matcher);
 
         // A queue from before logins were required keeps the destination that its arguments name.
-        if (access.IsEnabled && DeadLetterOwner.Decode(queue.Creator) is var user
+        if (access.IsEnabled && DeadLetterOwner.Decode(queue.DeadLetterCreator) is var user
             && user.Principal != Principal.Anonymous)
         {
             access.RequireDeadLetters(user, log.Image, queue);
@@ -73,7 +76,7 @@ internal sealed class TopologyService(
         QueueDeclaration? named =
             exchange == "" && queue.Settings.DeadLetterRoutingKey is { } key ? log.Image.FindQueue(host, key) : null;
         if (Array.FindAll(targets, each => each.IsByName && each.Id != named?.Id) is [_, ..] others)
-            access.RequireTargets(DeadLetterOwner.Decode(queue.Creator), host, others);
+            access.RequireTargets(DeadLetterOwner.Decode(queue.DeadLetterCreator), host, others);
         return targets;
     }
 }

@@ -39,6 +39,16 @@ internal sealed class TopologySession(
 
     public MessageKeyCreated? MessageKey => log.Image.Topology.MessageKey;
 
+    /// <summary>Call it after a match. A message that cannot wait must be neither routed early nor dropped.</summary>
+    public static void RequireDelayQueue(RouteMatcher matcher)
+    {
+        if (matcher.LacksDelayQueue is { } exchange)
+        {
+            throw new ReplyException(
+                ReplyCode.NotFound, $"the queue of delayed {exchange} was deleted; declare the exchange again");
+        }
+    }
+
     /// <summary>Needs no permission, because the cluster has only one key, which no client can read.</summary>
     public Task ProvideMessageKeyAsync() =>
         log.ChangeAsync(caller, new MessageKeyCreated(Convert.ToHexString(PeerKeys.NewNonce(32))));
@@ -47,7 +57,8 @@ internal sealed class TopologySession(
     public ValueTask RefreshAsync() => log.RefreshAsync(caller);
 
     /// <summary>Authorizes a publish, and returns its targets, which need no further authorization.</summary>
-    public RouteTarget[] Route(string exchange, string routingKey, FieldTable headers)
+    public RouteTarget[] Route(
+        string exchange, string routingKey, FieldTable headers, IRoutedProperties? properties = null)
     {
         ClusterImage image = log.Image;
         if (exchange != "")
@@ -57,7 +68,11 @@ internal sealed class TopologySession(
         ReplyException.ThrowIfInvalid(RouteMatcher.CheckKeys(headers));
         RouteTarget[] targets;
         lock (_gate)
-            targets = _matcher.Match(image, host, exchange, routingKey, headers);
+        {
+            targets = _matcher.Match(image, host, exchange, routingKey, headers, properties);
+            RequireDelayQueue(_matcher);
+        }
+
         access.RequireTargets(caller, host, targets);
         return targets;
     }
@@ -77,7 +92,18 @@ internal sealed class TopologySession(
             access.RequireExchange(caller, AclOperation.Read, host, exchange.Name);
         if (exchange.Alternate is [_, ..] alternate)
             access.RequireExchange(caller, AclOperation.Write, host, alternate);
-        return await log.ChangeAsync(caller, exchange, ValidateOnly);
+
+        // The queue comes first, so that the exchange never lacks it. If the exchange then fails, the queue expires.
+        bool isNew = false;
+        if (type == ExchangeDeclaration.Delayed)
+        {
+            await log.ChangeAsync(caller, exchange, validateOnly: true);
+            QueueDeclaration delays = DelayQueues.For(exchange);
+            QueueSpec spec = new(delays.Name, IsDurable: true, Arguments: delays.Arguments);
+            (_, isNew) = await queues.DeclareAsync(caller with { IsAuthorized = true }, host, spec, 0, ValidateOnly);
+        }
+
+        return await log.ChangeAsync(caller, exchange, ValidateOnly) || isNew;
     }
 
     /// <summary>A passive declaration.</summary>
@@ -88,13 +114,23 @@ internal sealed class TopologySession(
         return FindExchange(log.Image, name);
     }
 
-    public async Task<bool> DeleteExchangeAsync(string name, bool ifUnused)
+    /// <param name="keepsDelayed">Refuses while delayed messages wait, instead of discarding them.</param>
+    public async Task<bool> DeleteExchangeAsync(string name, bool ifUnused, bool keepsDelayed = false)
     {
         var exchange = new ExchangeDeclaration(host, AuthorizeExchange(name, AclOperation.Delete), "");
         if (exchange.IsBuiltIn)
             throw Refused($"deletion of system {exchange} not allowed");
         await RefreshAsync();
-        return await log.ChangeAsync(caller, new DeclarationRemoved(exchange, ifUnused));
+        DeclarationRemoved removal = new(exchange, ifUnused);
+
+        // A protected queue refuses its deletion, and so keeps its exchange.
+        if (log.Image.Topology.FindDelayQueue(exchange) is { } delays)
+        {
+            await log.ChangeAsync(caller, removal, validateOnly: true);
+            await queues.DeleteAsync(caller with { IsAuthorized = true }, delays, ifEmpty: keepsDelayed);
+        }
+
+        return await log.ChangeAsync(caller, removal);
     }
 
     public async Task<(QueueDeclaration Queue, bool IsNew)> DeclareQueueAsync(QueueSpec spec)

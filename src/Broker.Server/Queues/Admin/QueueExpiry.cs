@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
@@ -155,7 +156,7 @@ internal sealed partial class QueueExpiry(
         async Task<TopicImage> ConfirmAsync()
         {
             ClusterImage image = cluster.Image;
-            if (image.FindTopic(queue.Id) is not { } topic || topic.Settings.UnusedExpiryMs != queue.ExpiryMs
+            if (image.FindTopic(queue.Id) is not { } topic || DelayQueues.ExpiryMsOf(image, topic) != queue.ExpiryMs
                 || image.TopicRestores.ContainsKey(queue.Id))
             {
                 uses.Touch(queue.Name);

@@ -30,6 +30,10 @@ internal sealed class RedriveEncoder(
             ?? throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"Topic '{target.Name}' was deleted.");
         List<KeyValuePair<string, byte[]?>> headers = RedriveBatch.HeadersOf(letter);
         headers.RemoveAll(header => DeadLetterOrigin.IsAddedHeader(header.Key));
+        List<KeyValuePair<string, byte[]?>> marks =
+            options.Own.Groups.Share.For(topic.Name, image).Deduplicates ? [new(QueueHeaders.Redriven, null)] : [];
+        if (!headers.Exists(header => header.Key == QueueHeaders.Redriven))
+            headers.InsertRange(0, marks);
         ReadOnlyMemory<byte>? key = letter.Large?.Key is { } large ? large.AsMemory() : letter.Key;
         var record = new OutgoingRecord(key, letter.Value) { Headers = headers };
         int partition = origin.Partition.Partition;
@@ -47,7 +51,9 @@ internal sealed class RedriveEncoder(
             return record;
         }
 
-        return await decompression.RunAsync(() => Pack(record, letter.Large, maxBytes, current.Resources)) is { } batch
+        byte[]? batch =
+            await decompression.RunAsync(() => Pack(record, letter.Large, marks, maxBytes, current.Resources));
+        return batch is not null
             ? record with { Batch = batch }
             : throw new AdminException(
                 ErrorCode.MessageTooLarge,
@@ -55,7 +61,9 @@ internal sealed class RedriveEncoder(
                 + $"{letter.Offset}: raise max.message.bytes of topic '{topic.Name}'");
     }
 
-    private byte[]? Pack(OutgoingRecord record, LargeRecord? large, int maxBytes, ResourceLimits limits)
+    private byte[]? Pack(
+        OutgoingRecord record, LargeRecord? large, List<KeyValuePair<string, byte[]?>> marks, int maxBytes,
+        ResourceLimits limits)
     {
         (long now, int bufferBytes) = (time.GetUtcNow().ToUnixTimeMilliseconds(), 2 * limits.DecompressionBytes);
         int preferred = Math.Min(maxBytes, limits.MaxBatchBytes);
@@ -67,11 +75,11 @@ internal sealed class RedriveEncoder(
             plain = builder.Build().ToArray();
             if (plain.Length <= preferred)
                 return plain;
-            large = new(plain, 0, bufferBytes);
+            (large, marks) = (new(plain, 0, bufferBytes), []);
         }
 
         // The target's leader may have a larger heap than this broker.
-        return large.ToBatch(now, static name => DeadLetterOrigin.IsAddedHeader(name) ? null : name, [], preferred)
+        return large.ToBatch(now, static name => DeadLetterOrigin.IsAddedHeader(name) ? null : name, marks, preferred)
             ?? (plain?.Length <= maxBytes ? plain : null);
     }
 }

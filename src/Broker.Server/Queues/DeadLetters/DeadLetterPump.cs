@@ -230,7 +230,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         // A broker that has just started may not have seen the group's config yet.
         if (!await resources.Cluster.BarrierAsync(MetadataTimeout, CancellationToken.None))
             return "The metadata quorum has no reachable leader.";
-        if (share.Config.DeadLetterTopic != topic)
+        if (share.Config.DeadLetterTopic != topic || (topic is null && share.Config.HasDeadLetters))
             return null;
 
         var all = new RangeMap<bool>();

@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Metadata.Exchanges;
 using Broker.Model;
 using Broker.Server.Controller;
 
@@ -85,7 +86,7 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
         {
             _queues.Clear();
             foreach (TopicImage topic in image.Topics.Values)
-                Track(topic);
+                Track(image, topic);
             _image = image;
         }
 
@@ -102,8 +103,12 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
                 if (record is TopicDeleted deleted && _image.FindTopic(deleted.Topic) is { } gone)
                     _queues.Remove(gone.Name);
                 else if (TopicOf(record) is { } id && image.FindTopic(id) is { } topic)
-                    hasChanged |= Track(topic);
+                    hasChanged |= Track(image, topic);
             }
+
+            var (before, after) = (_image.Topology.OrphanedQueues, image.Topology.OrphanedQueues);
+            foreach (TopicId id in before == after ? [] : before.SymmetricExcept(after))
+                hasChanged |= image.FindTopic(id) is { } topic && Track(image, topic);
 
             _image = image;
         }
@@ -118,15 +123,16 @@ internal sealed class QueueUses(TimeProvider time) : IMetadataSubscriber
         (record as TopicCreated)?.Topic ?? (record as TopicConfigsChanged)?.Topic;
 
     /// <summary>Returns whether the topic has a new expiry. Its wait then starts again.</summary>
-    private bool Track(TopicImage topic)
+    private bool Track(ClusterImage image, TopicImage topic)
     {
-        if (!topic.Configs.ContainsKey(QueueConfigs.UnusedExpiryMs) || topic.Settings.UnusedExpiryMs < 0)
+        long expiryMs = DelayQueues.ExpiryMsOf(image, topic);
+        if (expiryMs < 0)
         {
             _queues.Remove(topic.Name);
             return false;
         }
 
-        ExpiringQueue queue = new(topic.Name, topic.Id, topic.Settings.UnusedExpiryMs);
+        ExpiringQueue queue = new(topic.Name, topic.Id, expiryMs);
         if (_queues.GetValueOrDefault(topic.Name).Queue == queue)
             return false;
         _queues[topic.Name] = (queue, Now);

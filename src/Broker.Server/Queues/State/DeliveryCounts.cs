@@ -21,6 +21,9 @@ internal enum DeliveryEvent
     Delivered,
     Purged,
 
+    /// <summary>The record repeated a message id.</summary>
+    Deduplicated,
+
     /// <summary>The queue's length limit displaced the record.</summary>
     Dropped,
 

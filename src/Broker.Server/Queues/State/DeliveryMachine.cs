@@ -62,6 +62,9 @@ internal sealed class DeliveryMachine
     /// <summary>Null unless the group is a queue's own, or its config reorders records.</summary>
     public BacklogIndex? Index { get; private set; }
 
+    /// <summary>Null unless the group deduplicates. The indexer fills it, and fetches stay below its end.</summary>
+    public RecentIds? Ids { get; private set; }
+
     public SelectorSearches Searches { get; }
 
     public LockAllowance Allowance { get; }
@@ -95,8 +98,14 @@ internal sealed class DeliveryMachine
 
     public int Entries => Ledger.Entries + _ready.Timers;
 
+    /// <summary>What the indexer has built.</summary>
+    public int DerivedEntries => (Index?.Entries ?? 0) + (RecentIds.EntriesPerId * (Ids?.Count ?? 0));
+
+    /// <summary>Where the indexer continues. Null if there is no index.</summary>
+    public long? IndexedEnd => Index is null ? null : Math.Min(Index.End, DeduplicatedEnd);
+
     /// <summary>These count in the budget, but have limits of their own.</summary>
-    public int IndexEntries => (Index?.Entries ?? 0) + Searches.Entries + Allowance.Extra
+    public int IndexEntries => DerivedEntries + Searches.Entries + Allowance.Extra
         + Math.Max(0, _ready.Runs.Entries + _passed.Entries - BaseEntries);
 
     /// <summary>Whether the partition or the broker has used up its <see cref="ShareBudget"/>.</summary>
@@ -126,16 +135,21 @@ internal sealed class DeliveryMachine
         ? Math.Min(_frontier, Ledger.Start + Config.MaxRecordLocks)
         : _frontier;
 
+    private long DeduplicatedEnd => Ids?.End ?? long.MaxValue;
+
     private long LockExpiry => _uptime + (long)Config.LockDuration.TotalMilliseconds;
 
     /// <param name="isExtended">The cluster has reached <see cref="Metadata.FeatureLevel.QueueSemantics"/>.</param>
     public void Configure(ShareGroupConfig config, bool isQueue, bool isExtended)
     {
         bool keepsIndex = (config.Ordering, config.HasPriorities, config.ReadCommitted, config.RecordTtlMs)
-            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.RecordTtlMs);
+            == (Config.Ordering, Config.HasPriorities, Config.ReadCommitted, Config.RecordTtlMs)
+            && config.Deduplicates == Config.Deduplicates;
         (keepsIndex, _failures.Rules) = (keepsIndex && config.Rules == Config.Rules, config.Rules);
         (_retries.Config, Allowance.Config, _isQueue, _isExtended) = (config, config, isQueue, isExtended);
-        if (!isExtended || !(isQueue || config.Reorders))
+        Ids = isExtended && config.Deduplicates ? Ids ?? new() : null;
+        Ids?.WindowMs = config.DeduplicationWindowMs;
+        if (!isExtended || !(isQueue || config.Reorders || config.Deduplicates))
             Index = null;
         else if (Index is null || !keepsIndex)
             Index = new BacklogIndex(Ledger, _locks, _ready);
@@ -209,7 +223,7 @@ internal sealed class DeliveryMachine
             isFound = _ready.Runs.TryFind(passed.End, out run);
         }
 
-        return isFound && Allowance.HasFree
+        return isFound && Allowance.HasFree && run.First < DeduplicatedEnd
             && run.First < (IsSaturated ? Math.Min(limit, SaturatedEnd) : limit);
     }
 
@@ -273,17 +287,44 @@ internal sealed class DeliveryMachine
             Skip(first, end);
     }
 
+    /// <summary>Finishes the records that repeat a message id, unless they have been delivered.</summary>
+    /// <param name="records">Those with an id, from <see cref="IndexedEnd"/> up to the end, in order.</param>
+    public void Deduplicate(ReadOnlySpan<IdentifiedRecord> records, long end)
+    {
+        if (Ids is not { End: >= 0 } ids)
+            return;
+        foreach (IdentifiedRecord record in records)
+        {
+            long offset = record.Offset;
+            bool isNew = offset >= Ledger.Start && Ledger.At(offset).Value == default
+                && !(_locks.Runs.TryFind(offset, out OffsetRun<RecordLock> locked) && locked.First == offset);
+            if (offset < ids.End
+                || !ids.Repeats(record with { Timestamp = Math.Min(record.Timestamp, _now) }, isNew, _uptime))
+            {
+                continue;
+            }
+
+            Withdraw(offset, offset + 1, RecordState.Finished);
+            _counts.Add(DeliveryEvent.Deduplicated, 1);
+        }
+
+        ids.End = Math.Max(ids.End, end);
+    }
+
     /// <summary>Extends the index up to an offset.</summary>
-    /// <param name="records">All deliverable records from the end of the index to there, in order.</param>
+    /// <param name="records">All deliverable records from <see cref="IndexedEnd"/> to there, in order.</param>
     public void AddToIndex(ReadOnlySpan<ScheduledRun> records, long end)
     {
         long at = Index!.End;
-        foreach (ScheduledRun run in records)
+        foreach (ScheduledRun scanned in records)
         {
+            if (scanned.End <= at)
+                continue;
+            ScheduledRun run = scanned with { First = Math.Max(at, scanned.First) };
             IndexGap(at, run.First);
             if (Config.Rules?.MaxBytes is { } maxBytes)
-                (Index.Sizes ??= new(Ledger, maxBytes)).Add(Math.Max(at, run.First), run.End, run.BodyBytes);
-            at = Math.Max(at, run.End);
+                (Index.Sizes ??= new(Ledger, maxBytes)).Add(run.First, run.End, run.BodyBytes);
+            at = run.End;
             if (Ledger.Parked == 0 && run.First >= Ledger.FinishedEnd)
             {
                 Index.Add(run);
@@ -349,7 +390,7 @@ internal sealed class DeliveryMachine
         foreach (ScheduledRun scheduled in records)
         {
             SkipFor(into, end, scheduled.First);
-            end = scheduled.End;
+            end = Math.Min(scheduled.End, Math.Max(scheduled.First, DeduplicatedEnd));
             if (scheduled.IsUnmatched)
                 into.Picker!.Exclude(scheduled.First, end);
             for (long at = scheduled.First; TryFindOffered(at, end, into, out OffsetRun<bool> run);)
@@ -360,6 +401,9 @@ internal sealed class DeliveryMachine
                 if (into.IsFull)
                     return;
             }
+
+            if (end < scheduled.End)
+                return;
         }
 
         SkipFor(into, end, batch.End);

@@ -20,7 +20,7 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
 
     private readonly Lock _gate = new();
     private readonly RangeMap<Chunk> _chunks = new();
-    private readonly ShareGroupConfig _config = rules.ToTransientConfig();
+    private volatile ShareGroupConfig _config = rules.ToTransientConfig();
     private long _end;
     private long _filesEnd;
     private long _memoryBytes;
@@ -31,7 +31,13 @@ internal sealed class LocalStore(string name, QueueRules rules, ShareBudget budg
 
     public string Topic => name;
 
-    public TopicSettings Settings { get; } = rules.ToTransientSettings();
+    public TopicSettings Settings { get; private set; } = rules.ToTransientSettings();
+
+    public QueueRules Rules
+    {
+        get => _config.Rules!;
+        set => (Settings, _config) = (value.ToTransientSettings(), value.ToTransientConfig());
+    }
 
     public ShareBudget Budget => budget;
 

@@ -1,3 +1,4 @@
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Configuration;
@@ -19,10 +20,9 @@ internal sealed class TransientQueue : Deadline
     private const int MaxTimerMs = 3_600_000;
 
     private readonly Lock _gate = new();
-    private readonly QueueRules _rules;
     private readonly QueueResources _resources;
     private readonly Action<TransientQueue> _unused;
-    private readonly Turns? _limitedAppends;
+    private readonly Turns _limitedAppends = new(1);
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _usedAt;
     private long _awaitedUntil;
@@ -33,8 +33,7 @@ internal sealed class TransientQueue : Deadline
     public TransientQueue(
         string name, QueueRules rules, SpillFiles files, QueueResources resources, Action<TransientQueue> unused)
     {
-        (_rules, _resources, _unused) = (rules, resources, unused);
-        _limitedAppends = rules.Rejects && (rules.MaxLength ?? rules.MaxBytes) is not null ? new(1) : null;
+        (_resources, _unused) = (resources, unused);
         Store = new(name, rules, new(resources.MaxEntries, resources.Budgets.ShareState, name), files);
         Share = new(Store, name, default, new ShareLedger(0), new DeliveryCounts(), resources);
     }
@@ -54,10 +53,15 @@ internal sealed class TransientQueue : Deadline
 
     public Task Closed => _closed.Task;
 
+    /// <summary>The policies from which its rules were derived.</summary>
+    public AppliedPolicies? Policies { get; set; }
+
+    private QueueRules Rules => Store.Rules;
+
     /// <returns>The positions of the records that the length limit refused.</returns>
     public async ValueTask<List<int>> AppendAsync(ReadOnlyMemory<byte> batches)
     {
-        if (_limitedAppends is null)
+        if (Rules is not { Rejects: true } or { MaxLength: null, MaxBytes: null })
             return Append(batches, default, credit: 0);
         await _limitedAppends.EnterAsync(CancellationToken.None);
         try
@@ -115,7 +119,7 @@ internal sealed class TransientQueue : Deadline
     {
         lock (_gate)
         {
-            long? endsAt = _rules.AutoDeletes && _wasConsumed ? 0 : _usedAt + _rules.ExpiresMs;
+            long? endsAt = Rules.AutoDeletes && _wasConsumed ? 0 : _usedAt + Rules.ExpiresMs;
             if (endsAt is null || _isUnused || Share.IsClosed || Share.Consumers.Count() > 0)
                 return;
             long waitMs = Math.Min(Math.Max(endsAt.Value, _awaitedUntil) - Share.Uptime, MaxTimerMs);
@@ -144,7 +148,7 @@ internal sealed class TransientQueue : Deadline
             for (reader.Open(batch); reader.TryRead(out RecordView record); position++)
             {
                 (long Records, long Bytes) next = (waiting.Records + 1, waiting.Bytes + record.Value.Length);
-                if (_rules.Rejects && _rules.IsExceededBy(next.Records, next.Bytes, credit))
+                if (Rules.Rejects && Rules.IsExceededBy(next.Records, next.Bytes, credit))
                 {
                     refused.Add(position);
                     continue;

@@ -44,16 +44,25 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
             return [.. _queues.Values];
     }
 
-    /// <summary>Null if the queue is deleted, or belongs to another process.</summary>
+    /// <summary>Applies its current policies. Null if the queue is deleted, or belongs to another process.</summary>
     public TransientQueue? Find(TopicId id)
     {
+        TransientQueue? found;
         lock (_gate)
         {
-            if (_queues.TryGetValue(id, out TransientQueue? found) && !found.IsDeclared)
+            if (_queues.TryGetValue(id, out found) && !found.IsDeclared)
                 return found;
-            return _isClosed || DeclarationOf(id) is not { } declared ? null
-                : found ?? Add(declared.Topic, QueueRules.Of(declared), declared.Principal, isDeclared: true);
+            if (_isClosed || DeclarationOf(id) is not { } declared)
+                return null;
+            found ??= Add(declared.Topic, QueueRules.Of(declared), declared.Principal, isDeclared: true);
+            if (ReferenceEquals(found.Policies, declared.Applied))
+                return found;
+            (found.Policies, found.Store.Rules) = (declared.Applied, QueueRules.Of(declared));
         }
+
+        found.Touch();
+        found.Share.Indexer.Schedule();
+        return found;
     }
 
     /// <summary>Adds a queue that is not in the metadata, until <see cref="Remove"/>.</summary>
@@ -81,7 +90,7 @@ internal sealed class TransientQueues(ProcessIncarnation process, SpillFiles fil
             await BacklogTrimmer.SendDueLettersAsync(queue.Share, timeout: null);
     }
 
-    /// <summary>Frees the queues that the metadata no longer has.</summary>
+    /// <summary>Frees the queues that the metadata no longer has, and applies the policies of the others.</summary>
     public void RemoveDeleted()
     {
         foreach (TopicId id in All().Select(each => each.Store.Id.Topic).Where(id => Find(id) is null))

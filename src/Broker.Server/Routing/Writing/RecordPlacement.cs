@@ -4,7 +4,7 @@ using Broker.Protocol.Records;
 
 namespace Broker.Server.Routing.Writing;
 
-/// <summary>Selects a record's partition by its ordered group or its key, as the SDK does.</summary>
+/// <summary>Selects a record's partition by its ordered group or its key, as the SDK does, or by its id.</summary>
 internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
 {
     // If not, AMQP messages keep the order of their session, whatever their group.
@@ -13,7 +13,11 @@ internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
 
     private readonly OrderedKeys _keys = OrderedPartitions.KeysOf(image, topic);
 
-    /// <summary>Null for a record with neither.</summary>
+    // Each partition deduplicates by itself, so a repeated message must go where the first one went.
+    private readonly bool _deduplicates = topic.Partitions.Count > 1
+        && image.ConfigsOfGroup(topic.Name).GetValueOrDefault(ShareConfigTable.DeduplicationWindowMs, "0") != "0";
+
+    /// <summary>Null for a record with none of them.</summary>
     public int? PartitionOf(OutgoingRecord record) =>
         Select(record) is { } choice ? choice.Hash % choice.Partitions : null;
 
@@ -28,6 +32,8 @@ internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
 
     private static int HashOf(ReadOnlySpan<byte> bytes) => (int)(Murmur2.Hash(bytes) & int.MaxValue);
 
+    private static bool IsMessageId(KeyValuePair<string, byte[]?> header) => header.Key == QueueHeaders.MessageId;
+
     private (int Hash, int Partitions, bool IsOrdered)? Select(OutgoingRecord record)
     {
         // Any other topic may be partitioned or compacted by key.
@@ -35,7 +41,10 @@ internal readonly struct RecordPlacement(ClusterImage image, TopicImage topic)
         if (group is not null && (_hasGroups || record.Key is null))
             return (HashOf(group), OrderedPartitions.Of(topic), true);
         if (record.Key is not { } key)
-            return null;
+        {
+            byte[]? id = _deduplicates ? record.Headers?.LastOrDefault(IsMessageId).Value : null;
+            return id is null ? null : (HashOf(id), topic.Partitions.Count, false);
+        }
 
         bool isOrdered = _keys == OrderedKeys.All || (_keys == OrderedKeys.WithGroupId && group is not null);
         return (HashOf(key.Span), isOrdered ? OrderedPartitions.Of(topic) : topic.Partitions.Count, isOrdered);

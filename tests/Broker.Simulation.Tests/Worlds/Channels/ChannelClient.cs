@@ -1,7 +1,9 @@
 using System.Text;
+using System.Text.Json;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Model;
+using Broker.Protocol.Admin.Exchanges;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
@@ -106,6 +108,15 @@ internal sealed class ChannelClient : IChannelSink
 
     public void BindFanout(string name, BindingKind kind = BindingKind.Queue) =>
         _world.Run(Id, () => Connection.Topology.BindAsync("amq.fanout", kind, name, "", default));
+
+    /// <param name="definition">The members of an object, with single quotes; null deletes the policy.</param>
+    public void SetPolicy(string pattern, string? definition)
+    {
+        var values = JsonElement.Parse($"{{{definition?.Replace('\'', '"')}}}").EnumerateObject()
+            .ToDictionary(each => each.Name, each => each.Value);
+        ChangePoliciesRequest change = definition is null ? new([], [new("p")]) : new([new("p", pattern, values)], []);
+        _world.Finish(_world.Start(Id, ExchangeOperations.ChangePolicies, change));
+    }
 
     public QueueDeclaration? Find(string queue) => Host.Cluster.Image.FindQueue("/", queue);
 

@@ -31,7 +31,7 @@ internal static class BasicRecord
 
     private static readonly (BasicField Field, string Header)[] Texts =
     [
-        (BasicField.MessageId, "amqp.message-id"), (BasicField.CorrelationId, QueueHeaders.CorrelationId),
+        (BasicField.MessageId, QueueHeaders.MessageId), (BasicField.CorrelationId, QueueHeaders.CorrelationId),
         (BasicField.ReplyTo, "amqp.reply-to"), (BasicField.Type, "amqp.subject"), (BasicField.AppId, "amqp.app-id"),
         (BasicField.ContentType, "amqp.content-type"), (BasicField.ContentEncoding, "amqp.content-encoding"),
     ];
@@ -89,8 +89,11 @@ internal static class BasicRecord
     }
 
     /// <summary>A topic is partitioned by routing key, so the messages of one key keep their order.</summary>
-    public static OutgoingRecord For(Destination target, OutgoingRecord record, string routingKey) =>
-        target.IsQueue || routingKey == "" ? record : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
+    public static OutgoingRecord For(
+        Destination target, OutgoingRecord record, string routingKey, FieldTable headers = default) =>
+        target.HoldsDelays && DelayQueues.DelayOf(headers) is { } delay ? DelayedMessage.Wrap(record, delay)
+        : target.IsQueue || routingKey == "" ? record
+        : record with { Key = Encoding.UTF8.GetBytes(routingKey) };
 
     /// <summary>Returns a valid message, whatever the record.</summary>
     /// <param name="queue">The routing key of a record that another protocol wrote.</param>

@@ -1,0 +1,134 @@
+using ConfigMap = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
+
+namespace Broker.Metadata.Exchanges.Policies;
+
+/// <summary>A queue or exchange before and after its policies change.</summary>
+internal sealed record PolicyMove(TopologyRecord Before, TopologyRecord After)
+{
+    public IEnumerable<PolicyDeclaration> Policies =>
+        new[] { Before, After }.SelectMany(each => PolicyPlanner.AppliedTo(each)?.All ?? []);
+
+    /// <summary>What the change discards; null for nothing.</summary>
+    public string? Loss => (Before, After) switch
+    {
+        (QueueDeclaration before, QueueDeclaration after) => DataLoss.OfArguments(before.Settings, after.Settings),
+        (ExchangeDeclaration { Alternate: not null }, ExchangeDeclaration { Alternate: null }) =>
+            "unroutable messages are dropped",
+        _ => null,
+    };
+}
+
+/// <summary>Decides changes of policies, and what they change in queues and exchanges (decision 0126). Pure.</summary>
+internal static class PolicyPlanner
+{
+    public static AppliedPolicies? AppliedTo(TopologyRecord resource) =>
+        (resource as QueueDeclaration)?.Applied ?? (resource as ExchangeDeclaration)?.Applied;
+
+    /// <summary>The changes apply together, so no queue has a policy that only a part of them would give it.</summary>
+    /// <param name="changes">Policies, and removals of policies.</param>
+    public static Plan Change(ClusterImage image, IReadOnlyList<TopologyRecord> changes, out PolicyMove[] moves)
+    {
+        moves = [];
+        if (FeatureLevelPlanner.Require(image, FeatureLevel.Policies, "A policy") is { } tooOld)
+            return tooOld;
+        (ExchangeTopology next, List<TopologyRecord> needed) = (image.Topology, []);
+        foreach (TopologyRecord change in changes)
+        {
+            if (change is PolicyDeclaration policy && Validate(next, policy) is { } invalid)
+                return invalid;
+            if (!TopologyPlanner.IsDone(next, change))
+            {
+                needed.Add(change);
+                next = next.Apply(change);
+            }
+        }
+
+        ILookup<string, PolicyDeclaration> changed = needed.Select(PolicyOf).ToLookup(each => each.VirtualHost);
+        if (changed.FirstOrDefault(host => HasTooManyAutomata(next, host.Key)) is { Key: var crowded })
+        {
+            return Plan.Refuse(
+                RefusalReason.InvalidRequest,
+                $"vhost '{crowded}' would have more than {PolicyPattern.MaxCompiled} patterns that are not plain "
+                + "names or prefixes; merge or simplify some");
+        }
+
+        moves = [.. changed.SelectMany(host => FindMoves(next, host.Key, [.. host]))];
+        return moves.Select(move => Protect(image, move)).FirstOrDefault(each => each is not null)
+            ?? Plan.Of([.. needed, .. moves.SelectMany(move => RecordsOf(image, move))]);
+    }
+
+    public static PolicyDeclaration PolicyOf(TopologyRecord change) =>
+        (PolicyDeclaration)((change as DeclarationRemoved)?.Declaration ?? change);
+
+    /// <summary>The records that give a new queue or exchange its policies.</summary>
+    public static IEnumerable<MetadataRecord> Adopt(ClusterImage image, TopologyRecord created)
+    {
+        string? host = (created as QueueDeclaration)?.VirtualHost ?? (created as ExchangeDeclaration)?.VirtualHost;
+        return host is not null && PolicyRules.Select(image.Topology.PoliciesOf(host), created) is { } applied
+            ? RecordsOf(image, new(created, With(created, applied)))
+            : [];
+    }
+
+    private static Refusal? Validate(ExchangeTopology topology, PolicyDeclaration policy) =>
+        !topology.Hosts.ContainsKey(policy.VirtualHost)
+            ? new(RefusalReason.UnknownTopic, $"no vhost '{policy.VirtualHost}'")
+        : PolicyRules.Check(policy) is { } problem ? new(RefusalReason.InvalidRequest, $"{policy}: {problem}")
+        : null;
+
+    private static bool HasTooManyAutomata(ExchangeTopology topology, string host) => topology.PoliciesOf(host)
+        .SelectMany(each => PolicyPattern.AutomataOf(each.Pattern)).Distinct().Count() > PolicyPattern.MaxCompiled;
+
+    /// <summary>Only what has a changed policy, or matches one, needs another selection.</summary>
+    private static IEnumerable<PolicyMove> FindMoves(ExchangeTopology next, string host, PolicyDeclaration[] changed)
+    {
+        var ids = changed.Select(each => each.Id).ToHashSet();
+        PolicyDeclaration[] set = [.. changed.Select(next.FindPolicy).OfType<PolicyDeclaration>()];
+        return from resource in next.ResourcesOf(host, IsConcerned)
+               let applied = PolicyRules.Select(next.PoliciesOf(host), resource)
+               where applied != AppliedTo(resource)
+               select new PolicyMove(resource, With(resource, applied));
+
+        bool IsConcerned(TopologyRecord resource) => AppliedTo(resource)?.All.Any(each => ids.Contains(each.Id)) == true
+            || Array.Exists(set, policy => PolicyRules.Matches(policy, resource));
+    }
+
+    private static TopologyRecord With(TopologyRecord resource, AppliedPolicies? applied) =>
+        resource is QueueDeclaration queue
+            ? queue with { Applied = applied }
+            : (ExchangeDeclaration)resource with { Applied = applied };
+
+    private static Refusal? Protect(ClusterImage image, PolicyMove move) =>
+        !image.Protections.IsEmpty && move is { Before: QueueDeclaration { IsTransient: false } queue, Loss: { } loss }
+            ? ProtectedNames.Refuse(image, queue.Topic, $"its policies cannot change in this way: {loss}")
+            : null;
+
+    internal static IEnumerable<MetadataRecord> RecordsOf(ClusterImage image, PolicyMove move)
+    {
+        if (move is not { Before: QueueDeclaration before, After: QueueDeclaration after })
+        {
+            yield return PoliciesApplied.To((ExchangeDeclaration)move.After);
+            yield break;
+        }
+
+        yield return PoliciesApplied.To(after);
+        if (image.FindTopic(before.Id) is not { } topic)
+            yield break;
+        (ConfigMap ofTopic, ConfigMap ofGroup) = (topic.Configs, image.ConfigsOfGroup(topic.Name));
+        (Dictionary<string, string> old, Dictionary<string, string> next) = (ConfigsOf(before), ConfigsOf(after));
+        foreach (string key in old.Keys.Union(next.Keys))
+        {
+            // A config that has another value than the queue's settings imply was set for this queue, and stays.
+            ref ConfigMap configs = ref GroupConfigTable.Find(key) is null ? ref ofTopic : ref ofGroup;
+            if (configs.GetValueOrDefault(key) is not { } current || current == old.GetValueOrDefault(key))
+                configs = next.TryGetValue(key, out string? value) ? configs.SetItem(key, value) : configs.Remove(key);
+        }
+
+        if (!ofTopic.SequenceEqual(topic.Configs))
+            yield return new TopicConfigsChanged(topic.Id, ofTopic);
+        if (!ofGroup.SequenceEqual(image.ConfigsOfGroup(topic.Name)))
+            yield return new GroupConfigsChanged(topic.Name, ofGroup);
+    }
+
+    private static Dictionary<string, string> ConfigsOf(QueueDeclaration queue) =>
+        queue.Settings.ToConfigs().ToDictionary(each => each.Config, each => each.Value);
+}

@@ -1,0 +1,87 @@
+using Broker.Metadata;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Metadata.Fields;
+using Broker.Model.Acls;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
+using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.DeadLetters;
+using Broker.Server.Security;
+using Broker.Server.Services;
+
+namespace Broker.Server.Exchanges.Admin;
+
+/// <summary>Authorizes and commits changes of policies, and reports their effects. Thread-safe.</summary>
+internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, TopologyAccess access)
+{
+    private const int MaxChanges = 10_000;
+    private const int MaxDiscards = 10;
+
+    public async Task<ChangePoliciesResponse> RunAsync(CallContext call, ChangePoliciesRequest request)
+    {
+        TopologyRecord[] changes = Decode(call, request);
+        PolicyDeclaration[] named = Array.ConvertAll(changes, PolicyPlanner.PolicyOf);
+        if (named.GroupBy(each => each.Id).FirstOrDefault(same => same.Skip(1).Any()) is { } repeated)
+            throw Invalid($"{repeated.First()} appears twice");
+        foreach (PolicyDeclaration policy in named.DistinctBy(each => (each.VirtualHost, each.IsOperator)))
+        {
+            if (policy.IsOperator || !access.OwnsHost(call, policy.VirtualHost))
+                access.Require(call, AclOperation.Alter, Resource.Cluster);
+        }
+
+        if (log.Image.Level < FeatureLevel.Policies)
+            await log.CatchUpAsync(call);
+        await topology.PrepareAsync(call);
+        ClusterImage image = log.Image;
+        if (PolicyPlanner.Change(image, changes, out PolicyMove[] moves).Refusal is { } refusal)
+            throw ReplyException.Of(refusal);
+
+        var moved = (from move in moves from id in move.Policies.Select(at => at.Id).Distinct() select (id, move))
+            .ToLookup(each => each.id, each => each.move);
+        PolicyEffect[] effects = [.. changes.Zip(named, (change, at) => EffectOf(image, change, [.. moved[at.Id]]))];
+        if (request.ValidateOnly)
+            return new(effects);
+        if (changes.Where((_, i) => effects[i].Changed).ToArray() is [_, ..] needed)
+            await log.ChangePoliciesAsync(call, needed);
+        await log.PublishAsync(call);
+        return new(effects);
+    }
+
+    private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
+
+    private static PolicyEffect EffectOf(ClusterImage image, TopologyRecord change, PolicyMove[] moves)
+    {
+        PolicyDeclaration policy = PolicyPlanner.PolicyOf(change);
+        int queues = moves.Count(each => each.Before is QueueDeclaration);
+        return new(
+            new(policy.Name, policy.VirtualHost, policy.IsOperator),
+            Existed: image.Topology.FindPolicy(policy) is not null,
+            Changed: !TopologyPlanner.IsDone(image.Topology, change),
+            queues,
+            moves.Length - queues,
+            [.. moves.Where(at => at.Loss is not null).Take(MaxDiscards).Select(at => $"{at.Before}: {at.Loss}")]);
+    }
+
+    private TopologyRecord[] Decode(CallContext call, ChangePoliciesRequest request)
+    {
+        if (request.Set.Count + request.Delete.Count > MaxChanges)
+            throw Invalid($"one request changes at most {MaxChanges} policies");
+        if (request.Set.Any(each => each is null) || request.Delete.Any(each => each is null))
+            throw Invalid("a policy is null");
+        (string? charged, string creator) =
+            (TopicService.ChargedPrincipal(call, log.Image), DeadLetterOwner.Encode(call));
+        return
+        [
+            .. request.Set.Select(each => new PolicyDeclaration(
+                each.VirtualHost, each.Name, each.IsOperator, each.Pattern, each.ApplyTo, each.Priority,
+                FieldJson.ToTable(each.Definition))
+            {
+                Principal = charged,
+                Creator = creator,
+            }),
+            .. request.Delete.Select(each =>
+                new DeclarationRemoved(new PolicyDeclaration(each.VirtualHost, each.Name, each.IsOperator))),
+        ];
+    }
+}

@@ -1,0 +1,49 @@
+using System.Globalization;
+using System.Text;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Protocol.Records;
+using Broker.Server.Routing;
+
+namespace Broker.Server.Exchanges.Messaging.Messages;
+
+/// <summary>A message in the queue of a delayed exchange, where it expires when it is due (decision 0126).</summary>
+internal static class DelayedMessage
+{
+    /// <summary>The milliseconds from the record's timestamp until the message is due.</summary>
+    public const string DelayHeader = "amqp.delay-ms";
+
+    /// <summary>After this time a message is appended again, so that it does not retain the later records.</summary>
+    public const long MaxStayMs = 3_600_000;
+
+    /// <summary>Only the envelope is kept, so the message's own expiration starts when it is routed.</summary>
+    public static OutgoingRecord Wrap(OutgoingRecord record, long delayMs) => record with
+    {
+        Headers =
+        [
+            Number(DelayHeader, delayMs), Number(QueueHeaders.TimeToLive, Math.Min(delayMs, MaxStayMs)),
+            record.Headers![^1],
+        ],
+    };
+
+    /// <summary>The message as it is routed once it has expired. Its delay is what remains, or else negative.</summary>
+    /// <param name="remainingMs">Zero if it is due.</param>
+    public static (BasicMessage Message, FieldTable Routed) Unwrap(BasicMessage stored, long remainingMs)
+    {
+        var properties = BasicProperties.Parse(stored.Properties);
+        var headers = FieldTable.Of((properties.Headers ?? default).Fields.Where(each => FieldText.IsName(each.Name)
+            && !each.Name.StartsWith(QueueHeaders.DeadLetterPrefix, StringComparison.Ordinal)));
+        if (remainingMs == 0 && DelayQueues.DelayOf(headers) is { } delay)
+        {
+            bool isShort = headers[DelayQueues.Header].Kind != FieldKind.I64 && delay <= int.MaxValue;
+            headers = headers.With(DelayQueues.Header, isShort ? FieldValue.Of((int)-delay) : FieldValue.Of(-delay));
+        }
+
+        return (
+            stored with { Properties = (properties with { Headers = headers }).ToBytes() },
+            remainingMs == 0 ? headers : headers.With(DelayQueues.Header, FieldValue.Of(remainingMs)));
+    }
+
+    private static KeyValuePair<string, byte[]?> Number(string name, long value) =>
+        new(name, Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)));
+}

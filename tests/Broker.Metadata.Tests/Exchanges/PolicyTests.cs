@@ -1,0 +1,148 @@
+using System.Text.RegularExpressions;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Xunit;
+using static Broker.Metadata.Tests.Exchanges.TopologyBench;
+
+namespace Broker.Metadata.Tests.Exchanges;
+
+public sealed class PolicyTests
+{
+    private readonly TopologyBench _bench = new();
+
+    [Theory]
+    [InlineData("classic", "'delivery-limit':5", "low")]
+    [InlineData("quorum", "'delivery-limit':5", "high")]
+    [InlineData("quorum", "'queue-mode':'lazy','max-length':3", "low")]
+    [InlineData("classic", "'queue-mode':'lazy','max-length':3", "high")]
+    [InlineData("classic", "'max-age':'1D'", "low")]
+    public void A_key_that_the_queue_type_lacks_skips_the_whole_policy(string type, string high, string expected)
+    {
+        Set(Policy("low", "'message-ttl':1"), Policy("high", high) with { Priority = 1 });
+
+        Assert.Equal(expected, Declare("q", $"'x-queue-type':'{type}'").Applied!.Policy!.Name);
+    }
+
+    [Theory]
+    [InlineData("'x-max-length':5", "'max-length':7", "'max-length':9", 5)]
+    [InlineData("'x-max-length':8", "'max-length':7", "'max-length':9", 7)]
+    [InlineData("'x-max-length':8", "'max-length':7", "'max-length':6", 6)]
+    [InlineData("", "'expires':7", "'max-length':6", 6)]
+    public void The_lowest_limit_applies(string arguments, string policy, string ofOperator, long expected)
+    {
+        Declare("q", arguments);
+        Set(Policy("p", policy), Policy("p", ofOperator) with { IsOperator = true });
+
+        Assert.Equal(expected, Queue.Settings.MaxLength);
+        Assert.Equal(expected, _bench.Image.Topics["q"].Settings.MaxBacklogRecords);
+    }
+
+    [Theory]
+    [InlineData("classic", true)]
+    [InlineData("quorum", false)]
+    public void Only_a_quorum_queue_prefers_the_overflow_of_its_policy(string type, bool dropsHead)
+    {
+        Set(Policy("p", "'overflow':'reject-publish'"));
+        Declare("q", $"'x-queue-type':'{type}','x-max-length':3,'x-overflow':'drop-head'");
+
+        Assert.Equal(dropsHead, Queue.Settings.DropsHead);
+        Assert.Equal(dropsHead, _bench.Image.Topics["q"].Settings.DropsOldest);
+    }
+
+    [Fact]
+    public void Deleting_a_policy_removes_its_configs_but_not_one_that_was_set_by_hand()
+    {
+        Declare("q", "");
+        Set(Policy("p", "'message-ttl':5,'max-length':7"));
+        _bench.Image = _bench.Image.Then(Plan.Of(
+            new GroupConfigsChanged("q", _bench.Image.ConfigsOfGroup("q").SetItem(ShareConfigTable.RecordTtlMs, "9"))));
+
+        Set(new DeclarationRemoved(Policy("p", "")));
+
+        Assert.Null(Queue.Applied);
+        Assert.Equal(-1, _bench.Image.Topics["q"].Settings.MaxBacklogRecords);
+        Assert.Equal("9", _bench.Image.ConfigsOfGroup("q")[ShareConfigTable.RecordTtlMs]);
+    }
+
+    [Theory]
+    [InlineData("'dead-letter-exchange':'x','message-ttl':5", true)]
+    [InlineData("'dead-letter-exchange':'x','max-length':5", true)]
+    [InlineData("'dead-letter-exchange':'x','expires':5", true)]
+    [InlineData("'dead-letter-exchange':'x','deduplication-window':5", true)]
+    [InlineData("'consumer-timeout':5", true)]
+    [InlineData("'dead-letter-exchange':'y','max-length':5,'overflow':'reject-publish'", false)]
+    public void A_protection_refuses_a_change_that_discards_messages(string definition, bool isRefused)
+    {
+        Declare("q", "");
+        Set(Policy("p", "'dead-letter-exchange':'x'"));
+        _bench.Image = _bench.Image.Then(ProtectedNames.Change(_bench.Image, new("q", false, true)));
+
+        Plan plan = PolicyPlanner.Change(_bench.Image, [Policy("p", definition)], out _);
+
+        Assert.Equal(isRefused, plan.Refusal is { } refusal && ProtectedNames.IsRefusal(refusal.Message));
+    }
+
+    [Fact]
+    public void A_snapshot_keeps_the_policies_and_what_has_them()
+    {
+        _bench.Exchange("x");
+        _bench.Bind("amq.fanout", "unrouted");
+        Set(Policy("p", "'alternate-exchange':'amq.fanout','message-ttl':5") with { Pattern = "^(q|x)$" });
+        Declare("q", "");
+        ExchangeTopology before = _bench.Image.Topology;
+
+        ExchangeTopology after = RecordCodec.Decode(new(RecordCodec.Encode([.. before.ToRecords()])))
+            .Aggregate(ExchangeTopology.Empty, (all, record) => all.Apply(record));
+
+        Assert.Equal(["unrouted"], _bench.Route("x"));
+        Assert.Equal(before.Bytes, after.Bytes);
+        Assert.Equal("amq.fanout", after.FindExchange("/", "x")!.Declaration.Alternate);
+        Assert.Equal(5, after.FindQueue(Queue.Id)!.Settings.MessageTtlMs);
+    }
+
+    [Theory]
+    [InlineData("'x-message-ttl':5", "", "write 'x-message-ttl' as 'message-ttl'")]
+    [InlineData("'message-ttl':'5'", "", "expected an integer")]
+    [InlineData("'federation-upstream':'a'", "", "cannot have the key")]
+    [InlineData("'expires':5", "(", "not a regular expression")]
+    [InlineData("'expires':5", @"(a)\1", "needs backtracking")]
+    [InlineData("'expires':5", "^(?!a)(?!b)(?!c)(?!d)(?!e)(?!f)(?!g)(?!h)(?!i)", "too large")]
+    [InlineData("'expires':5", "[[:alpha:]]", "POSIX")]
+    public void A_mistake_is_named(string definition, string pattern, string expected) =>
+        Assert.Contains(expected, PolicyRules.Check(Policy("p", definition) with { Pattern = pattern }));
+
+    [Fact]
+    public void An_accepted_pattern_matches_what_a_backtracking_engine_matches()
+    {
+        string[] parts = @"a b ab . \. .* ^ $ | (a|b) (?:a.|b) (a|) a+ (?!a) (?<!b) [.]".Split(' ');
+        string[] names = ["", "a", "b", ".", "ab", "ba", "a.b", "aab", "b.", "abab"];
+        Random random = new(1);
+        IEnumerable<string> patterns = Enumerable.Range(0, 600)
+            .Select(_ => string.Concat(random.GetItems(parts, random.Next(1, 5))))
+            .Concat(["^(?!a).*", "^(?!a|b\\.)(?!ba)", "^((?!ab).)*$", ".*(?<!b)$", "^(?!a).*(?<!a)$"]);
+
+        string[] accepted = [.. patterns.Where(each => PolicyPattern.Check(each) is null)];
+
+        Assert.Contains("^(?!a).*(?<!a)$", accepted);
+        Assert.Empty(
+            from pattern in accepted
+            from name in names
+            where PolicyPattern.Matches(pattern, name) != Regex.IsMatch(name, pattern)
+            select (pattern, name));
+    }
+
+    private QueueDeclaration Queue => _bench.Image.FindQueue("/", "q")!;
+
+    private static PolicyDeclaration Policy(string name, string definition) =>
+        new("/", name, IsOperator: false, Definition: Table(definition));
+
+    private void Set(params TopologyRecord[] changes) =>
+        _bench.Image = _bench.Image.Then(PolicyPlanner.Change(_bench.Image, changes, out _));
+
+    private QueueDeclaration Declare(string name, string arguments)
+    {
+        TopicImage topic = _bench.Topic(name, isQueue: true);
+        _bench.Apply(new QueueDeclaration("/", name, Arguments: Table(arguments)) { Id = topic.Id, Topic = name });
+        return Queue;
+    }
+}

@@ -1,0 +1,179 @@
+using Broker.Metadata;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Records;
+using Broker.Server.Exchanges.Messaging.Messages;
+using Broker.Server.Routing;
+using Broker.Simulation.Tests.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Channels;
+
+[Trait("Tier", "Default")]
+public sealed class DeduplicationTests
+{
+    private const string Window = "x-deduplication-window";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_repeat_is_dropped_within_the_window_of_the_first_message(bool isDurable)
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", isDurable, (Window, 10_000));
+        Send(client, "a b a");
+        client.Send("q", "plain plain");
+        Assert.Equal(4, client.Count("q").Messages);
+        Assert.Equal("a b plain plain", client.Drain("q"));
+
+        world.World.RunFor(TimeSpan.FromSeconds(6));
+        Send(client, "a c");
+        world.World.RunFor(TimeSpan.FromSeconds(6));
+        Send(client, "a c a");
+
+        Assert.Equal("c a", client.Drain("q"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_leader_knows_the_ids_that_were_consumed_before_a_cleanup(bool isPlanned)
+    {
+        using var world = new RoutedWorld();
+        new ChannelClient(world, 0).Declare("q", true, (Window, 600_000));
+        Destination queue = new("q", new ChannelClient(world, 0).Find("q")!.Id, 1, IsQueue: true);
+        ChannelClient client = new(world, world.FollowersOf(queue).Item1);
+        Send(client, "a b");
+        Assert.Equal("a b", client.Drain("q"));
+        world.World.RunFor(TimeSpan.FromSeconds(100));
+
+        world.EndLeader(queue, isPlanned);
+        Send(client, "b c a");
+
+        Assert.Equal("c", client.Drain("q").TrimEnd('*'));
+    }
+
+    [Fact]
+    public void The_log_is_deleted_once_its_ids_have_left_the_window()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", true, (Window, 10_000));
+        Send(client, "a b");
+        client.Drain("q");
+
+        world.World.RunFor(TimeSpan.FromSeconds(150));
+
+        Assert.Empty(world.ReadAll(client.Id, new("q", client.Find("q")!.Id, 1, IsQueue: true)));
+    }
+
+    [Fact]
+    public void Through_faults_a_publisher_that_repeats_everything_is_consumed_once() => Searches.Run(4, seed =>
+    {
+        using var world = new RoutedWorld(seed);
+        ChannelClient client = new(world, 0), reader = new(world, 0);
+        client.Declare("q", true, (Window, 3_600_000), ("x-max-priority", (int)(seed % 2)));
+        reader.Consume("q", noAck: true);
+        (int count, bool sends, Random random) = (0, true, new(seed));
+        Task<bool> sending = client.Start(async () =>
+        {
+            for (; sends; await world.DelayAsync(client.Id, 40))
+            {
+                foreach (string id in (string[])[$"{count++}", $"{random.Next(count)}"])
+                    await client.Channel.PublishAsync(MessageOf(id), mandatory: true);
+            }
+
+            return true;
+        });
+
+        world.InjectFaults(client.Id, [world.World.Seats[1].Id, world.World.Seats[2].Id], random);
+        sends = false;
+        world.Finish(sending);
+
+        world.Until(() => reader.Received.Count >= count);
+        world.World.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Equal(
+            Enumerable.Range(0, count).Select(each => $"{each}"),
+            reader.Received.Select(each => ChannelClient.Show(each).TrimEnd('*')));
+    });
+
+    [Fact]
+    public void A_dead_letter_returns_to_its_queue()
+    {
+        using var world = new RoutedWorld();
+        ChannelClient client = new(world, 0);
+        client.Declare("q", true, (Window, 600_000), ("x-dead-letter-exchange", ""));
+        Send(client, "a");
+        ulong tag = client.Get("q")!.DeliveryTag;
+
+        client.Do(channel => channel.Nack(tag, multiple: false, requeue: false));
+        client.Consume("q");
+
+        client.Expect("a");
+    }
+
+    [Fact]
+    public void The_repeats_of_any_producer_reach_the_partition_of_the_first_message()
+    {
+        using var world = new RoutedWorld();
+        Destination queue = world.Create("q", partitions: 4);
+        ChannelClient client = new(world, 0);
+        Dictionary<string, string?> configs = new() { [ShareConfigTable.DeduplicationWindowMs] = "60000" };
+        world.Finish(world.Start(client.Id, QueueOperations.Configure, new("q", configs)));
+        world.World.RunFor(TimeSpan.FromSeconds(1));
+        foreach (string id in "a b c a b c c b a".Split(' '))
+        {
+            OutgoingRecord record = RoutedWorld.Records(id)[0];
+            record = record with { Headers = [new(QueueHeaders.MessageId, record.Value!.Value.ToArray())] };
+            world.Run(client.Id, async () => await world.Open(client.Id).ProduceAsync(queue, [record]));
+        }
+
+        Assert.Equal(["a", "b", "c"], client.Drain("q").Split(' ').Order());
+    }
+
+    [Fact]
+    public void Without_enough_memory_the_oldest_ids_are_forgotten_and_health_warns()
+    {
+        using var world = new RoutedWorld(heapBytes: 16 << 20);
+        ChannelClient client = new(world, 0);
+        client.Declare("q", true, (Window, 3_600_000));
+        client.Consume("q", noAck: true);
+        Send(client, string.Join(' ', Enumerable.Range(0, 8000)));
+        Send(client, "7999 0");
+
+        client.Expect(string.Join(' ', Enumerable.Range(0, 8000).Append(0)));
+        Assert.True(client.Warns("queue_deduplication_short"));
+    }
+
+    [Fact]
+    public void A_window_can_be_set_while_the_index_is_full()
+    {
+        const int Jobs = 40_000;
+        using var world = new RoutedWorld(brokers: 1, heapBytes: 4 << 20);
+        Destination queue = world.Create("q", replicas: 1);
+        ChannelClient client = new(world, 0);
+        Configure(ShareConfigTable.Ordering, "key");
+        foreach (int[] keys in Enumerable.Range(0, Jobs).Chunk(500))
+        {
+            OutgoingRecord[] records = [.. keys.Select(BitConverter.GetBytes).Select(k => new OutgoingRecord(k, k))];
+            world.Run(client.Id, async () => await world.Open(client.Id).ProduceAsync(queue, records));
+        }
+
+        world.Until(() => client.Warns("queue_index_full"));
+        Configure(ShareConfigTable.DeduplicationWindowMs, "60000");
+        client.Consume("q", noAck: true);
+
+        world.Until(() => client.Received.Count == Jobs);
+
+        void Configure(string name, string value) => world.Finish(world.Start(
+            client.Id, QueueOperations.Configure, new("q", new Dictionary<string, string?> { [name] = value })));
+    }
+
+    private static BasicMessage MessageOf(string id) => ChannelClient.Message("", "q", id, new() { MessageId = id });
+
+    private static void Send(ChannelClient client, string ids) => client.Wait(async channel =>
+    {
+        foreach (string id in ids.Split(' '))
+            await channel.PublishAsync(MessageOf(id), mandatory: true);
+    });
+}
