@@ -77,6 +77,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<ExchangeDefinition>))]
 [JsonSerializable(typeof(Page<QueueDefinition>))]
 [JsonSerializable(typeof(Page<BindingDefinition>))]
+[JsonSerializable(typeof(Page<PolicyDefinition>))]
+[JsonSerializable(typeof(PolicyEffect))]
 [JsonSerializable(typeof(Declared))]
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]

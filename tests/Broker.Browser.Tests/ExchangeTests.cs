@@ -37,6 +37,34 @@ public sealed class ExchangeTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         }
     }
 
+    [Fact]
+    public async Task A_policy_that_discards_messages_needs_a_second_click_and_shows_on_its_queue()
+    {
+        await OpenAsync("/exchanges/declared-queues");
+        await SaveAsync("Declare queue", "", ("Name", "limited"));
+        await Link("Policies").ClickAsync();
+        await Button("Set policy").ClickAsync();
+        await Field("Name").FillAsync("short");
+        await Field("Pattern").FillAsync("^limited$");
+        await Field("Settings, one name=value per line").FillAsync("max-length=5");
+        await Button("Save").ClickAsync();
+        await Expect(Dialog).ToContainTextAsync("the oldest messages beyond 5 are dropped");
+        await ScreenshotAsync("set-policy");
+        await Button("Save anyway").ClickAsync();
+        await Expect(Rows).ToContainTextAsync("max-length=5");
+
+        await Link("Declared queues").ClickAsync();
+        await Expect(Rows).ToContainTextAsync("max-length=5 from policy short");
+        foreach ((string tab, string name) in new[] { ("policies", "short"), ("declared-queues", "limited") })
+        {
+            await OpenAsync($"/exchanges/{tab}");
+            await Button($"Delete {name}").ClickAsync();
+            await Field("Type its name to confirm").FillAsync(name);
+            await Button("Delete").ClickAsync();
+            await Expect(Rows).ToHaveCountAsync(0);
+        }
+    }
+
     private async Task SaveAsync(string form, string arguments, params (string Label, string Text)[] fields)
     {
         await Button(form).ClickAsync();

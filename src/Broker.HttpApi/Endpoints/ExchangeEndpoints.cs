@@ -16,7 +16,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Broker.HttpApi.Endpoints;
 
-/// <summary>The virtual hosts, exchanges, declared queues and bindings of AMQP 0-9-1.</summary>
+/// <summary>The virtual hosts, exchanges, declared queues, bindings and policies of AMQP 0-9-1.</summary>
 internal static class ExchangeEndpoints
 {
     public static void Map(IEndpointRouteBuilder api)
@@ -43,6 +43,12 @@ internal static class ExchangeEndpoints
             .WithName("bind").WithSummary("Bind a queue, exchange or topic to an exchange");
         group.MapPost("/bindings/delete", UnbindAsync).Accepts<BindingDefinition>(JsonBody.MediaType)
             .WithName("unbind").WithSummary("Remove the binding with exactly these fields");
+        group.MapGet("/policies", ListPoliciesAsync).WithName("listPolicies")
+            .WithSummary("List the policies and operator policies of queues and exchanges");
+        group.MapPost("/policies", SetPolicyAsync).Accepts<PolicyDefinition>(JsonBody.MediaType)
+            .WithName("setPolicy").WithSummary("Create or replace a policy; dryRun only reports its effect");
+        group.MapDelete("/policies/{name}", DeletePolicyAsync).WithName("deletePolicy")
+            .WithSummary("Delete a policy; dryRun only reports its effect");
     }
 
     internal static async Task<Page<VirtualHostDefinition>> ListHostsAsync(
@@ -67,6 +73,23 @@ internal static class ExchangeEndpoints
             .Where(each => Paging.Matches(each.Source, search) || Paging.Matches(each.Destination, search)),
         each => KeyOf(each.VirtualHost, each.Source, each.Destination, each.DestinationType, MatchOf(each)),
         after, limit);
+
+    internal static async Task<Page<PolicyDefinition>> ListPoliciesAsync(
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
+        ((await ListAsync(call, virtualHost)).Policies ?? []).Where(each => Paging.Matches(each.Name, search)),
+        each => KeyOf(each.VirtualHost, each.Name, $"{each.IsOperator}"), after, limit);
+
+    internal static async Task<PolicyEffect> SetPolicyAsync(ApiCall call, bool? dryRun) => await ChangeAsync(
+        call, new([await JsonBody.ReadAsync(call, ApiJson.Default.PolicyDefinition)], [], dryRun == true));
+
+    internal static async Task<PolicyEffect> DeletePolicyAsync(
+        ApiCall call, string name, bool? isOperator, bool? dryRun, string virtualHost = "/")
+    {
+        PolicyName policy = new(name, virtualHost, isOperator == true);
+        return await ChangeAsync(call, new([], [policy], dryRun == true)) is { Existed: true } effect
+            ? effect
+            : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"There is no {policy}.");
+    }
 
     internal static async Task<Declared> CreateHostAsync(ApiCall call)
     {
@@ -109,6 +132,9 @@ internal static class ExchangeEndpoints
         ? $"={binding.RoutingKey}"
         : Convert.ToHexString(
             SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(binding, ApiJson.Default.BindingDefinition)), 0, 8);
+
+    private static async Task<PolicyEffect> ChangeAsync(ApiCall call, ChangePoliciesRequest request) =>
+        (await ExplainAsync(call.RunAsync(ExchangeOperations.ChangePolicies, request))).Effects[0];
 
     private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host) =>
         ExplainAsync(call.RunAsync(ExchangeOperations.List, new(host)));

@@ -1,7 +1,9 @@
 using System.Globalization;
 using Broker.HttpApi.Errors;
+using Broker.HttpApi.Management;
 using Broker.Metadata;
 using Broker.Server;
+using Broker.Server.Configuration;
 using Broker.Server.Http;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -33,6 +35,14 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
             bool isApi = http.Request.Path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase);
             _guard.Check(http, isApi);
             bool isCall = isApi && http.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is null;
+            if (IsManagement(http))
+            {
+                // RabbitMQ's tools always send credentials, which an open cluster ignores over AMQP too.
+                if (!host.Node().Options.Security.RequiresAuthentication)
+                    http.Request.Headers.Authorization = default;
+                next = ManagementRoutes.RunAsync;
+            }
+
             await (isCall ? CallAsync(http, next) : next(http));
             if (http.Response is { HasStarted: false, StatusCode: >= 400 })
                 await WriteAsync(http, RoutingProblem(http));
@@ -58,6 +68,9 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    private bool IsManagement(HttpContext http) =>
+        ManagementRoutes.Covers(http.Request.Path) && host.Node().Options.HttpApi.ServesRabbitMq;
 
     private async Task CallAsync(HttpContext http, RequestDelegate next)
     {
@@ -120,7 +133,11 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
 
     private static Problem RoutingProblem(HttpContext http) => http.Response.StatusCode switch
     {
-        404 => Problem.Of(404, "NOT_FOUND", $"There is no route {http.Request.Path}.", KafkaErrors.InvalidRemedy),
+        404 => Problem.Of(
+            404, "NOT_FOUND", $"There is no route {http.Request.Path}.",
+            ManagementRoutes.Covers(http.Request.Path)
+                ? $"{KafkaErrors.InvalidRemedy} RabbitMQ's routes need {HttpApiSettings.RabbitMq.Key}=true."
+                : KafkaErrors.InvalidRemedy),
         405 => Problem.Of(
             405, "METHOD_NOT_ALLOWED", $"This route does not support {http.Request.Method}.",
             $"Use {http.Response.Headers.Allow}."),
@@ -128,8 +145,10 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         int status => Problem.Of(status, "INVALID_REQUEST", "The request was refused.", KafkaErrors.InvalidRemedy),
     };
 
-    private static Task WriteAsync(HttpContext http, Problem problem)
+    private Task WriteAsync(HttpContext http, Problem problem)
     {
+        if (IsManagement(http))
+            return ManagementErrors.WriteAsync(http, problem);
         http.Response.StatusCode = problem.Status;
         return http.Response.WriteAsJsonAsync(problem, ApiJson.ForResponse<Problem>(http), Problem.MediaType);
     }

@@ -46,10 +46,11 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
     }
 
     /// <param name="linesField">Also accepts JSON lines, as the items of an array in this field.</param>
-    public async Task ReceiveAsync(int maxBytes, string? linesField = null)
+    /// <param name="anyType">Does not require a media type.</param>
+    public async Task ReceiveAsync(int maxBytes, string? linesField = null, bool anyType = false)
     {
         HttpRequest request = call.Http.Request;
-        bool isJson = request.HasJsonContentType();
+        bool isJson = anyType || request.HasJsonContentType();
         bool hasLines = !isJson && linesField is not null
             && LineTypes.Contains(request.ContentType?.Split(';')[0].Trim(), StringComparer.OrdinalIgnoreCase);
         if (!(isJson || hasLines) || request.Headers.ContentEncoding.Any(name => name != "identity"))

@@ -69,6 +69,13 @@ internal sealed class QueueRateHistory(long maxBytes)
         return [.. points];
     }
 
+    /// <summary>The last sample's rates above zero. Null if they are unknown.</summary>
+    public Dictionary<QueueCounter, double>? Latest()
+    {
+        lock (_gate)
+            return _samples.LastOrDefault()?.Rates?.DistinctBy(each => each.Counter).ToDictionary();
+    }
+
     /// <summary>Returns false if the broker has no earlier report with which to compare.</summary>
     private bool TryAddRates(CounterReport report, Dictionary<QueueCounter, double> rates)
     {

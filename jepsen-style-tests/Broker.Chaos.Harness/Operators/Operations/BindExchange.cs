@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Chaos.Harness.Operators.Operations;
@@ -33,6 +34,24 @@ internal sealed class BindExchange() : OperatorAction("bind-exchange", weight: 1
         }
     }
 
+    /// <summary>The policy stays for the deletion of the virtual host to meet.</summary>
+    private static async Task CyclePolicyAsync(OperatorCalls calls, string host)
+    {
+        const string Delayed = "Shop.Order_delay";
+        PolicyDefinition policy = new("p", "Order", Table("deduplication-window", "60000"), host);
+        await calls.RunAsync(ExchangeOperations.ChangePolicies, new([policy], []));
+        await calls.RunAsync(
+            ExchangeOperations.Declare,
+            new(new(Delayed, "x-delayed-message", host, Arguments: Table("x-delayed-type", "\"fanout\""))));
+        IReadOnlyList<QueueDefinition> queues = (await calls.RunAsync(ExchangeOperations.List, new(host))).Queues;
+        if (queues is not [{ AppliedPolicies.Policy: "p" }, { DelayedExchange: Delayed, AppliedPolicies: null }])
+            throw new RetryException($"expected one policy and one delay queue in {string.Join(", ", queues)}");
+        await calls.RunAsync(ExchangeOperations.Delete, new(Delayed, host));
+
+        static Dictionary<string, JsonElement> Table(string key, string json) =>
+            new() { [key] = JsonElement.Parse(json) };
+    }
+
     private static async Task CycleAsync(OperatorCalls calls, string host)
     {
         BindingDefinition first = new(Exchange, Queue, RoutingKey: "a.#", VirtualHost: host);
@@ -40,6 +59,8 @@ internal sealed class BindExchange() : OperatorAction("bind-exchange", weight: 1
         await calls.RunAsync(ExchangeOperations.DeclareHost, new(new(host)));
         await calls.RunAsync(ExchangeOperations.Declare, new(new(Exchange, "topic", host)));
         await calls.RunAsync(ExchangeOperations.DeclareQueue, new(new(Queue, host)));
+        if ((await calls.RunAsync(ExchangeOperations.List, new(host))).Policies is not null)
+            await CyclePolicyAsync(calls, host);
         await calls.RunAsync(ExchangeOperations.Bind, new(first));
         await calls.RunAsync(ExchangeOperations.Bind, new(second));
         await calls.RunAsync(ExchangeOperations.Unbind, first);

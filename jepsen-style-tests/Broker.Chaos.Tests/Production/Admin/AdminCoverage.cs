@@ -19,7 +19,7 @@ internal sealed class AdminCoverage
     private const string ReadingCommands =
         " (list|describe|get|check|status|preview|features|raft|reassignments|restores|health|can-stop)$";
 
-    private const string RecordCommands = "^(produce|consume|queue consume|perf .*)$";
+    private const string RecordCommands = "^(produce|consume|queue consume|perf .*|migrate messages)$";
 
     /// <summary>Producers and consumers use these. The workloads of the soak run cover them.</summary>
     private static readonly ApiKey[] RecordApis =

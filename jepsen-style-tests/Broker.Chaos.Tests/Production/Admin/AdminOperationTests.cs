@@ -21,7 +21,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         QueuePolicyScenarios.ExclusiveConsumerAsync, QueuePolicyScenarios.SingleActiveConsumerAsync,
         TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync, ExchangeScenarios.ExchangesByCliAsync,
         ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
-        ExchangeScenarios.RabbitClientsAsync,
+        ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
         SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync,
     ];
 
@@ -48,7 +48,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         node.AddSettings(
         [
             new("metadata.founding.level", "9"), new("backup.retained.points", "100"), new("balancer.enable", "false"),
-            new("auto.leader.rebalance.enable", "false"),
+            new("auto.leader.rebalance.enable", "false"), new("http.api.rabbitmq.enable", "true"),
         ]);
     }
 

@@ -10,7 +10,7 @@ internal static class AuditRules
         // These only read.
         @"(API|operation) (Describe|List|Plan|Check|Peek|Review)\w+", "operation CanStop", @"POST \S*dry-run",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
-        "broker (debug bundle|queue peek|export|migrate plan|migrate verify)",
+        "broker (debug bundle|queue peek|export|migrate plan|migrate verify|policy explain)",
 
         // These are the traffic of producers and consumers.
         "API ConsumerGroupHeartbeat", @"POST \S+/(records|receive|acknowledge)",

@@ -8,13 +8,14 @@ import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
 import { table } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
-import { declare, FORMS } from "./forms.js";
+import { declare, FORMS, setPolicy } from "./forms.js";
 
-/** @typedef {Record<string, any>} Item A virtual host, exchange, declared queue or binding. */
+/** @typedef {Record<string, any>} Item A virtual host, exchange, declared queue, binding or policy. */
 
 /** @type {Record<string, string>} By route. */
 const TABS = {
-    exchanges: "Exchanges", bindings: "Bindings", "declared-queues": "Declared queues", vhosts: "Virtual hosts",
+    exchanges: "Exchanges", bindings: "Bindings", "declared-queues": "Declared queues", policies: "Policies",
+    vhosts: "Virtual hosts",
 };
 
 const FLAGS = { durable: "Durable", autoDelete: "Auto-delete", internal: "Internal", exclusive: "Exclusive" };
@@ -22,6 +23,12 @@ const FLAGS = { durable: "Durable", autoDelete: "Auto-delete", internal: "Intern
 /** @param {?object} values */
 const pairs = values => Object.entries(values ?? {})
     .map(([name, value]) => h("div", {}, muted(`${name}=`), JSON.stringify(value)));
+
+/** What is in force apart from the arguments, and where it comes from. @param {Item} item */
+const settings = item => /** @type {Item[]} */ (item.settings ?? [])
+    .filter(({ source }) => source !== "argument" && source !== "declaration")
+    .map(({ name, value, source, sourceName }) =>
+        h("div", {}, muted(`${name}=`), JSON.stringify(value), muted(` from ${source} ${sourceName}`)));
 
 /** @param {string} name */
 const bindingsLink = name => link(path`/exchanges/bindings/${name}`, name);
@@ -40,7 +47,9 @@ const KINDS = {
         noun: "exchange",
         hint: "An exchange routes the messages of RabbitMQ clients to queues, topics and other exchanges.",
         loss: "Its bindings are removed, and publishing to it fails.",
-        columns: [SHARED.name, SHARED.host, ["Type", item => item.type], SHARED.flags, SHARED.arguments],
+        columns: [
+            SHARED.name, SHARED.host, ["Type", item => item.type], SHARED.flags, SHARED.arguments, ["Policy", settings],
+        ],
     },
     bindings: {
         noun: "binding",
@@ -66,7 +75,20 @@ const KINDS = {
                 topic ? link(path`/queues/${topic}`, topic) : [brokerName(owner), muted(" (memory)")]],
             SHARED.flags,
             SHARED.arguments,
-            ["Policy", item => pairs(item.policy)],
+            ["Policy", item => [...pairs(item.policy), ...settings(item)]],
+        ],
+    },
+    policies: {
+        noun: "policy",
+        hint: "A policy gives settings to the existing and later queues and exchanges whose names match.",
+        loss: "The queues and exchanges that have it lose its settings, or get those of the next matching policy.",
+        columns: [
+            ["Name", item => [item.name, " ", item.isOperator && badge("Operator")]],
+            SHARED.host,
+            ["Pattern", item => item.pattern],
+            ["Applies to", item => item.applyTo],
+            ["Priority", item => `${item.priority}`, "number"],
+            ["Definition", item => pairs(item.definition)],
         ],
     },
     vhosts: {
@@ -92,7 +114,8 @@ function remove(route, item, refresh) {
             submit: () => send("POST", "/bindings/delete", item).then(refresh),
         });
     }
-    const query = { virtualHost: item.virtualHost, force: route === "vhosts" ? null : true };
+    const force = route === "vhosts" || route === "policies" ? null : true;
+    const query = { virtualHost: item.virtualHost, force, isOperator: item.isOperator };
     return confirmDeletion(noun, item.name, loss,
         () => send("DELETE", withQuery(path`/${route}/${item.name}`, query)).then(refresh),
         item.topic ? { action: "delete", kind: "queue", name: item.topic } : undefined);
@@ -106,6 +129,7 @@ export function exchangesPage(lifetime, tab, search) {
     /** @type {PagedList<Item>} A binding is deleted by its arguments, so their numbers must stay exact. */
     const list = new PagedList(lifetime, `/${route}`, { search }, 3000, parseExact);
     const refresh = () => list.poll.refresh();
+    const create = route === "policies" ? setPolicy : declare;
     return () => {
         const permission = route === "vhosts" ? needs(clusterOperations(), "Alter") : {};
         /** @param {Item} item */
@@ -114,7 +138,7 @@ export function exchangesPage(lifetime, tab, search) {
             { class: "danger", ...permission, "aria-label": `Delete ${labelOf(item)}` });
         return [
             heading("Exchanges",
-                button(FORMS[route].title, () => declare(route, refresh), { class: "primary", ...permission })),
+                button(FORMS[route].title, () => create(route, refresh), { class: "primary", ...permission })),
             tabs("/exchanges", TABS, route),
             h("div.row", {},
                 list.search(`Search ${title}`), route === "exchanges" && list.toggle("Show built-in", "builtIn")),

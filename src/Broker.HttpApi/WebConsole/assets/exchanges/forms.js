@@ -43,7 +43,10 @@ export const FORMS = {
         title: "Create exchange",
         fields: () => [
             inHost("Name", "name"),
-            select("Type", "type", { direct: "Direct", fanout: "Fanout", topic: "Topic", headers: "Headers" }),
+            select("Type", "type", {
+                direct: "Direct", fanout: "Fanout", topic: "Topic", headers: "Headers",
+                "x-delayed-message": "Delayed message", "x-consistent-hash": "Consistent hash",
+            }),
             flags(["Not durable", "Auto-delete", "Internal"]),
             argumentsInput("alternate-exchange=unrouted"),
         ],
@@ -72,6 +75,27 @@ export const FORMS = {
         ],
         body: common,
     },
+    policies: {
+        title: "Set policy",
+        fields: () => [
+            inHost("Name", "name"),
+            input("Pattern", "pattern", { required: true, placeholder: "^orders\\." }),
+            h("div.pair", {},
+                select("Applies to", "applyTo", {
+                    all: "Queues and exchanges", queues: "Queues", classic_queues: "Classic queues",
+                    quorum_queues: "Quorum queues", exchanges: "Exchanges",
+                }),
+                input("Priority", "priority", { type: "number", value: "0" })),
+            textArea("Settings, one name=value per line", "definition",
+                { required: true, placeholder: "dead-letter-exchange=parked" }),
+            option("Operator policy"),
+        ],
+        body: values => ({
+            name: values.name.trim(), virtualHost: values.virtualHost, pattern: values.pattern, applyTo: values.applyTo,
+            priority: Number(values.priority), definition: tableOf(values.definition),
+            isOperator: "Operator policy" in values,
+        }),
+    },
     vhosts: {
         title: "Create virtual host",
         fields: () => input("Name", "name", { required: true }),
@@ -90,3 +114,26 @@ export const declare = (route, refresh) => openForm({
         await refresh();
     },
 });
+
+/** A policy that discards messages is saved only at the second try. @type {typeof declare} */
+export function setPolicy(route, refresh) {
+    let reviewed = "";
+    /** @type {string[]} */
+    let discards = [];
+    return openForm({
+        title: FORMS[route].title,
+        fields: () => [FORMS[route].fields(), discards.map(text => h("p.warn", {}, `This discards data in ${text}.`))],
+        action: () => discards.length > 0 ? "Save anyway" : "Save",
+        submit: async values => {
+            const policy = FORMS[route].body(values);
+            if (JSON.stringify(values) !== reviewed) {
+                ({ discards } = await send("POST", `/${route}?dryRun=true`, policy));
+                reviewed = JSON.stringify(values);
+                if (discards.length > 0) return "keep open";
+            }
+            const { queues, exchanges } = await send("POST", `/${route}`, policy);
+            toast(`Saved. It affects ${queues} queue(s) and ${exchanges} exchange(s).`);
+            return refresh();
+        },
+    });
+}

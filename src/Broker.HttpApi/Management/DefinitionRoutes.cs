@@ -1,0 +1,110 @@
+using System.Text.Json.Nodes;
+using Broker.Metadata.Exchanges;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.HttpApi.Management;
+
+/// <summary>Exports and imports definitions, apart from users and permissions, which have another form here.</summary>
+internal static class DefinitionRoutes
+{
+    public static readonly ManagementRoute[] All =
+    [
+        new("GET", "definitions definitions/:vhost", ExportAsync),
+        new("POST", "definitions definitions/:vhost", ImportAsync),
+    ];
+
+    private const string OperatorPolicy = "operator_policy";
+    private const int Concurrency = 8;
+
+    private static async Task ExportAsync(ManagementCall call)
+    {
+        TopologyDefinitions all = await call.ListAsync();
+        QueueDefinition[] queues =
+            [.. all.Queues.Where(each => each.Owner is null && !TopologyNames.IsReserved(each.Name))];
+        var omitted = all.Queues.Except(queues).Select(each => (each.VirtualHost, each.Name)).ToHashSet();
+        string version = ClusterRoutes.VersionOf(call);
+        JsonObject head = new() { ["rabbit_version"] = version, ["rabbitmq_version"] = version };
+        (string Key, IEnumerable<JsonObject> Items)[] sections =
+        [
+            ("parameters", PolicyRoutes.Of(all, isOperator: true).Select(ToParameter)),
+            ("policies", PolicyRoutes.Of(all, isOperator: false).Select(RabbitJson.Of)),
+            ("queues", queues.Select(RabbitJson.Of)),
+            ("exchanges", all.Exchanges.Where(each => !each.IsBuiltIn).Select(RabbitJson.Of)),
+            ("bindings", BindingRoutes.Explicit(all).Where(each => each.DestinationType != BindingDefinition.Queue
+                || !omitted.Contains((each.VirtualHost, each.Destination))).Select(RabbitJson.Of)),
+        ];
+        await (call.Host is { } host
+            ? ResultList.WriteSectionsAsync(
+                call, head.With("original_vhost_name", host),
+                [.. sections.Select(each => (each.Key, each.Items.Select(item => Without(item, "vhost"))))])
+            : ResultList.WriteSectionsAsync(
+                call, head, [("vhosts", all.VirtualHosts.Select(HostRoutes.Render)), .. sections]));
+    }
+
+    private static JsonObject ToParameter(PolicyDefinition policy) => new()
+    {
+        ["component"] = OperatorPolicy,
+        ["vhost"] = policy.VirtualHost,
+        ["name"] = policy.Name,
+        ["value"] = Without(Without(RabbitJson.Of(policy), "vhost"), "name"),
+    };
+
+    private static JsonObject Without(JsonObject json, string key)
+    {
+        json.Remove(key);
+        return json;
+    }
+
+    /// <summary>It reads the whole file before the first change. A failed import can be repeated.</summary>
+    private static async Task ImportAsync(ManagementCall call)
+    {
+        Fields file = await call.ReadAsync();
+        if (((string[])["users", "permissions", "topic_permissions"]).FirstOrDefault(key => file.List(key) is not [])
+            is { } section)
+        {
+            throw ManagementErrors.Invalid($"'{section}' is not supported here; import the file with `broker apply`");
+        }
+
+        PolicyDefinition[] policies =
+        [
+            .. file.List("policies").Select(each => RabbitJson.ToPolicy(each, HostOf(each), NameOf(each), false)),
+            .. file.List("parameters").Select(each => each.Required("component") is OperatorPolicy
+                ? RabbitJson.ToPolicy(each.Child("value"), HostOf(each), NameOf(each), isOperator: true)
+                : throw ManagementErrors.Invalid($"the parameter '{NameOf(each)}' is not supported")),
+        ];
+        ExchangeDefinition[] exchanges =
+        [
+            .. file.List("exchanges").Where(each => NameOf(each) != "" && !TopologyNames.IsReserved(NameOf(each)))
+                .Select(each => RabbitJson.ToExchange(each, HostOf(each), NameOf(each), isDurable: true)),
+        ];
+        QueueDefinition[] queues =
+            [.. file.List("queues").Select(each => RabbitJson.ToQueue(each, HostOf(each), NameOf(each), true))];
+        BindingDefinition[] bindings =
+        [
+            .. file.List("bindings").Where(each => each.Required("source") != "").Select(each => new BindingDefinition(
+                each.Required("source"), each.Required("destination"), each.Required("destination_type"),
+                each.Text("routing_key") ?? "", HostOf(each), each.Table("arguments"))),
+        ];
+
+        // Only an operator may create a virtual host, so those that exist are not declared again.
+        HashSet<string> hosts = [.. (await call.ListAsync()).VirtualHosts.Select(each => each.Name)];
+        foreach (Fields host in call.Host is null ? file.List("vhosts").Where(at => !hosts.Contains(NameOf(at))) : [])
+            await HostRoutes.DeclareAsync(call, NameOf(host), host);
+        if (policies is not [])
+            await call.Api.RunAsync(ExchangeOperations.ChangePolicies, new(policies, []));
+        await DeclareAllAsync(exchanges, each => call.DeclareAsync(ExchangeOperations.Declare, each));
+        await DeclareAllAsync(queues, each => call.DeclareAsync(ExchangeOperations.DeclareQueue, each));
+        await DeclareAllAsync(bindings, each => call.DeclareAsync(ExchangeOperations.Bind, each));
+        call.End(isCreated: false);
+
+        string HostOf(Fields entry) => call.Host ?? entry.Required("vhost");
+
+        static string NameOf(Fields entry) => entry.Required("name");
+
+        static async Task DeclareAllAsync<T>(T[] all, Func<T, Task<bool>> declare)
+        {
+            foreach (T[] some in all.Chunk(Concurrency))
+                await Task.WhenAll(some.Select(declare));
+        }
+    }
+}

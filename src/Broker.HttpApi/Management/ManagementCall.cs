@@ -1,0 +1,74 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Broker.HttpApi.Pipeline;
+using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Exchanges;
+using Microsoft.AspNetCore.Http;
+
+namespace Broker.HttpApi.Management;
+
+/// <summary>One authenticated request to the management API.</summary>
+internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, string> parameters)
+{
+    /// <summary>Of a listed exchange, queue or binding.</summary>
+    private const int BytesPerDefinition = 512;
+
+    public ApiCall Api => call;
+
+    /// <summary>Null if the route covers all virtual hosts.</summary>
+    public string? Host => parameters.GetValueOrDefault(":vhost");
+
+    public string Name => this["name"];
+
+    public string this[string parameter] => parameters[$":{parameter}"];
+
+    public static async Task WriteAsync(HttpContext http, JsonNode body, int status = StatusCodes.Status200OK)
+    {
+        (http.Response.StatusCode, http.Response.ContentType) = (status, JsonBody.MediaType);
+        await http.Response.WriteAsync(body.ToJsonString(), http.RequestAborted);
+    }
+
+    public string? Query(string name) => call.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;
+
+    public bool Has(string flag) => Query(flag) == "true";
+
+    /// <summary>What the caller may describe in the route's virtual host, which must exist.</summary>
+    /// <param name="queue">Lists only this queue and its bindings.</param>
+    public async Task<TopologyDefinitions> ListAsync(string? queue = null)
+    {
+        TopologyDefinitions all = await call.RunAsync(ExchangeOperations.List, new(Host) { Queue = queue });
+        call.Reserve((long)BytesPerDefinition * (all.Exchanges.Count + all.Queues.Count + all.Bindings.Count));
+        return Host is not null && queue is null && all.VirtualHosts is [] ? throw ManagementErrors.NotFound() : all;
+    }
+
+    /// <summary>An empty body is an empty object.</summary>
+    public async Task<Fields> ReadAsync()
+    {
+        using var body = new JsonBody(call);
+        await body.ReceiveAsync(call.Limits.MaxRequestBytes, anyType: true);
+        return Fields.Of(body.Bytes.IsEmpty
+            ? JsonElement.Parse("{}")
+            : body.Parse(BodyJson.Default.JsonElement, hasRecords: false));
+    }
+
+    /// <returns>Whether it is new.</returns>
+    public async Task<bool> DeclareAsync<T>(
+        AdminOperation<DeclareRequest<T>, DeclarationResponse> operation, T definition)
+        where T : class => (await call.RunAsync(operation, new(definition))).Changed;
+
+    public async Task DeleteAsync<T>(AdminOperation<T, DeclarationResponse> operation, T request)
+        where T : class => EndDeletion((await call.RunAsync(operation, request)).Changed);
+
+    public void End(bool isCreated) =>
+        call.Http.Response.StatusCode = isCreated ? StatusCodes.Status201Created : StatusCodes.Status204NoContent;
+
+    public void EndDeletion(bool existed) => End(existed ? false : throw ManagementErrors.NotFound());
+
+    /// <summary>Applies the <c>columns</c> parameter. Null is a missing object.</summary>
+    public Task RespondAsync(JsonObject? body) =>
+        WriteAsync(call.Http, ResultList.Select(body ?? throw ManagementErrors.NotFound(), Query("columns")));
+
+    [JsonSerializable(typeof(JsonElement))]
+    private sealed partial class BodyJson : JsonSerializerContext;
+}
