@@ -79,6 +79,7 @@ internal static class CommandTree
         new QueueCommand(),
         ExchangeCommands.Exchange(),
         ExchangeCommands.VirtualHost(),
+        ExchangeCommands.Policy(),
         SchemaCommand.Group(),
         new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
         {

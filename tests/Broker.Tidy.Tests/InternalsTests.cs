@@ -15,6 +15,8 @@ public sealed class InternalsTests
         ("Broker.Client", "Broker.Client.Hosting", "controls consumers; its 1.0.0 package needs the grant"),
         ("Broker.Client", "Broker.Client.SchemaRegistry", "shares TLS and OAuth; its 1.0.0 package needs the grant"),
         ("Broker.Client.Analyzers", "Broker.Client.CodeFixes", "one component, which the compiler needs in two parts"),
+        ("Broker.Metadata", "Broker.HttpApi", "filters names with the patterns of policies, which never backtrack"),
+        ("Broker.Metadata", "Broker.MetadataQuorum", "writes the first entry, which the simulator must share"),
         ("Broker.Metadata", "Broker.Server", "applies the rules of protection, which no other program needs"),
         ("Broker.Metadata", "broker", "plans with the broker's rules of data loss if a cluster has no dry run"),
         ("Broker.Protocol", "Broker.Server", "limits the size of configuration files and keys"),
@@ -22,6 +24,7 @@ public sealed class InternalsTests
         ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue"),
         ("Broker.Storage", "Broker.Tiering", "reads a retired site's logs without changing them"),
+        ("Broker.Amqp", "broker", "stores the messages of a migration as the listener does"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),
     ];

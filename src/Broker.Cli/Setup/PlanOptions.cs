@@ -10,6 +10,9 @@ internal sealed record PlanOptions
     /// <summary>Whether a topic that the file declares as a queue becomes one.</summary>
     public bool ConvertsTopics { get; init; }
 
+    /// <summary>Whether an import creates policies, although an earlier one has copied their values.</summary>
+    public bool CreatesPolicies { get; init; }
+
     /// <summary>Whether nothing is applied if a change discards data.</summary>
     public bool RefusesLosses { get; init; }
 

@@ -14,6 +14,7 @@ internal static class ResourceKinds
     public static readonly ResourceKind Exchanges = new ExchangeKind();
     public static readonly ResourceKind DeclaredQueues = new DeclaredQueueKind();
     public static readonly ResourceKind Bindings = new ExchangeBindingKind();
+    public static readonly ResourceKind Policies = new PolicyKind();
     public static readonly ResourceKind Teams = new TeamKind();
     public static readonly ResourceKind Protections = new ProtectionKind();
     public static readonly ResourceKind Quotas = new QuotaKind();
@@ -23,7 +24,7 @@ internal static class ResourceKinds
     /// <summary>A kind follows those that it refers to. Deletions run in the opposite order.</summary>
     public static readonly ResourceKind[] All =
     [
-        Cluster, Brokers, Topics, Queues, Groups, Hosts, Exchanges, DeclaredQueues, Bindings, Teams, Protections,
-        Quotas, Users, Acls,
+        Cluster, Brokers, Topics, Queues, Groups, Hosts, Exchanges, DeclaredQueues, Bindings, Policies, Teams,
+        Protections, Quotas, Users, Acls,
     ];
 }

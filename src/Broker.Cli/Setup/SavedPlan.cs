@@ -130,11 +130,11 @@ internal sealed partial record SavedPlan(
 /// <summary>The <see cref="PlanOptions"/> that come from the command line.</summary>
 internal sealed record SavedOptions(
     string[] Prefixes, string[] Only, bool Prune, bool ConvertTopics, string[] RotatePasswords, bool NoDataLoss,
-    string[] AcceptDataLoss)
+    string[] AcceptDataLoss, bool CreatePolicies)
 {
     public static SavedOptions Of(PlanOptions options) => new(
         options.Scope.Prefixes, Array.ConvertAll(options.Scope.Only, kind => kind.Section), options.Prune,
-        options.ConvertsTopics, options.Rotate, options.RefusesLosses, options.AcceptedLosses);
+        options.ConvertsTopics, options.Rotate, options.RefusesLosses, options.AcceptedLosses, options.CreatesPolicies);
 
     /// <param name="given">Its rules on the loss of data apply too.</param>
     public PlanOptions ApplyTo(PlanOptions given) => given with
@@ -142,6 +142,7 @@ internal sealed record SavedOptions(
         Scope = new(Prefixes, Array.FindAll(ResourceKinds.All, kind => Only.Contains(kind.Section))),
         Prune = Prune,
         ConvertsTopics = ConvertTopics,
+        CreatesPolicies = CreatePolicies,
         Rotate = RotatePasswords,
         RefusesLosses = NoDataLoss || given.RefusesLosses,
         AcceptedLosses = [.. AcceptDataLoss.Union(given.AcceptedLosses)],

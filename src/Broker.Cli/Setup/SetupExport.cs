@@ -39,7 +39,7 @@ internal sealed class SetupExport(SetupScope scope)
                     ErrorCode.SecurityDisabled => "this cluster has no authorizer",
                     _ => "it needs Describe and DescribeConfigs on the cluster",
                 };
-                if (kind != ResourceKinds.Protections)
+                if (!kind.IsOptional)
                     export.Notes.Add($"section '{kind.Section}' is not exported: {reason}");
             }
         }
@@ -127,8 +127,7 @@ internal sealed class SetupExport(SetupScope scope)
                 exported.Add(WithoutOperational(resource));
         }
 
-        // Releases before 1.3.0 do not know this section, and pruning ignores it.
-        if (exported.Count > 0 || kind != ResourceKinds.Protections || scope.Only is not [])
+        if (exported.Count > 0 || !kind.IsOptional || scope.Only is not [])
             _sections.Add((kind, [.. kind.ToEntries([.. exported])]));
     }
 }

@@ -1,5 +1,4 @@
 using Broker.Cli.Setup.Files;
-using Broker.Cli.Setup.RabbitMq;
 using Broker.Client;
 using Broker.Metadata;
 using Broker.Protocol;
@@ -39,8 +38,7 @@ internal sealed class SetupPlan
         SetupPlan plan = new(new(client, file, token), file, options);
         if (file.Import is { } import)
         {
-            if (file.Sections.ContainsKey(ResourceKinds.Acls))
-                import.ReadPermissions(await QueueTopics.ReadAsync(plan.Cluster));
+            await import.AdaptAsync(plan.Cluster, options.CreatesPolicies);
             plan.Notes.AddRange(import.Notes);
         }
 
@@ -105,7 +103,7 @@ internal sealed class SetupPlan
             Notes.Add($"skipped {skipped} of the file's {declared} resources, which are outside the selected scope");
         string absent = string.Join(
             ", ",
-            Options.Scope.Kinds.Except([.. File.Sections.Keys, ResourceKinds.Protections]).Select(k => k.Section));
+            Options.Scope.Kinds.Except(File.Sections.Keys).Where(kind => !kind.IsOptional).Select(k => k.Section));
         if (Options.Prune && absent != "")
             Notes.Add($"not pruned, because the file has no such section: {absent}");
         if (Options.Prune && File.Rules.Prefixes is [_, ..] prefixes)

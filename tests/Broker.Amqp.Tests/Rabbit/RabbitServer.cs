@@ -13,6 +13,12 @@ public sealed class RabbitServer : IDisposable
     private readonly Stack<Process> _processes = [];
     private Task<int>? _started;
 
+    /// <summary>Loads the management plugin and the consistent-hash exchange, which slow the start.</summary>
+    public bool HasPlugins { get; init; }
+
+    /// <summary>Known once it has started.</summary>
+    public int ManagementPort { get; private set; }
+
     public Task<int> GetPortAsync() => _started ??= StartAsync();
 
     public void Dispose()
@@ -40,8 +46,14 @@ public sealed class RabbitServer : IDisposable
     {
         Requires.Installed("need_rabbitmq");
         string prefix = Requires.InRepository(".build/rabbitmq")!, log = Path.Combine(_folder, "output.log");
-        int[] ports = FreePorts(3);
-        await File.WriteAllTextAsync($"{_folder}/rabbitmq.conf", $"listeners.tcp.1 = 127.0.0.1:{ports[0]}\n");
+        int[] ports = FreePorts(4);
+        ManagementPort = ports[3];
+        await File.WriteAllTextAsync(
+            $"{_folder}/rabbitmq.conf",
+            $"listeners.tcp.1 = 127.0.0.1:{ports[0]}\n"
+            + (HasPlugins ? $"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {ManagementPort}\n" : ""));
+        await File.WriteAllTextAsync(
+            $"{_folder}/plugins", HasPlugins ? "[rabbitmq_management,rabbitmq_consistent_hash_exchange]." : "[].");
         await File.WriteAllTextAsync(log, "");
         string[] environment =
         [
@@ -63,7 +75,8 @@ public sealed class RabbitServer : IDisposable
             string output = await File.ReadAllTextAsync(log);
             if (output.Contains("Server startup complete", StringComparison.Ordinal))
                 return ports[0];
-            Assert.False(_processes.Peek().HasExited || watch.Elapsed > StartLimit, output);
+            if (_processes.Peek().HasExited || watch.Elapsed > StartLimit)
+                throw new InvalidOperationException($"RabbitMQ did not start:\n{output}");
         }
     }
 }

@@ -62,6 +62,7 @@ internal static class JobCatalog
         new("random-links", "Links.RandomLinkTests.") { SearchSeconds = 240 },
         new("distant", "Links.DistantClusterTests."),
         new("amqp", "AmqpTests. Rabbit.") { GateOn = "src/Broker.Amqp/" },
+        new("rabbit-management", "Rabbit.Management."),
         new("schemas", "SchemaRegistryTests.")
         {
             GateOn = "src/Broker.Schema src/Broker.Client.SchemaRegistry",

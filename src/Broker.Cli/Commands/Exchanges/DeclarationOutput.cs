@@ -38,6 +38,7 @@ internal static class DeclarationOutput
         ["autoDelete"] = exchange.AutoDelete,
         ["internal"] = exchange.Internal,
         ["arguments"] = Json.OfArguments(exchange.Arguments),
+        ["appliedPolicies"] = NamesOf(exchange.AppliedPolicies).ToJson(),
     };
 
     public static JsonObject JsonOfQueue(QueueDefinition queue) => new()
@@ -50,6 +51,7 @@ internal static class DeclarationOutput
         ["exclusive"] = queue.Exclusive,
         ["arguments"] = Json.OfArguments(queue.Arguments),
         ["policy"] = Json.OfArguments(queue.Policy),
+        ["appliedPolicies"] = NamesOf(queue.AppliedPolicies).ToJson(),
     };
 
     public static JsonObject JsonOfBinding(BindingDefinition binding) => new()
@@ -76,13 +78,18 @@ internal static class DeclarationOutput
         [
             each.Name, each.Topic ?? $"memory of broker {each.Owner}",
             Flags(("durable", each.Durable), ("auto-delete", each.AutoDelete), ("exclusive", each.Exclusive)),
-            Text(each.Arguments), Text(each.Policy),
+            Text(each.Arguments),
+            string.Join(',', NamesOf(each.AppliedPolicies).Append(ArgumentTable.Format(each.Policy)).OfType<string>()
+                .DefaultIfEmpty("-")),
         ]));
 
     public static void PrintBindings(IEnumerable<BindingDefinition> bindings) => TextTable.Print(
         ["SOURCE", "TO", "DESTINATION", "ROUTING KEY", "ARGUMENTS"],
         bindings.Select(string[] (each) =>
             [each.Source, each.DestinationType, each.Destination, each.RoutingKey, Text(each.Arguments)]));
+
+    private static IEnumerable<string> NamesOf(PolicyStatus? applied) =>
+        new[] { applied?.Policy, applied?.OperatorPolicy }.OfType<string>();
 
     private static string Text(IReadOnlyDictionary<string, JsonElement>? table) => ArgumentTable.Format(table) ?? "-";
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Broker.Cli.Commands.Exchanges;
 
-/// <summary><c>broker exchange</c> and <c>broker vhost</c></summary>
+/// <summary><c>broker exchange</c>, <c>broker vhost</c> and <c>broker policy</c></summary>
 internal static class ExchangeCommands
 {
     public static Command Exchange() => new("exchange", "Manage the exchanges and bindings of AMQP 0-9-1 clients")
@@ -21,5 +21,13 @@ internal static class ExchangeCommands
         new DescribeVirtualHostCommand(),
         new ChangeVirtualHostCommand(creates: true),
         new ChangeVirtualHostCommand(creates: false),
+    };
+
+    public static Command Policy() => new("policy", "Manage the policies of exchanges and declared queues")
+    {
+        new ListPoliciesCommand(),
+        new ChangePolicyCommand(sets: true),
+        new ChangePolicyCommand(sets: false),
+        new ExplainPolicyCommand(),
     };
 }

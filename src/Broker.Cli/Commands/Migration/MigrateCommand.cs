@@ -46,11 +46,12 @@ internal abstract class MigrateCommand : ClientCommand
 
     protected ClientOptions SourceConnection { get; private set; } = null!;
 
-    public static Command Group() => new("migrate", "Move from Kafka or another cluster with MirrorMaker 2")
+    public static Command Group() => new("migrate", "Move from Kafka or another cluster, or from RabbitMQ")
     {
         new PlanMigrationCommand(),
         new VerifyMigrationCommand(),
         new MigrateOffsetsCommand(),
+        new MigrateMessagesCommand(),
     };
 
     protected static void Print(string label, IEnumerable<string> lines)

@@ -44,6 +44,11 @@ internal sealed class ApplyCommand : ClientCommand
         Description = "Convert topics that the file declares as queues; their records become jobs",
     };
 
+    private readonly Option<bool> _policies = new("--create-policies")
+    {
+        Description = "Create the policies of RabbitMQ's definitions, although an earlier import copied their values",
+    };
+
     private readonly Option<bool> _noLoss = new("--no-data-loss")
     {
         Description = "Change nothing, and exit with 2, if the plan discards data",
@@ -69,7 +74,7 @@ internal sealed class ApplyCommand : ClientCommand
     }
 
     /// <summary>Those that a saved plan already has.</summary>
-    private Option[] PlanningOptions => [_prune, .. _scope.All, _rotate, _convert];
+    private Option[] PlanningOptions => [_prune, .. _scope.All, _rotate, _convert, _policies];
 
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
@@ -85,6 +90,7 @@ internal sealed class ApplyCommand : ClientCommand
             Scope = _scope.Read(parsed),
             Prune = parsed.GetValue(_prune),
             ConvertsTopics = parsed.GetValue(_convert),
+            CreatesPolicies = parsed.GetValue(_policies),
             Rotate = parsed.GetValue(_rotate) ?? [],
             RefusesLosses = parsed.GetValue(_noLoss) || parsed.GetResult(_acceptLoss) is { Implicit: false },
             AcceptedLosses = parsed.GetValue(_acceptLoss) ?? [],

@@ -17,8 +17,8 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
         $"1 to {TopologyNames.MaxBytes} bytes without line breaks",
         text => text == "" || text.AsSpan().ContainsAny('\r', '\n') ? null : FieldType.ShortText.Parse(text));
 
-    protected static readonly Field NameField = new(Name, AnyName, "The name.", FieldRole.Name);
-    protected static readonly Field HostField =
+    public static readonly Field NameField = new(Name, AnyName, "The name.", FieldRole.Name);
+    public static readonly Field HostField =
         new(Host, AnyName, "The virtual host. Default: /.", FieldRole.Qualifier);
     protected static readonly Field DurableField =
         new(Durable, FieldType.Flag, "The flag that clients declare it with. Default: true.");
@@ -76,12 +76,12 @@ internal abstract class DeclarationKind(string section, string noun) : ResourceK
             : CreateAsync(plan.Cluster.Client.Exchanges, change.Wanted, validateOnly: false, plan.Cluster.Token));
 
     /// <summary>A label puts quotes around a resource's name, so quotes also separate the parts of that name.</summary>
-    protected static string Escape(string text) => text.Replace("'", "''");
+    public static string Escape(string text) => text.Replace("'", "''");
 
-    protected static string InHost(string host, string text) =>
+    public static string InHost(string host, string text) =>
         host == TopologyNames.DefaultHost ? text : $"{text}' in vhost '{Escape(host)}";
 
-    protected static string? Unless(string standard, string value) => value == standard ? null : value;
+    public static string? Unless(string standard, string value) => value == standard ? null : value;
 
     protected virtual string? MistakeOf(Resource entry) => null;
 

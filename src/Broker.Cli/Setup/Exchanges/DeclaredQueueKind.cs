@@ -5,6 +5,8 @@ using Broker.Client;
 using Broker.Client.Exchanges;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Metadata.Fields;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
 
@@ -26,7 +28,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
         new(Policy, ArgumentTable.Type, "Further arguments, which a client's declaration need not repeat."),
     ];
 
-    protected override string HowToChange => "keep that in the file, and set a TTL or length limit with `broker queue "
+    protected override string HowToChange => "keep that in the file, and change it with a policy or `broker queue "
         + "configure`. Deleting the queue first would discard its messages";
 
     public static QueueDeclaration DeclarationOf(Resource queue) => new(
@@ -54,7 +56,7 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
     }
 
     public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
-        (await cluster.TopologyAsync()).Queues.Select(Describe);
+        (await cluster.TopologyAsync()).Queues.Where(each => each.DelayedExchange is null).Select(Describe);
 
     public override async Task<ProposedChange?> ProposeAsync(SetupPlan plan, Change change) => change.Wanted is null
         ? new(ProposedChange.Delete, ProposedChange.Queue, (await plan.Cluster.TopologyAsync()).Queues
@@ -98,7 +100,12 @@ internal sealed class DeclaredQueueKind() : DeclarationKind("declaredQueues", "d
             [ShareConfigTable.RetryBackoffMs] = "0",
             [TopicConfigTable.MaxMessageBytes] = $"{17 << 20}",
         };
-        foreach ((_, string config, string value) in DeclarationOf(Describe(definition)).Settings.ToConfigs())
+        FieldTable merged = FieldJson.ToTable(definition.AppliedPolicies?.Definition);
+        QueueDeclaration declared = DeclarationOf(Describe(definition)) with
+        {
+            Applied = AppliedPolicies.Of(new("", "", IsOperator: false, Definition: merged), null),
+        };
+        foreach ((_, string config, string value) in declared.Settings.ToConfigs())
             implied[config] = value;
         queue.Remarks.AddRange(
             from each in queue.Values.Except(implied)

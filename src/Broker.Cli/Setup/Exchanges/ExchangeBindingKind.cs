@@ -87,7 +87,8 @@ internal sealed class ExchangeBindingKind() : DeclarationKind("bindings", "bindi
         }
 
         change.Error ??= DeclarationRules.Check(
-            new BindingDeclaration(host, "", default, "", Arguments: ArgumentTable.ToFields(binding[Arguments])),
+            new BindingDeclaration(
+                host, "", default, "", binding[RoutingKey] ?? "", ArgumentTable.ToFields(binding[Arguments])),
             ExchangeKind.DeclarationOf(planned.FindEnd(host, Exchange, binding[Source]!).Resource!));
         return change.Error is null && !hasNewEnd;
     }

@@ -10,10 +10,7 @@ internal sealed class ExchangeKind() : DeclarationKind("exchanges", "exchange")
     public const string Type = "type";
     public const string Internal = "internal";
 
-    public static readonly string[] Types =
-    [
-        ExchangeDeclaration.Direct, ExchangeDeclaration.Fanout, ExchangeDeclaration.Topic, ExchangeDeclaration.Headers,
-    ];
+    public static readonly string[] Types = [.. ExchangeDeclaration.Types];
 
     public override Field[] Fields { get; } =
     [

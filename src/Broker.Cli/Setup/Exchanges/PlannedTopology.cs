@@ -23,7 +23,8 @@ internal sealed class PlannedTopology
         foreach (ResourceKind kind in ResourceKinds.All)
         {
             plan.ChangesOf(kind).ForEach(change => planned._changes[(kind, change.Name)] = change);
-            foreach (Resource resource in kind is DeclarationKind ? await kind.ReadAsync(plan.Cluster) : [])
+            bool isTopology = kind is DeclarationKind or PolicyKind;
+            foreach (Resource resource in isTopology ? await kind.ReadAsync(plan.Cluster) : [])
                 planned._existing[(kind, resource.Name)] = resource;
         }
 
@@ -57,6 +58,10 @@ internal sealed class PlannedTopology
             .Select(at => (Key: (at.VirtualHost, at.Settings.DeadLetterExchange), Text: $"dead letters of {at}"))
             .Concat(Remaining(ResourceKinds.Exchanges).Select(ExchangeKind.DeclarationOf)
                 .Select(at => (Key: (at.VirtualHost, at.Alternate), Text: $"unroutable messages of {at}")))
+            .Concat(
+                from policy in Remaining(ResourceKinds.Policies).Select(PolicyKind.DeclarationOf)
+                from key in (string[])["dead-letter-exchange", "alternate-exchange"]
+                select (Key: (policy.VirtualHost, policy.Definition[key].AsText), Text: $"messages from {policy}"))
             .ToLookup(each => each.Key, each => each.Text))[(host, exchange)];
 
     /// <summary>An end of a binding, and its planned change. Both are null if it is unknown.</summary>

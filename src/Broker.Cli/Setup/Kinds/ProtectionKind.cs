@@ -15,6 +15,8 @@ internal sealed class ProtectionKind() : ResourceKind("protections", "protection
         new(Prefixed, FieldType.Flag, "Whether the name is a prefix.", FieldRole.Qualifier),
     ];
 
+    public override bool IsOptional => true;
+
     public override string? ScopeName(Resource resource) => resource[Name];
 
     public override IEnumerable<Resource> Declare(Resource entry, Problems problems) =>

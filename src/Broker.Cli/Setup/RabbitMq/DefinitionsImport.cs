@@ -1,7 +1,12 @@
+using System.Text.Json;
 using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
+using Broker.Client;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
+
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 
 namespace Broker.Cli.Setup.RabbitMq;
@@ -13,7 +18,9 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         ["amq.direct", "amq.fanout", "amq.topic", "amq.headers", "amq.match"];
 
     private static readonly string[] Versions = ["rabbit_version", "rabbitmq_version"];
-    private static readonly string[] SharedSections = ["users", "vhosts", "queues", "exchanges", "bindings"];
+    private static readonly string[] SharedSections =
+        ["users", "vhosts", "queues", "exchanges", "bindings", "policies"];
+
     private static readonly string[] OwnSections =
         ["permissions", "topic_permissions", "policies", "parameters", "global_parameters"];
 
@@ -27,7 +34,15 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     private readonly HashSet<string> _quorumHosts = [];
     private readonly List<(int Line, string Text)> _omissions = [];
     private readonly List<(int Line, string Text)> _omittedPermissions = [];
+    private bool _hasPlugins = true;
+    private Node? _document;
     private Definition? _root;
+
+    /// <summary>Why the values of policies are copied into the queues; null if policies are created.</summary>
+    private string? _copying;
+
+    /// <summary>The file's queues that exist with copied values, by identity.</summary>
+    private Dictionary<string, QueueDefinition> _imported = [];
 
     /// <summary>What the file has, but its translation does not.</summary>
     public IEnumerable<string> Notes => _omissions.Union(_omittedPermissions).OrderBy(each => each.Line)
@@ -46,6 +61,7 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         ];
         IEnumerable<string> ofSetup = ResourceKinds.All.Select(kind => kind.Section).Except(SharedSections);
         return !sections.IntersectBy(ofSetup.Append("version"), each => each.Key).Any()
+            && !keys.Any(each => each is ("policies", PolicyKind.ApplyTo or PolicyKind.Operator))
             && (sections.IntersectBy(Versions.Concat(OwnSections), each => each.Key).Any() || keys.Any(each => each
                 is (_, "auto_delete" or "destination_type" or "password_hash" or "tags")
                 or ("queues", Host or Durable or Arguments)));
@@ -54,13 +70,21 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
     public void Read(Node document)
     {
         string host = document.Members!.Find(each => each.Key == "original_vhost_name")?.Value.Text ?? "/";
-        Definition root = _root = new(document, "the file", host, problems);
+        Definition root = _root = new(_document = document, "the file", host, problems);
         OmitUnknown(root, [.. Descriptions, .. SharedSections, .. OwnSections]);
         ReadHost(root, host);
         foreach (Definition each in Section("vhosts", ResourceKinds.Hosts))
             ReadHost(each, each.Name);
 
-        PolicyImport policies = new(root, Omit);
+        PolicyImport policies = new(root, _copying, Omit);
+        if (_copying is null)
+            Section("policies", ResourceKinds.Policies);
+        foreach (Resource policy in _copying is null ? policies.Entries : [])
+        {
+            RequireHost(HostOf(policy), policy.Line);
+            Add(ResourceKinds.Policies, policy);
+        }
+
         foreach (Definition each in Section("exchanges", ResourceKinds.Exchanges))
             ReadExchange(each);
         foreach (Definition each in Section("queues", ResourceKinds.DeclaredQueues))
@@ -80,8 +104,70 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         }
     }
 
+    /// <summary>Translates the file again, now that the cluster's features and names are known.</summary>
+    /// <param name="createsPolicies">Otherwise a file whose policies were once copied is treated as before.</param>
+    public async Task AdaptAsync(ClusterState cluster, bool createsPolicies)
+    {
+        bool hasPermissions = file.Sections.ContainsKey(ResourceKinds.Acls);
+        TopologyDefinitions topology;
+        try
+        {
+            topology = await cluster.TopologyAsync();
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e) && !hasPermissions)
+        {
+            // The comparison reports it with the file's line.
+            return;
+        }
+
+        _hasPlugins = topology.Policies is not null;
+        _imported = (
+            from queue in topology.Queues
+            where queue.Policy?.Keys.Any(key => key != DeclaredQueueKind.TypeArgument) == true
+            select (Id: Identify(queue.VirtualHost, queue.Name), queue))
+            .Where(each => file.Declared(ResourceKinds.DeclaredQueues).ContainsKey(each.Id)).ToDictionary();
+        createsPolicies |= topology.Policies?.Select(PolicyKind.Describe)
+            .Any(each => file.Declared(ResourceKinds.Policies).ContainsKey(each.Name)) == true;
+        _copying = !_hasPlugins ? "policies need feature level 12"
+            : _imported.Count > 0 && !createsPolicies ? "an earlier import copied its values; see --create-policies"
+            : !await MayChangePoliciesAsync(cluster) ? "policies need Alter on the cluster, or the whole vhost"
+            : null;
+        if (_copying is not null || _imported.Count > 0)
+        {
+            file.Sections.Clear();
+            _skipped.Clear();
+            _quorumHosts.Clear();
+            _omissions.Clear();
+            Read(_document!);
+        }
+
+        if (hasPermissions)
+            ReadPermissions(await QueueTopics.ReadAsync(cluster));
+        problems.ThrowIfAny();
+    }
+
+    /// <summary>A user without that permission still gets the values in the file's queues.</summary>
+    private async Task<bool> MayChangePoliciesAsync(ClusterState cluster)
+    {
+        PolicyName[] names =
+        [
+            .. file.Declared(ResourceKinds.Policies).Values.Select(PolicyKind.DeclarationOf)
+                .DistinctBy(each => (each.VirtualHost, each.IsOperator))
+                .Select(each => new PolicyName(each.Name, each.VirtualHost, each.IsOperator)),
+        ];
+        try
+        {
+            await cluster.Client.Exchanges.ChangePoliciesAsync(new([], names, ValidateOnly: true), cluster.Token);
+            return true;
+        }
+        catch (RequestException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Runs first to validate the file, and again once the cluster's names are known.</summary>
-    public void ReadPermissions(QueueTopics topics)
+    private void ReadPermissions(QueueTopics topics)
     {
         file.Sections.Remove(ResourceKinds.Acls);
         _omittedPermissions.Clear();
@@ -136,13 +222,17 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         if (entry.Name == "" || BuiltInExchanges.Contains(entry.Name))
             return;
         string type = entry.Required(ExchangeKind.Type);
-        if (type is ['x', '-', ..])
+        if (type is ['x', '-', ..] && (!_hasPlugins || !ExchangeKind.Types.Contains(type)))
         {
             Skip(entry, BindingDefinition.Exchange, $"the type {type} is not supported");
         }
         else if (ReadNamed(entry, ResourceKinds.Exchanges, BindingDefinition.Exchange) is { } exchange)
         {
-            Add(ResourceKinds.Exchanges, exchange);
+            // A delayed exchange can route by the type of yet another plugin.
+            if (type is ['x', '-', ..] && DeclarationRules.Check(ExchangeKind.DeclarationOf(exchange)) is { } problem)
+                Skip(entry, BindingDefinition.Exchange, $"this {type} exchange is not supported: {problem}");
+            else
+                Add(ResourceKinds.Exchanges, exchange);
         }
     }
 
@@ -162,14 +252,26 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
 
         if (declared.Arguments["x-message-deduplication"].AsBool == true)
         {
-            Skip(entry, BindingDefinition.Queue, "deduplication is not supported");
+            Skip(entry, BindingDefinition.Queue, "its deduplication is not supported; use x-deduplication-window");
             return;
         }
 
         // The application's own declaration may rely on the default type.
-        var policy = policies.ArgumentsFor(declared, type);
+        Dictionary<string, JsonElement> policy = [];
         if (type == "quorum" && (own is null || hasDefault))
             policy[DeclaredQueueKind.TypeArgument] = ArgumentTable.ValueOf(type);
+        declared = declared with { Policy = FieldJson.ToTable(policy) };
+        if (_imported.TryGetValue(queue.Name, out QueueDefinition? existing))
+        {
+            string? wanted = ArgumentTable.Format(policies.ArgumentsFor(entry, declared).Concat(policy));
+            if (ArgumentTable.Format(policy = existing.Policy!.ToDictionary()) != wanted)
+                Omit(entry, $"other values for {declared}, which keeps those that an earlier import copied");
+        }
+        else if (_copying is not null)
+        {
+            policy = policies.ArgumentsFor(entry, declared).Concat(policy).ToDictionary();
+        }
+
         queue[DeclaredQueueKind.Policy] = ArgumentTable.Format(policy);
         Add(ResourceKinds.DeclaredQueues, queue);
     }
@@ -225,12 +327,17 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         Omit(entry, $"{type} '{Identify(entry.Host, entry.Name)}': {reason}");
     }
 
-    private Resource? Convert(ResourceKind kind, Definition entry, IEnumerable<(string From, string To)> keys)
+    private void RequireHost(string host, int line)
     {
         if (_root!["vhosts"] is null)
-            AddHost(entry.Host, entry.Line);
-        else if (!file.Declared(ResourceKinds.Hosts).ContainsKey(entry.Host))
-            entry.Report(Host, $"is '{entry.Host}', which 'vhosts' does not list");
+            AddHost(host, line);
+        else if (!file.Declared(ResourceKinds.Hosts).ContainsKey(host))
+            problems.Add(line, $"'{Host}' is '{host}', which 'vhosts' does not list");
+    }
+
+    private Resource? Convert(ResourceKind kind, Definition entry, IEnumerable<(string From, string To)> keys)
+    {
+        RequireHost(entry.Host, entry["vhost"]?.Line ?? entry.Line);
         IEnumerable<Member> members =
             from key in keys
             let value = entry[key.From]

@@ -27,6 +27,12 @@ internal sealed partial record NamePattern(string Text, bool IsPrefix)
         return ([.. patterns.Distinct()], isExact);
     }
 
+    /// <summary>Every name that the expression matches starts with one of these.</summary>
+    public static IEnumerable<string> StartsOf(string expression) =>
+        expression.Length > MaxLength || !Expandable().IsMatch(expression) || Expand(expression) is not { } all
+            ? [""]
+            : all.Select(each => LiteralStart().Match(each).Groups[1].Value.Replace(@"\", "")).Distinct();
+
     public bool Covers(string name) => IsPrefix ? name.StartsWith(Text, StringComparison.Ordinal) : name == Text;
 
     /// <summary>The alternatives without groups; null if there are too many.</summary>
@@ -48,6 +54,13 @@ internal sealed partial record NamePattern(string Text, bool IsPrefix)
     /// <summary>Literals, anchors, groups and alternatives, with no repetition but that of a dot.</summary>
     [GeneratedRegex(@"^(?>\\[-._:/@ ]|\.[*+]|\(\?:|[^\\*+?\[\]{}])*\z")]
     private static partial Regex SimpleSyntax();
+
+    /// <summary>No group is repeated or special, and no escape or class hides a bar or a parenthesis.</summary>
+    [GeneratedRegex(@"^(?>\\[^()|]|\[[^()|\]\\]+\]|\(\?:|\((?!\?)|\)(?![*+?{])|[^\\\[()])*\z")]
+    private static partial Regex Expandable();
+
+    [GeneratedRegex(@"^\^((?:(?:\\[-._:/@ ]|[\w:/@ -])(?![*?{]))*)")]
+    private static partial Regex LiteralStart();
 
     [GeneratedRegex(@"\((?:\?:)?([^()]*)\)")]
     private static partial Regex InnermostGroup();

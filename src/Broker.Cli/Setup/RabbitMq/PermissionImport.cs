@@ -18,6 +18,23 @@ internal sealed class PermissionImport(
     private static readonly (string Key, string Operations, string? OnGroup)[] Permissions =
         [("configure", "Create,Delete", "AlterConfigs,Delete"), ("write", "Write", null), ("read", "Read", "Read")];
 
+    // Each permission looks only at its own user and virtual host, so the cost follows the size of the file.
+    private readonly ILookup<(string?, string), Definition> _limits =
+        topicPermissions.ToLookup(each => (each.Text("user"), each.Host));
+
+    private readonly ILookup<(ResourceKind, string), string> _names = (
+        from kind in new[] { ResourceKinds.Exchanges, ResourceKinds.DeclaredQueues }
+        from each in file.Declared(kind).Values
+        select (Key: (kind, DeclarationKind.HostOf(each)), Name: each[DeclarationKind.Name]!))
+        .ToLookup(each => each.Key, each => each.Name);
+
+    private readonly HashSet<string> _hostPrefixes =
+        [.. file.Declared(ResourceKinds.Hosts).Keys.Union(topics.Hosts).Select(TopologyNames.PrefixOf)];
+
+    private readonly Dictionary<(ResourceKind, string, string), (List<NamePattern>, List<string>)> _resolved = [];
+    private readonly Dictionary<(ResourceKind, string), string[]> _sorted = [];
+    private HashSet<string>? _prefixStarts;
+
     public List<Resource> Translate(Definition entry)
     {
         (string user, string host, List<Resource> acls) = (entry.Required("user"), entry.Host, []);
@@ -70,9 +87,11 @@ internal sealed class PermissionImport(
     /// <summary>The exchanges on which the user is limited to some routing keys, which no ACL can express.</summary>
     private string[] Restricted(string user, string host, string key)
     {
-        Definition[] limits = Array.FindAll(topicPermissions, each => (each.Text("user"), each.Host) == (user, host)
-            && each.Text("exchange") is [_, ..] && each.Text(key) is { } keys
-            && (keys == "" || !NamePattern.Of(keys).Patterns.Contains(new("", IsPrefix: true))));
+        Definition[] limits =
+        [
+            .. _limits[(user, host)].Where(each => each.Text("exchange") is [_, ..] && each.Text(key) is { } keys
+                && (keys == "" || !NamePattern.Of(keys).Patterns.Contains(new("", IsPrefix: true)))),
+        ];
         foreach (Definition each in limits)
             omit(each, $"{key} of user '{user}' on exchange '{each.Text("exchange")}': ACLs cannot limit routing keys");
         return [.. limits.Select(each => each.Required("exchange"))];
@@ -82,16 +101,18 @@ internal sealed class PermissionImport(
     private (List<NamePattern> Names, List<string> Gaps) Resolve(
         ResourceKind kind, string host, string expression, Func<string, bool> matches, string[] excluded)
     {
+        if (excluded is [] && _resolved.TryGetValue((kind, host, expression), out var known))
+            return known;
         (string prefix, bool isQueue) = (TopologyNames.PrefixOf(host), kind == ResourceKinds.DeclaredQueues);
         (NamePattern[] all, bool isExact) = NamePattern.Of(expression);
         NamePattern[] usable = Array.FindAll(all, each => !excluded.Any(each.Covers) && (!each.IsPrefix
             || (StaysInHost(prefix, prefix + each.Text) && (!isQueue || TopicNames.Check($"q{each.Text}") is null))));
         NamePattern[] listed =
         [
-            .. file.Declared(kind).Values.Where(each => DeclarationKind.HostOf(each) == host)
-                .Select(each => each[DeclarationKind.Name]!).Concat(isQueue ? [] : DefinitionsImport.BuiltInExchanges)
+            .. (isExact ? all.Except(usable).Select(each => each.Text) : NamePattern.StartsOf(expression))
+                .SelectMany(start => NamesFrom(kind, host, start))
                 .Except([.. excluded, "*"]).Where(name => matches(name) && !usable.Any(each => each.Covers(name)))
-                .Select(name => new NamePattern(name, IsPrefix: false)),
+                .Take(MaxNames + 1).Select(name => new NamePattern(name, IsPrefix: false)),
         ];
         string? gap = listed.Length > MaxNames ? $": no prefix fits, and more than {MaxNames} names match"
             : usable.Length < all.Length ? " for names outside this file, because a prefix would grant more"
@@ -107,12 +128,27 @@ internal sealed class PermissionImport(
                 gaps.Add($" for queue '{name.Text}', whose topic name is taken; apply again once the queue exists");
         }
 
+        if (excluded is [])
+            _resolved[(kind, host, expression)] = (names, gaps);
         return (names, gaps);
     }
 
+    /// <summary>The file's names that have this start.</summary>
+    private IEnumerable<string> NamesFrom(ResourceKind kind, string host, string start)
+    {
+        string[] builtIn = kind == ResourceKinds.Exchanges ? DefinitionsImport.BuiltInExchanges : [];
+        if (!_sorted.TryGetValue((kind, host), out string[]? all))
+            all = _sorted[(kind, host)] = [.. _names[(kind, host)].Concat(builtIn).Order(StringComparer.Ordinal)];
+        int found = Array.BinarySearch(all, start, StringComparer.Ordinal);
+        return all.Skip(found < 0 ? ~found : found).TakeWhile(each => each.StartsWith(start, StringComparison.Ordinal));
+    }
+
     /// <summary>Whether a prefix leaves out other virtual hosts, and the broker's internal topics.</summary>
-    private bool StaysInHost(string own, string prefix) => prefix is not ("" or "_" or ['_', '_', ..])
-        && !file.Declared(ResourceKinds.Hosts).Keys.Union(topics.Hosts).Select(TopologyNames.PrefixOf).Any(other =>
-            other.Length > own.Length
-            && prefix.AsSpan().CommonPrefixLength(other) == Math.Min(prefix.Length, other.Length));
+    private bool StaysInHost(string own, string prefix)
+    {
+        _prefixStarts ??= [.. _hostPrefixes.SelectMany(other => Enumerable.Range(0, other.Length), (of, n) => of[..n])];
+        return prefix is not ("" or "_" or ['_', '_', ..]) && !_prefixStarts.Contains(prefix)
+            && !Enumerable.Range(own.Length + 1, prefix.Length - own.Length)
+                .Any(length => _hostPrefixes.Contains(prefix[..length]));
+    }
 }

@@ -1,92 +1,108 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
+using Broker.Cli.Setup.Exchanges;
 using Broker.Cli.Setup.Files;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Metadata.Fields;
+using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Cli.Setup.RabbitMq;
 
-/// <summary>Resolves RabbitMQ's policies and operator policies for the queues of a definitions file.</summary>
+/// <summary>Translates the policies and operator policies of a definitions file.</summary>
 internal sealed class PolicyImport
 {
-    private static readonly string[] Targets =
-        ["all", "queues", "classic_queues", "quorum_queues", "streams", "exchanges"];
+    private readonly string? _copying;
+    private readonly Action<Definition, string> _omit;
+    private readonly ILookup<string, string> _names;
+    private readonly ILookup<string, PolicyDeclaration> _byHost;
 
-    private static readonly string[] Limits =
-        ["message-ttl", "expires", "max-length", "max-length-bytes", "delivery-limit", "consumer-timeout"];
-
-    private static readonly string[] Supported =
-        [.. Limits, "overflow", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy"];
-
-    /// <summary>The starts of the keys that tune RabbitMQ's replication and storage.</summary>
-    private static readonly string[] Tuning = ["ha-", "queue-", "max-in-memory-", "target-group-size"];
-
-    private readonly Policy[] _ofUsers;
-    private readonly Policy[] _ofOperators;
-
-    public PolicyImport(Definition root, Action<Definition, string> omit)
+    /// <param name="copying">Why the file's queues get the values instead of policies; null if they do not.</param>
+    public PolicyImport(Definition root, string? copying, Action<Definition, string> omit)
     {
-        _ofUsers = [.. root.List("policies").Select(each => Read(each, each.Name, omit))];
-        _ofOperators =
-            [.. root.List("parameters").Where(IsOperatorPolicy).Select(at => Read(at.Child("value"), at.Name, omit))];
+        (_copying, _omit) = (copying, omit);
+        _names = root.List("queues").Concat(root.List("exchanges")).ToLookup(each => each.Host, each => each.Name);
+        Resource?[] all =
+        [
+            .. root.List("policies").Select(each => Read(each, each.Name, isOperator: false)),
+            .. root.List("parameters").Where(IsOperatorPolicy)
+                .Select(each => Read(each.Child("value"), each.Name, isOperator: true)),
+        ];
+        Entries = [.. all.OfType<Resource>()];
+        _byHost = Entries.Select(PolicyKind.DeclarationOf).ToLookup(each => each.VirtualHost);
     }
+
+    public Resource[] Entries { get; }
 
     public static bool IsOperatorPolicy(Definition parameter) => parameter.Text("component") == "operator_policy";
 
-    /// <summary>One policy of each sort applies. The operator's takes precedence, except over a lower limit.</summary>
-    public Dictionary<string, JsonElement> ArgumentsFor(QueueDeclaration queue, string type)
+    /// <summary>The values of the queue's policies as arguments.</summary>
+    public Dictionary<string, JsonElement> ArgumentsFor(Definition entry, QueueDeclaration queue)
     {
-        Dictionary<string, JsonElement> merged = new(Select(_ofUsers));
-        foreach ((string key, JsonElement value) in Select(_ofOperators))
+        if (PolicyRules.Select(_byHost[queue.VirtualHost], queue) is not { } applied)
+            return [];
+        QueueArguments settings = (queue with { Applied = applied }).Settings;
+        if (_copying is not null && queue.Arguments["x-overflow"] is { IsMissing: false } own
+            && settings["x-overflow"] != own)
         {
-            if (LimitOf(value) <= LimitOf(merged.GetValueOrDefault(key)))
-                merged[key] = value;
+            _omit(entry, $"the policy's overflow for {queue}, which has that argument, because {_copying}");
         }
 
-        // RabbitMQ ignores in a policy what it would refuse as an argument.
-        if (type != "quorum")
-            Array.ForEach(["delivery-limit", "dead-letter-strategy"], key => merged.Remove(key));
-        else if ($"{merged.GetValueOrDefault("overflow")}" == "reject-publish-dlx")
-            merged.Remove("overflow");
-        if (queue.Settings.DeadLetterExchange is null && !merged.ContainsKey("dead-letter-exchange"))
-            merged.Remove("dead-letter-routing-key");
-        return merged.Where(each => Supported.Contains(each.Key)).ToDictionary(at => $"x-{at.Key}", at => at.Value);
-
-        Dictionary<string, JsonElement> Select(Policy[] policies) => policies
-            .Where(each => each.Target is "all" or "queues" || each.Target == $"{type}_queues")
-            .Where(each => each.Host == queue.VirtualHost && each.Matches(queue.Name))
-            .MaxBy(each => each.Priority)?.Values ?? [];
+        return FieldJson.FromTable(FieldTable.Of(
+            from name in PolicyRules.QueueArguments
+            where !applied[name].IsMissing
+            where name != "x-dead-letter-routing-key" || settings.DeadLetterExchange is not null
+            select (name, name == "x-overflow" && settings.IsQuorum ? settings[name] : applied[name]))) ?? [];
     }
 
-    private static long LimitOf(JsonElement value) =>
-        value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out long max) && max >= 0 ? max : long.MaxValue;
-
-    private static Policy Read(Definition entry, string name, Action<Definition, string> omit)
+    /// <summary>Null if it is invalid, or cannot match anything.</summary>
+    private Resource? Read(Definition entry, string name, bool isOperator)
     {
         (string target, long? priority) =
-            (entry.Text("apply-to") ?? "all", Units.None.Parse(entry.Text("priority") ?? "0"));
-        if (!Targets.Contains(target))
-            entry.Report("apply-to", $"must be one of {string.Join(", ", Targets)}");
-        if (priority is null)
+            (entry.Text("apply-to") ?? PolicyRules.All, Units.None.Parse(entry.Text("priority") ?? "0"));
+        if (!PolicyRules.Targets.Contains(target))
+            entry.Report("apply-to", $"must be one of {string.Join(", ", PolicyRules.Targets)}");
+        if (priority is not (>= int.MinValue and <= int.MaxValue))
             entry.Report("priority", "must be a whole number");
         Dictionary<string, JsonElement> values = entry.Table("definition");
-        foreach (string key in values.Keys.Intersect(Limits))
+        foreach (IGrouping<string?, string> keys in values.Keys.GroupBy(ReasonFor))
         {
-            if (values[key].ValueKind != JsonValueKind.Number || !values[key].TryGetInt64(out _))
-                entry.Child("definition").Report(key, "must be a whole number, without quotes or a decimal point");
+            if (keys.Key is { } reason)
+                _omit(entry, $"{string.Join(", ", keys)} of policy '{name}': {reason}");
         }
 
-        if (values.Keys.Intersect(Supported).Any())
-            omit(entry, $"policy '{name}' for queues outside this file; see `broker queue declare --policy`");
-        foreach (IGrouping<string, string> keys in values.Keys.Except(Supported).GroupBy(ReasonFor))
-            omit(entry, $"{string.Join(", ", keys)} of policy '{name}': {keys.Key}");
-        return new(entry.Host, target, entry.Pattern("pattern"), priority ?? 0, values);
+        if (_copying is not null && values.Keys.Any(key => ReasonFor(key) is null))
+            _omit(entry, $"policy '{name}' for queues outside this file, because {_copying}");
+
+        // A policy without effective keys still keeps those of a lower priority from applying.
+        values = values.Where(each => PolicyRules.IsKnown(each.Key)).ToDictionary();
+        string[] invalid = [.. values.Keys.Where(key => CheckValue(key) is not null)];
+        Array.ForEach(invalid, key => entry.Child("definition").Report(key, $"is invalid: {CheckValue(key)}"));
+        if (invalid is not [] || !PolicyRules.Targets.Contains(target) || PatternOf(entry, name) is not { } pattern)
+            return null;
+        PolicyDefinition policy =
+            new(name, pattern, values, entry.Host, target, int.CreateSaturating(priority ?? 0), isOperator);
+        return PolicyKind.Describe(policy) with { Line = entry.Line };
+
+        string? CheckValue(string key) => PolicyRules.CheckValue(key, FieldJson.ToTable(values)[key]);
     }
 
-    private static string ReasonFor(string key) =>
-        key == "alternate-exchange" ? "unroutable messages are dropped unless the exchange has it as an argument"
-        : Tuning.Any(start => key.StartsWith(start, StringComparison.Ordinal)) ? "durable queues are always replicated"
-        : "not supported";
+    private string? ReasonFor(string key) =>
+        !PolicyRules.IsKnown(key) ? "not supported"
+        : !PolicyRules.HasEffect(key) ? "durable queues are always replicated"
+        : _copying is not null && key == PolicyRules.AlternateExchange
+            ? "unroutable messages are dropped unless the exchange has it as an argument"
+        : null;
 
-    private sealed record Policy(
-        string Host, string Target, Func<string, bool> Matches, long Priority, Dictionary<string, JsonElement> Values);
+    /// <summary>A pattern that needs backtracking is replaced by the names of the file that it matches.</summary>
+    private string? PatternOf(Definition entry, string name)
+    {
+        string pattern = entry.Required("pattern");
+        if (PolicyPattern.Check(pattern) is not { } problem)
+            return pattern;
+        string[] names = [.. _names[entry.Host].Distinct().Where(entry.Pattern("pattern")).Select(Regex.Escape)];
+        _omit(entry, $"policy '{name}' for names outside this file, because {problem}");
+        return names is [] ? null : $"^({string.Join('|', names)})$";
+    }
 }

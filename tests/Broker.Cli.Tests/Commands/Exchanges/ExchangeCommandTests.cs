@@ -20,7 +20,30 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         Assert.Equal(1, (await RunAsync($"exchange unbind {binding} --key typo")).Code);
         Assert.Equal(2, (await RunAsync($"exchange unbind {binding} --queue too")).Code);
         Assert.Matches("cli:x +topic", (await RunAsync("vhost describe")).Success());
-
-        Task<CliResult> RunAsync(string line) => cli.RunAsync(line.Split(' '));
     }
+
+    [Fact]
+    public async Task A_policy_that_discards_messages_needs_consent_and_is_exported()
+    {
+        const string Set = "policy set p --vhost pol --pattern ^q --set";
+        (await RunAsync("vhost create pol")).Success();
+        (await RunAsync("queue declare q --vhost pol --arg x-expires=900000")).Success();
+        Assert.Contains("affects 1 queue", (await RunAsync($"{Set} dead-letter-exchange=x")).Success());
+        Assert.Contains("DISCARDS DATA", (await RunAsync($"{Set} message-ttl=5 --dry-run")).Success());
+        Assert.Contains("--yes", (await RunAsync($"{Set} message-ttl=5")).Error);
+        Assert.Contains("dead-letter-exchange", (await RunAsync("policy list --vhost pol")).Success());
+        Assert.Contains("write 'x-expires' as 'expires'", (await RunAsync($"{Set} x-expires=5")).Error);
+
+        (await RunAsync($"{Set} message-ttl=5 --yes")).Success();
+
+        string explained = (await RunAsync("policy explain q --vhost pol")).Success();
+        Assert.Matches("expires +900000 +argument\nmessage-ttl +5 +policy p", explained);
+        CliResult exported = await RunAsync("export --prefix pol.");
+        Assert.Contains("policies:", exported.Success());
+        Assert.DoesNotContain("is not exported, because", exported.Error);
+        Assert.StartsWith("deleted", (await RunAsync("policy delete p --vhost pol")).Success());
+        Assert.Equal(1, (await RunAsync("policy delete p --vhost pol")).Code);
+    }
+
+    private Task<CliResult> RunAsync(string line) => cli.RunAsync(line.Split(' '));
 }

@@ -11,12 +11,13 @@ public sealed class DefinitionsImportTests
     internal static string Sample => Checkout.Read("tests/Broker.Cli.Tests/Setup/RabbitMq/definitions.json");
 
     [Fact]
-    public void The_highest_policy_and_the_operator_policy_apply_and_the_rest_is_listed()
+    public void Policies_become_resources_and_the_rest_is_listed()
     {
         SetupFile file = SetupFile.Parse("definitions.json", Sample);
 
+        Assert.Contains(file.Declared(ResourceKinds.Policies).Values, each => each["operator"] == "true");
         Assert.Equal(
-            """{"x-dead-letter-exchange":"events","x-max-length":500,"x-message-ttl":60000,"x-queue-type":"quorum"}""",
+            """{"x-queue-type":"quorum"}""",
             file.Declared(ResourceKinds.DeclaredQueues)["orders.new' in vhost 'prod"]["policy"]);
         Assert.Equal(["name"], file.Declared(ResourceKinds.DeclaredQueues)["Shop.Order, café"].Values.Keys);
         Assert.Equal(3, file.Declared(ResourceKinds.Bindings).Count);
@@ -34,7 +35,7 @@ public sealed class DefinitionsImportTests
     [InlineData("\"quorum_queues\"", "\"queue\"", "f:18: 'apply-to' must be one of")]
     [InlineData("\"type\": \"topic\",", "", "f:29: 'type' is missing")]
     [InlineData("\"topic_permissions\": []", "\"topic_permissions\": 1", "must be a list")]
-    [InlineData("500,", "null,", "f:11: 'max-length' must be a whole number")]
+    [InlineData("500,", "null,", "f:11: 'max-length' is invalid")]
     [InlineData("\"name\": \"prod\"", "\"name\": \"Prod\"", "which 'vhosts' does not list")]
     public void A_mistake_names_its_line(string right, string wrong, string error) => Assert.Contains(
         error, Assert.Throws<UsageException>(() => SetupFile.Parse("f", Sample.Replace(right, wrong))).Message);
@@ -57,6 +58,15 @@ public sealed class DefinitionsImportTests
         IEnumerable<string> texts = patterns.Select(each => each.Text + (each.IsPrefix ? "*" : ""));
         Assert.Equal((expected, isExact), (string.Join(' ', texts.Order(StringComparer.Ordinal)), exact));
     }
+
+    [Theory]
+    [InlineData(@"^team1\.[a-z]+$", "team1.")]
+    [InlineData(@"^(a|b)-\d|^cd?", "a- b- c")]
+    [InlineData("^(ab)?c", "")]
+    [InlineData("^a|b", " a")]
+    [InlineData("^[|]a", "")]
+    public void The_names_of_an_expression_are_searched_by_their_start(string expression, string expected) =>
+        Assert.Equal(expected, string.Join(' ', NamePattern.StartsOf(expression).Order(StringComparer.Ordinal)));
 
     [Theory]
     [InlineData("prod", ".*", "topic", "prod.*")]

@@ -1,0 +1,98 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Protections;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Commands.Exchanges;
+
+/// <summary><c>broker policy set</c> and <c>delete</c></summary>
+internal sealed class ChangePolicyCommand : ClientCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Argument<string> _name = new("policy") { Description = "The policy's name" };
+    private readonly Option<string> _host = DeclarationOptions.VirtualHost();
+    private readonly Option<bool> _operator = new("--operator") { Description = "An operator policy" };
+    private readonly Option<bool> _dryRun = DryRun.Option();
+    private readonly Option<bool> _yes = new("--yes") { Description = "Make a change that can discard messages" };
+    private readonly Option<int> _priority = new("--priority") { Description = "The highest matching one applies" };
+    private readonly Option<string[]> _definition =
+        DeclarationOptions.Table("--set", "A setting, such as dead-letter-exchange=parked");
+    private readonly Option<string> _pattern =
+        new("--pattern") { Description = "A regular expression that matches a part of a name", Required = true };
+    private readonly Option<string> _applyTo =
+        new("--apply-to") { Description = "What it applies to", DefaultValueFactory = _ => PolicyRules.All };
+    private readonly bool _sets;
+
+    public ChangePolicyCommand(bool sets)
+        : base(
+            sets ? "set" : "delete",
+            sets ? "Create or replace a policy, for existing and later queues and exchanges" : "Delete a policy")
+    {
+        _sets = sets;
+        _applyTo.AcceptOnlyFromAmong(PolicyRules.Targets);
+        Arguments.Add(_name);
+        if (sets)
+            Options.AddAll(_pattern, _definition, _applyTo, _priority);
+        Options.AddAll(_host, _operator, _dryRun, _yes, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        PolicyName name =
+            new(parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host), parsed.GetValue(_operator));
+        ChangePoliciesRequest request = _sets ? new([DefinitionOf(name, parsed)], []) : new([], [name]);
+        PolicyEffect effect =
+            (await client.Exchanges.ChangePoliciesAsync(request with { ValidateOnly = true }, token))[0];
+        bool needsConsent = effect.Discards.Count > 0 && !parsed.GetValue(_yes) && !parsed.GetValue(_dryRun);
+        bool applies = !parsed.GetValue(_dryRun) && !needsConsent;
+        if (applies)
+            await client.Exchanges.ChangePoliciesAsync(request, token);
+        Print(effect, applies, parsed.GetValue(_format));
+
+        string? failure = needsConsent ? "nothing was changed, because this can discard messages; add --yes"
+            : !_sets && !effect.Existed ? $"{name} does not exist; see 'broker policy list'"
+            : null;
+        if (failure is not null)
+            await Console.Error.WriteLineAsync($"broker: {failure}");
+        ExitCode = failure is null ? 0 : 1;
+    }
+
+    private PolicyDefinition DefinitionOf(PolicyName name, ParseResult parsed) => new(
+        name.Name, parsed.GetRequiredValue(_pattern),
+        parsed.GetTable(_definition) is { Count: > 0 } definition
+            ? definition
+            : throw new UsageException("give at least one setting, such as --set message-ttl=60000"),
+        name.VirtualHost, parsed.GetRequiredValue(_applyTo), parsed.GetValue(_priority), name.IsOperator);
+
+    private void Print(PolicyEffect effect, bool isApplied, OutputFormat format)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["changed"] = effect.Changed && isApplied,
+                ["existed"] = effect.Existed,
+                ["queues"] = effect.Queues,
+                ["exchanges"] = effect.Exchanges,
+                ["discards"] = effect.Discards.ToJson(),
+            });
+            return;
+        }
+
+        foreach (string loss in effect.Discards)
+            Console.WriteLine($"DISCARDS DATA: {loss}");
+        string verb = !_sets ? "delete" : effect.Existed ? "replace" : "create";
+        if (effect.Changed)
+        {
+            Console.WriteLine($"{(isApplied ? $"{verb}d" : $"would {verb}")} {effect.Policy}, which affects "
+                + $"{effect.Queues} queue(s) and {effect.Exchanges} exchange(s)");
+        }
+        else if (_sets)
+        {
+            Console.WriteLine($"{effect.Policy} is unchanged");
+        }
+    }
+}

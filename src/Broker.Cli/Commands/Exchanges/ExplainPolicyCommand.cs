@@ -1,0 +1,63 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Metadata.Exchanges;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Commands.Exchanges;
+
+/// <summary><c>broker policy explain</c></summary>
+internal sealed class ExplainPolicyCommand : ClientCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Argument<string> _name = new("name") { Description = "A declared queue" };
+    private readonly Option<string> _host = DeclarationOptions.VirtualHost();
+    private readonly Option<bool> _exchange = new("--exchange") { Description = "The name is that of an exchange" };
+
+    public ExplainPolicyCommand()
+        : base("explain", "Show the settings of a queue or exchange, and where each comes from")
+    {
+        Arguments.Add(_name);
+        Options.AddAll(_host, _exchange, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string name, string host) = (parsed.GetRequiredValue(_name), parsed.GetRequiredValue(_host));
+        TopologyDefinitions all = await client.Exchanges.ListAsync(host, token);
+        bool isExchange = parsed.GetValue(_exchange);
+        string subject = isExchange ? TopologyNames.OfExchange(host, name) : TopologyNames.OfQueue(host, name);
+        (PolicyStatus? policies, IReadOnlyList<EffectiveSetting>? settings) = (isExchange
+            ? all.Exchanges.Where(each => each.Name == name).Select(each => (each.AppliedPolicies, each.Settings))
+            : all.Queues.Where(each => each.Name == name).Select(each => (each.AppliedPolicies, each.Settings)))
+            .ToArray() is [var found] ? found : throw new RequestException(
+                ErrorCode.ResourceNotFound, $"cannot explain {subject}",
+                "it is not declared, or this user may not describe it; see 'broker vhost describe'");
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["policy"] = policies?.Policy,
+                ["operatorPolicy"] = policies?.OperatorPolicy,
+                ["settings"] = Json.OfArguments((settings ?? []).ToDictionary(each => each.Name, each => each.Value)),
+                ["sources"] = (settings ?? []).Select(each => new JsonObject
+                {
+                    ["name"] = each.Name,
+                    ["source"] = each.Source,
+                    ["sourceName"] = each.SourceName,
+                }).ToJson(),
+            });
+            return;
+        }
+
+        Console.WriteLine($"policy: {policies?.Policy ?? "-"}");
+        Console.WriteLine($"operator policy: {policies?.OperatorPolicy ?? "-"}");
+        Console.WriteLine();
+        TextTable.Print(
+            ["SETTING", "VALUE", "SOURCE"],
+            (settings ?? []).Select(string[] (each) =>
+                [each.Name, each.Value.GetRawText(), $"{each.Source} {each.SourceName}".TrimEnd()]));
+    }
+}

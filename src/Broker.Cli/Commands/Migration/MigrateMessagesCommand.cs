@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Migration.RabbitMq;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Exchanges;
+
+namespace Broker.Cli.Commands.Migration;
+
+/// <summary><c>broker migrate messages</c></summary>
+internal sealed class MigrateMessagesCommand : ClientCommand
+{
+    private const int FoundProblems = 3;
+
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string> _from = new("--from")
+    {
+        Description = $"The source, amqp[s]://user@host:port/vhost; password: {RabbitSource.PasswordVariable}",
+        Required = true,
+    };
+
+    private readonly Option<string?> _host = new("--vhost") { Description = "The target's; default: the source's" };
+    private readonly Option<string[]> _queues = new("--queue")
+    {
+        Description = "Only this queue; may be repeated. Default: all that the target has",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private readonly Option<bool> _follow = new("--follow") { Description = "Also move later messages, until Ctrl+C" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only count the messages" };
+
+    public MigrateMessagesCommand()
+        : base("messages", "Move the messages of RabbitMQ's queues to the queues of the same names")
+    {
+        Options.AddAll(_from, _host, _queues, _follow, _dryRun, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        await using RabbitSource source = new(parsed.GetRequiredValue(_from));
+        string host = parsed.GetValue(_host) ?? source.VirtualHost;
+        var targets = (await client.Exchanges.ListAsync(host, token)).Queues
+            .Where(each => each is { Topic: not null, DelayedExchange: null }).ToDictionary(each => each.Name);
+        string[] named = [.. (parsed.GetValue(_queues) ?? []).Distinct()];
+        if (targets.Count == 0 || named.Any(name => !targets.ContainsKey(name)))
+        {
+            string missing = Array.Find(named, name => !targets.ContainsKey(name)) is { } one ? $" '{one}'" : "s";
+            throw new UsageException($"vhost '{host}' has no queue{missing}; import the definitions first");
+        }
+
+        await source.ConnectAsync(token);
+        QueueDefinition[] queues = named is [] ? [.. targets.Values] : Array.ConvertAll(named, name => targets[name]);
+        BacklogMove move = new(source, client, queues)
+        {
+            Follows = parsed.GetValue(_follow),
+            RequiresAll = named is not [],
+            Progress = line => Console.Error.WriteLine(line),
+        };
+        IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);
+        Print(results, parsed.GetValue(_format));
+        bool isComplete = parsed.GetValue(_dryRun) || move.Follows || results.All(each => each.Remaining == 0);
+        ExitCode = isComplete && results.All(each => each.Problem is null) ? 0 : FoundProblems;
+    }
+
+    private static void Print(IReadOnlyList<QueueMove> results, OutputFormat format)
+    {
+        if (format == OutputFormat.Json)
+        {
+            Json.Print(results.Select(each => new JsonObject
+            {
+                ["queue"] = each.Name,
+                ["moved"] = each.Moved,
+                ["redelivered"] = each.Redelivered,
+                ["remaining"] = each.Remaining,
+                ["problem"] = each.Problem,
+            }));
+            return;
+        }
+
+        TextTable.Print(
+            ["QUEUE", "MOVED", "REDELIVERED", "REMAINING", "PROBLEM"],
+            results.Select(string[] (each) =>
+                [each.Name, $"{each.Moved}", $"{each.Redelivered}", $"{each.Remaining}", each.Problem ?? "-"]));
+    }
+}

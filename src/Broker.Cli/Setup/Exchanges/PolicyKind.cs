@@ -1,0 +1,110 @@
+using Broker.Cli.Setup.Files;
+using Broker.Client;
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Exchanges;
+using static Broker.Cli.Setup.Exchanges.DeclarationKind;
+
+namespace Broker.Cli.Setup.Exchanges;
+
+/// <summary>All changes of a plan are one request, so no queue has a policy that only a part of them gives.</summary>
+internal sealed class PolicyKind() : ResourceKind("policies", "policy")
+{
+    public const string Operator = "operator";
+    public const string Pattern = "pattern";
+    public const string ApplyTo = "applyTo";
+    public const string Priority = "priority";
+    public const string Definition = "definition";
+
+    public override Field[] Fields { get; } =
+    [
+        NameField,
+        HostField,
+        new(Operator, FieldType.Flag, "Whether it is an operator policy.", FieldRole.Qualifier),
+        new(Pattern, new("a regular expression", text => text), "Matches a part of the names that it applies to."),
+        new(ApplyTo, FieldType.Choice(PolicyRules.Targets), "What it applies to. Default: all."),
+        new(Priority, FieldType.Count(int.MinValue), "The matching policy with the highest one applies. Default: 0."),
+        new(Definition, ArgumentTable.Type, "Such as message-ttl or dead-letter-exchange."),
+    ];
+
+    public override int BatchSize => int.MaxValue;
+
+    public override bool IsOptional => true;
+
+    public static PolicyDeclaration DeclarationOf(Resource policy) => new(
+        HostOf(policy), policy[Name]!, policy[Operator] == "true", policy[Pattern] ?? "",
+        policy[ApplyTo] ?? PolicyRules.All, (int)(policy.Number(Priority) ?? 0),
+        ArgumentTable.ToFields(policy[Definition]));
+
+    public static Resource Describe(PolicyDefinition policy) =>
+        new(InHost(policy.VirtualHost, Escape(policy.Name) + (policy.IsOperator ? $"' of kind '{Operator}" : "")))
+        {
+            [Name] = policy.Name,
+            [Host] = Unless(TopologyNames.DefaultHost, policy.VirtualHost),
+            [Operator] = policy.IsOperator ? "true" : null,
+            [Pattern] = policy.Pattern,
+            [ApplyTo] = Unless(PolicyRules.All, policy.ApplyTo),
+            [Priority] = Unless("0", $"{policy.Priority}"),
+            [Definition] = ArgumentTable.Format(policy.Definition),
+        };
+
+    public override string? ScopeName(Resource resource) => TopologyNames.PrefixOf(HostOf(resource)) + resource[Name];
+
+    public override IEnumerable<Resource> Declare(Resource entry, Problems problems)
+    {
+        // A forgotten pattern would match everything.
+        string? mistake = entry[Pattern] is null ? "it needs a pattern" : PolicyRules.Check(DeclarationOf(entry));
+        if (mistake is null)
+            return [Describe(DefinitionOf(entry)) with { Line = entry.Line }];
+        problems.Add(entry.Line, $"{Label(entry[Name]!)}: {mistake}");
+        return [];
+    }
+
+    public override async Task<IEnumerable<Resource>> ReadAsync(ClusterState cluster) =>
+        (await cluster.TopologyAsync()).Policies?.Select(Describe)
+        ?? (cluster.Declared(this).Count == 0 ? [] : throw new RequestException(
+            ErrorCode.UnsupportedVersion, "cannot read policies",
+            "they need feature level 12; upgrade all brokers, and run 'broker cluster finalize'"));
+
+    public override async Task ValidateAsync(SetupPlan plan, List<Change> changes)
+    {
+        changes.ForEach(change => change.Stage = Stage.Resources);
+        HashSet<string> newHosts =
+            [.. plan.ChangesOf(ResourceKinds.Hosts).Where(each => each.Current is null).Select(each => each.Name)];
+        Change[] known = InOrder(changes.Where(each => !newHosts.Contains(HostOf(each.Subject))));
+        if (known is [])
+            return;
+        try
+        {
+            IReadOnlyList<PolicyEffect> effects = await SendAsync(plan, known, validateOnly: true);
+            foreach ((Change change, PolicyEffect effect) in known.Zip(effects))
+                change.Loss = effect.Discards.Count == 0 ? null : string.Join("; ", effect.Discards);
+        }
+        catch (RequestException e)
+        {
+            known[0].Error = e.Message;
+        }
+    }
+
+    public override async Task ApplyAsync(SetupPlan plan, Change[] changes)
+    {
+        await changes[0].TryAsync(() => SendAsync(plan, InOrder(changes), validateOnly: false));
+        Array.ForEach(changes, change => change.Error = changes[0].Error);
+    }
+
+    private static Change[] InOrder(IEnumerable<Change> changes) => [.. changes.OrderBy(each => each.Wanted is null)];
+
+    private static Task<IReadOnlyList<PolicyEffect>> SendAsync(SetupPlan plan, Change[] changes, bool validateOnly) =>
+        plan.Cluster.Client.Exchanges.ChangePoliciesAsync(
+            new(
+                [.. changes.Select(each => each.Wanted).OfType<Resource>().Select(DefinitionOf)],
+                [.. changes.Where(each => each.Wanted is null).Select(each => DefinitionOf(each.Subject))
+                    .Select(each => new PolicyName(each.Name, each.VirtualHost, each.IsOperator))],
+                validateOnly),
+            plan.Cluster.Token);
+
+    private static PolicyDefinition DefinitionOf(Resource policy) => new(
+        policy[Name]!, policy[Pattern]!, ArgumentTable.Parse(policy[Definition]), HostOf(policy),
+        policy[ApplyTo] ?? PolicyRules.All, (int)(policy.Number(Priority) ?? 0), policy[Operator] == "true");
+}
