@@ -122,7 +122,8 @@ export function setPolicy(route, refresh) {
     let discards = [];
     return openForm({
         title: FORMS[route].title,
-        fields: () => [FORMS[route].fields(), discards.map(text => h("p.warn", {}, `This discards data in ${text}.`))],
+        fields: () => [FORMS[route].fields(), discards.map(text => h("p.warn", {}, `This discards data in ${text}.`))]
+            .flat(),
         action: () => discards.length > 0 ? "Save anyway" : "Save",
         submit: async values => {
             const policy = FORMS[route].body(values);
