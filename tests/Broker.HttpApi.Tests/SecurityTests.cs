@@ -38,6 +38,7 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["declareQueue"] = "{'name':'new'}",
         ["bind"] = "{'source':'amq.direct','destination':'walk'}",
         ["unbind"] = "{'source':'amq.direct','destination':'walk'}",
+        ["setPolicy"] = "{'name':'p','pattern':'','definition':{'max-length':1}}",
         ["setTeam"] = "{}",
         ["reviewChanges"] = "{'changes':[{'action':'delete','kind':'topic','name':'walk'}]}",
         ["alterQuotas"] = "{'user':'u','limits':{'producer_byte_rate':1}}",

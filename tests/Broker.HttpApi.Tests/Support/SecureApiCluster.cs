@@ -6,7 +6,7 @@ using Broker.Testing;
 namespace Broker.HttpApi.Tests.Support;
 
 /// <summary>TLS on every port, with passwords, tokens and optional client certificates.</summary>
-public sealed class SecureApiCluster : ApiCluster
+public class SecureApiCluster : ApiCluster
 {
     private readonly RSA _key = RSA.Create(2048);
     private readonly string _keysFile = Path.GetTempFileName();
@@ -25,6 +25,7 @@ public sealed class SecureApiCluster : ApiCluster
 
     public override async ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         await base.DisposeAsync();
         File.Delete(_keysFile);
         _key.Dispose();

@@ -86,6 +86,54 @@ public sealed class DeclarationKindTests
     }
 
     [Fact]
+    public async Task Policies_are_applied_exported_and_pruned_and_a_loss_is_named()
+    {
+        const string Policies = """
+            policies:
+              - {name: p, pattern: ^q$, applyTo: queues, priority: -1, definition: {message-ttl: 7000}}
+              - {name: p, operator: true, pattern: "", applyTo: queues, definition: {max-length: 9}}
+            """;
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync("declaredQueues: [{name: q}]");
+
+        string strict = await client.RefusalAsync(Policies, Defaults with { RefusesLosses = true });
+        Assert.Contains("queue 'q'", strict);
+        await client.ApplyAsync(Policies);
+        Assert.Equal(7_000, await TtlAsync(client, "q"));
+        string yaml = await client.ExportAsync();
+        Assert.Contains("it needs a pattern", await client.RefusalAsync("policies: [{name: n}]"));
+
+        Assert.Contains("2 to delete", await client.ApplyAsync("policies: []", Pruning));
+        Assert.Null(await TtlAsync(client, "q"));
+        await client.ApplyAsync(yaml);
+        Assert.Equal(yaml, await client.ExportAsync());
+    }
+
+    [Fact]
+    public async Task A_file_whose_values_were_copied_creates_policies_only_on_request()
+    {
+        const string Definitions = """
+            {
+              "rabbit_version": "4.2.0",
+              "queues": [{ "name": "old" }, { "name": "new" }],
+              "policies": [{ "name": "p", "pattern": "", "definition": { "message-ttl": 7000 } }]
+            }
+            """;
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await client.ApplyAsync("declaredQueues: [{name: old, policy: {x-message-ttl: 7000}}]");
+
+        await client.ApplyAsync(Definitions);
+        await client.ApplyAsync("declaredQueues: [{name: later}]");
+        Assert.Equal((7_000, null), (await TtlAsync(client, "new"), await TtlAsync(client, "later")));
+
+        await client.ApplyAsync(Definitions, Defaults with { CreatesPolicies = true });
+        Assert.Equal((7_000, 7_000), (await TtlAsync(client, "old"), await TtlAsync(client, "later")));
+        Assert.Empty((await client.PlanAsync(Definitions, Pruning with { Scope = new(["p"], []) })).Changes);
+    }
+
+    [Fact]
     public async Task An_imported_user_declares_its_queue_without_the_policy_and_no_ACL_is_pruned()
     {
         await using TestCluster cluster = await TestCluster.StartSecureAsync(new() { Brokers = 1 }, Token);
@@ -116,4 +164,7 @@ public sealed class DeclarationKindTests
         Assert.True(await first.ApplyAsync());
         Assert.StartsWith("log-", Assert.Single((await admin.PlanAsync(Taken)).Changes).Subject["topic"]);
     }
+
+    private static async Task<long?> TtlAsync(BrokerClient client, string queue) =>
+        (await client.Queues.DescribeUsageAsync(queue, Token))!.Policies!.TtlMs;
 }

@@ -155,6 +155,7 @@ public sealed class TopologySessionTests
         FieldValue hour = FieldValue.Of(3_600_000);
         FieldTable arguments = Text("x-dead-letter-exchange", "x").With("x-expires", hour).With("x-message-ttl", hour);
         QueueSpec spec = new("a:b", true, Arguments: arguments);
+        await SetLimitAsync(5);
         string topic = (await session.DeclareQueueAsync(spec)).Queue.Topic;
         using var expiry = new CancellationTokenSource(Limit);
         while (await Record.ExceptionAsync(() => client.Restores.PlanAsync(new(topic) { NewName = "copy" }, Token))
@@ -164,6 +165,7 @@ public sealed class TopologySessionTests
         }
 
         await client.Exchanges.DeleteQueueAsync(spec.Name, token: Token);
+        await SetLimitAsync(9);
         var plan = await client.Restores.StartAsync(new(topic), Token);
 
         (QueueDeclaration restored, bool isNew) = await session.DeclareQueueAsync(spec);
@@ -174,6 +176,14 @@ public sealed class TopologySessionTests
         Assert.Equal(FieldTable.Empty, image.FindQueue("/", "copy")!.Arguments);
         Assert.Equal(-1, image.Topics["copy"].Settings.UnusedExpiryMs);
         Assert.Null(image.ConfigsOfGroup("copy").GetValueOrDefault(ShareConfigTable.RecordTtlMs));
+
+        // The original gets the current policy instead of the backup's, and the copy gets none.
+        Assert.Equal(9, (await client.Queues.DescribeUsageAsync(topic, Token))!.Policies!.MaxLength);
+        Assert.Null((await client.Queues.DescribeUsageAsync("copy", Token))!.Policies!.MaxLength);
+
+        Task SetLimitAsync(int length) => client.Exchanges.ChangePoliciesAsync(
+            new([new("all", "", FieldJson.FromTable(FieldTable.Of(("max-length", FieldValue.Of(length))))!)], []),
+            Token);
     }
 
     private static FieldTable Text(string name, string value) => FieldTable.Of((name, FieldValue.Of(value)));
