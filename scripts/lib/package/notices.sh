@@ -42,6 +42,8 @@ describe_package() {
         :K4os.* | :System.Security.Cryptography.ProtectedData) license=MIT ;;
         :Apache.Arrow) license=Apache-2.0 ;;
         :HdrHistogram) license=HdrHistogram ;;
+        # Of a choice of licences, the project takes its own.
+        'Apache-2.0 OR '*) license=Apache-2.0 ;;
     esac
     copyright=$(field copyright)
     echo "  ${copyright:-Copyright $(field authors)}"

@@ -6,7 +6,6 @@ using Broker.Metadata.Exchanges;
 using Broker.Metadata.Fields;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Exchanges;
-
 using static Broker.Cli.Setup.Exchanges.DeclarationKind;
 
 namespace Broker.Cli.Setup.RabbitMq;
