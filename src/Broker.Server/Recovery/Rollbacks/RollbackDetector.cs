@@ -24,6 +24,9 @@ internal sealed partial class RollbackDetector(
     /// <summary>The peers whose histories this process has received.</summary>
     private readonly SortedSet<BrokerId> _met = [];
 
+    /// <summary>Each peer's last run that may have voted: it was connected while a leader was known.</summary>
+    private readonly SortedDictionary<BrokerId, uint> _runsWithLeader = [];
+
     /// <summary>This broker's own history in it is durable.</summary>
     private volatile HistoryTable _table = stored;
 
@@ -93,6 +96,14 @@ internal sealed partial class RollbackDetector(
     /// </summary>
     public void ObserveLeader()
     {
+        foreach (BrokerId peer in _table.Brokers.Keys)
+        {
+            if (ProcessOf(peer) is not { } process)
+                continue;
+            lock (_gate)
+                _runsWithLeader[peer] = process.Run;
+        }
+
         lock (_gate)
             _hasSeenLeader |= _hasPeer;
     }
@@ -124,6 +135,7 @@ internal sealed partial class RollbackDetector(
                 [.. _table.Brokers.Keys.Union(_conflicts.Keys).Where(id => id != self && !isRegistered(id))];
             _table = _table with { Brokers = _table.Brokers.RemoveRange(gone) };
             Array.ForEach(gone, id => _conflicts.Remove(id));
+            Array.ForEach(gone, id => _runsWithLeader.Remove(id));
         }
     }
 
@@ -148,7 +160,7 @@ internal sealed partial class RollbackDetector(
             // A new incarnation has no history yet, and abstains anyway.
             HistoryOrder order = _table.Brokers.GetValueOrDefault(broker)?.RelativeTo(seen)
                 ?? (broker == self && seen.Incarnation != incarnation ? HistoryOrder.Newer : HistoryOrder.Older);
-            if (order == HistoryOrder.Older && _hasSeenLeader && broker != peer && IsStartingWithout(broker, seen))
+            if (order == HistoryOrder.Older && broker != peer && MayHaveVotedWithout(broker, seen))
                 return Diverged(broker, peer);
             if (order == HistoryOrder.Older && broker == self)
                 isOutdated = true;
@@ -172,8 +184,9 @@ internal sealed partial class RollbackDetector(
     }
 
     // The broker sent its history in the handshake, so a newer one that lacks its current run is from another copy.
-    private bool IsStartingWithout(BrokerId broker, DirectoryHistory newer) =>
+    private bool MayHaveVotedWithout(BrokerId broker, DirectoryHistory newer) =>
         ProcessOf(broker) is { } process && _table.Brokers.GetValueOrDefault(broker) is { } known
+        && _runsWithLeader.TryGetValue(broker, out uint voter) && voter == process.Run
         && known.Incarnation == process.Incarnation
         && known.Runs[^1].Id != process.Run && newer.Runs.All(run => run.Id != process.Run);
 

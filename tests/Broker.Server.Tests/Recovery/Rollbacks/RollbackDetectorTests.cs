@@ -109,6 +109,21 @@ public sealed class RollbackDetectorTests
         Assert.Equal(isRefused, lagging.Import(new(3), TableOf(seen).Encode()) is not null);
     }
 
+    [Fact]
+    public void A_leader_that_was_known_before_the_restored_peer_started_does_not_refuse_the_witness()
+    {
+        uint run = 'a';
+        var lagging = new RollbackDetector(Peer, 8, TableOf(""), _ => Assert.Fail(), NullLogger.Instance)
+        {
+            ProcessOf = _ => (Incarnation, run),
+        };
+        Assert.Null(lagging.Import(Self, TableOf("a").Encode()));
+        lagging.ObserveLeader();
+        run = 'x';
+
+        Assert.Null(lagging.Import(new(3), TableOf("aa").Encode()));
+    }
+
     [Theory]
     [InlineData(12)]
     [InlineData(50)]

@@ -69,30 +69,44 @@ public sealed class StaleDiskTests : IDisposable
         Assert.Equal(1, restored.Resets);
     }
 
-    [Fact]
-    public void A_restored_broker_learns_of_its_rollback_from_a_peer_that_meets_the_witness_later()
+    /// <summary>The peer passes its news on once a second, so the metadata leader can be known earlier.</summary>
+    [Theory]
+    [InlineData(3_000)]
+    [InlineData(3_300)]
+    [InlineData(3_600)]
+    public void A_restored_broker_learns_of_its_rollback_from_a_peer_that_meets_the_witness_later(int delayMs)
     {
         Destination queue = Create();
-        Lagging.Kill();
+        Link(Lagging, Intact, World.Network.Cut);
+        Link(Lagging, Stale, World.Network.Cut);
         SimulatedFileSystem snapshot = Stale.Disk.Durable();
+        World.RunFor(TimeSpan.FromSeconds(10));
         Produce(queue, "precious");
         Stale.Kill();
         World.Losses.RollBack(Stale, snapshot);
-        World.Network.Distance = TimeSpan.FromMilliseconds(150);
-        foreach (BrokerSeat seat in (BrokerSeat[])[Stale, Lagging])
-        {
-            World.Network.Cut(Intact.Id, seat.Id);
-            World.Network.Cut(seat.Id, Intact.Id);
-            seat.Start();
-        }
+        Link(Stale, Intact, World.Network.Cut);
+        Link(Stale, Lagging, World.Network.Mend);
 
-        World.RunFor(TimeSpan.FromSeconds(3));
+        Stale.Start();
+        World.RunFor(TimeSpan.FromMilliseconds(delayMs));
         Assert.Equal(0, Stale.Resets);
-        World.Network.Mend(Intact.Id, Lagging.Id);
-        World.Network.Mend(Lagging.Id, Intact.Id);
+        int frames = 0;
+        World.Metadata.CutOff(Lagging.Id);
+        World.Network.FrameSent = (from, to, _) => frames += (from, to) == (Intact.Id, Lagging.Id) ? 1 : 0;
+        Link(Lagging, Intact, World.Network.Mend);
+
+        // The real metadata quorum uses the connection, so the handshake comes first.
+        _routed.Until(() => frames > 3);
+        World.Metadata.Mend();
         World.RunFor(TimeSpan.FromSeconds(20));
 
         Assert.Equal((1, null), (Stale.Resets, ConditionOf(Lagging, "history_diverged")));
+
+        static void Link(BrokerSeat one, BrokerSeat other, Action<BrokerId, BrokerId> change)
+        {
+            change(one.Id, other.Id);
+            change(other.Id, one.Id);
+        }
     }
 
     [Fact]
