@@ -30,6 +30,8 @@ public abstract class World
 
     public Findings Findings { get; }
 
+    internal Meters Meters { get; } = new();
+
     /// <summary>How many values clients were told to be stored.</summary>
     public abstract int Acknowledged { get; }
 

@@ -149,6 +149,7 @@ internal sealed class BrokerSeat : Machine
             Time = time,
             Scheduler = new SimulatedScheduler(Queue, life),
             Files = files,
+            NewMeter = _world.Meters.Create,
             BootId = BootId,
             MountOf = _ => $"{_mounts}",
             PeerNetwork = _world.Network.For(Id, life),

@@ -216,7 +216,10 @@ internal sealed class ReplicaSeat : Machine
         _mesh = new PeerMesh(
             new PeerIdentity(_world.Cluster, Id, _incarnation, ProcessIncarnation.New(random)),
             _world.MeshOptionsOf(Id.Value),
-            new PeerMeshEnvironment(_world.Network.For(Id, life), time, random, loggers));
+            new PeerMeshEnvironment(_world.Network.For(Id, life), time, random, loggers)
+            {
+                NewMeter = _world.Meters.Create,
+            });
         var power = PowerMark.Begin(files, Root, BootId, journal);
         var storage = new LogResources
         {
@@ -237,6 +240,7 @@ internal sealed class ReplicaSeat : Machine
             Time = time,
             Random = random,
             Loggers = loggers,
+            NewMeter = _world.Meters.Create,
             DataRoot = Root,
             Power = power,
             Fatal = failure => Failed(life, failure),
