@@ -43,6 +43,7 @@ internal sealed partial record Options
           --native        compile the native executable, and run stock clients, chaos and the console on it
           --analyzers     build with the analyzers
           --fail-fast     stop as soon as a unit test has failed
+          --keep-going    run everything even after a failure, also with --gate
           --scenario TEXT also run the Interop tests of the full tier whose name contains TEXT (may be repeated)
           --check NAME=COMMAND
                           also run a shell command after the build, and fail if it does (may be repeated)
@@ -79,6 +80,8 @@ internal sealed partial record Options
 
     public bool FailFast { get; private set; }
 
+    private bool KeepsGoing { get; set; }
+
     public bool Installs { get; private set; } = true;
 
     public bool Lists { get; private set; }
@@ -112,6 +115,7 @@ internal sealed partial record Options
         options.Selection = selection ?? (options.Jobs.Count > 0 ? Selection.Full : Selection.Standard);
         if (options.Selection == Selection.Gate)
             options.Native = options.Analyzers = options.FailFast = true;
+        options.FailFast &= !options.KeepsGoing;
         if (!options.ShowsHelp)
             options.Validate();
         return options;
@@ -133,6 +137,7 @@ internal sealed partial record Options
             case "--native": Native = true; break;
             case "--analyzers": Analyzers = true; break;
             case "--fail-fast": FailFast = true; break;
+            case "--keep-going": KeepsGoing = true; break;
             case "--no-install": Installs = false; break;
             case "--list": Lists = true; break;
             case "-h" or "--help": ShowsHelp = true; break;

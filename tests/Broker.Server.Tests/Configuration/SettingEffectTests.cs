@@ -92,6 +92,8 @@ public sealed class SettingEffectTests
     private static bool IsRead(string option) => Read.Contains(option)
         || RepositoryFiles.Read("src", "Broker.HttpApi", "Records", "RecordFormatter.cs").Contains(
             option.Replace("LegacyOptions.", "Options.Legacy.", StringComparison.Ordinal), StringComparison.Ordinal)
+        || RepositoryFiles.Read("src", "Broker.HttpApi", "Pipeline", "ApiPipeline.cs").Contains(
+            option.Replace("HttpApiOptions.", "Options.HttpApi.", StringComparison.Ordinal), StringComparison.Ordinal)
         || (ServingSource("BrokerService.cs") + ServingSource("ServeCommand.cs")).Contains(
             option.Replace("BrokerOptions.", "options.", StringComparison.Ordinal), StringComparison.Ordinal);
 

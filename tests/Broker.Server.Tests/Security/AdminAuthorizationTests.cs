@@ -76,6 +76,9 @@ public sealed class AdminAuthorizationTests
         new("Bind", "{'Definition':{'Source':'x','Destination':'q','VirtualHost':'v'}}", Audits: "Bind", Acls:
             [OnTopic(Read, "exchange:v.x"), OnTopic(Write, "v.q")]),
         new("ListDefinitions", "{}", []),
+        new("ChangePolicies", "{'Set':[{'Name':'p','Pattern':'z','Definition':{'expires':9}}],'Delete':[]}", Acls:
+            [OnCluster(Alter)], Audits: "SetPolicy"),
+        new("ChangePolicies", "{'Set':[],'Delete':[{'Name':'p'}]}", [OnCluster(Alter)], Audits: "DeletePolicy"),
         new("Unbind", "{'Source':'x','Destination':'q','VirtualHost':'v'}", Audits: "Unbind", Acls:
             [OnTopic(Read, "exchange:v.x"), OnTopic(Write, "v.q")]),
         new("DeleteDeclaredQueue", "{'Name':'q','VirtualHost':'v'}", Audits: "DeleteQueue", Acls:
