@@ -1,6 +1,7 @@
 using Broker.Client;
 using Broker.Model;
 using Broker.Testing;
+using Broker.Tiering.Backups;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -74,7 +75,7 @@ public sealed class StagingTests
         await client.Admin.CreateTopicAsync("big", new() { Partitions = 1 }, Token);
         await using var producer = client.CreateProducer<string, string>();
         for (int i = 0; i < 40; i++)
-            await producer.SendAsync(new("big", $"{i}", new string('x', 100_000)), Token);
+            await producer.SendAsync(new("big", $"{i}", new string('x', 700_000)), Token);
         DateTimeOffset written = (await sites.Files.NextPointAsync()).Time;
         await sites.UntilSurveyAsync(
             "the download", survey => survey.Standbys is [var b] && b.Hosts[0].Staged > written);
@@ -88,7 +89,8 @@ public sealed class StagingTests
         await producer.SendAsync(new("big", "last", ""), Token);
         await sites.SwitchAsync("b");
 
-        Assert.InRange(downloaded, 1, 1_000_000);
+        // The last record may be merged into a chunk with earlier ones, which is read to compare and to append.
+        Assert.InRange(downloaded, 1, (2 * ChunkPlan.ChunkBytes) + 1_000_000);
         Assert.Equal(41, (await ReadAsync(client, "big")).Count);
     }
 
