@@ -1,7 +1,6 @@
 using Broker.Client;
 using Broker.Model;
 using Broker.Testing;
-using Broker.Tiering.Backups;
 using Broker.Tiering.Tests.Backups;
 using static Broker.Tiering.Tests.Backups.BackupSite;
 
@@ -75,7 +74,11 @@ public sealed class StagingTests
         await client.Admin.CreateTopicAsync("big", new() { Partitions = 1 }, Token);
         await using var producer = client.CreateProducer<string, string>();
         for (int i = 0; i < 40; i++)
-            await producer.SendAsync(new("big", $"{i}", new string('x', 700_000)), Token);
+            await producer.SendAsync(new("big", $"{i}", new string('x', 100_000)), Token);
+
+        // A backup merges its last chunks at the next write, and a standby would download the merged chunk again.
+        await sites.Files.NextPointAsync();
+        await producer.SendAsync(new("big", "merges", ""), Token);
         DateTimeOffset written = (await sites.Files.NextPointAsync()).Time;
         await sites.UntilSurveyAsync(
             "the download", survey => survey.Standbys is [var b] && b.Hosts[0].Staged > written);
@@ -89,9 +92,8 @@ public sealed class StagingTests
         await producer.SendAsync(new("big", "last", ""), Token);
         await sites.SwitchAsync("b");
 
-        // The last record may be merged into a chunk with earlier ones, which is read to compare and to append.
-        Assert.InRange(downloaded, 1, (2 * ChunkPlan.ChunkBytes) + 1_000_000);
-        Assert.Equal(41, (await ReadAsync(client, "big")).Count);
+        Assert.InRange(downloaded, 1, 1_000_000);
+        Assert.Equal(42, (await ReadAsync(client, "big")).Count);
     }
 
     [Fact]
