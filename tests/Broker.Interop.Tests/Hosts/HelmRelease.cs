@@ -56,7 +56,8 @@ internal sealed class HelmRelease(KubernetesCluster cluster)
     {
         string names = await cluster.ShellAsync(
             """
-            helm template broker ./chart --set "$1,security.certManager.enabled=true" -s templates/certificate.yaml \
+            helm template broker ./chart --set "$1,security.enabled=true,security.certManager.enabled=true" \
+                -s templates/certificate.yaml \
                 | kubectl label --local -f - unused= -o 'jsonpath={.spec.dnsNames[*]}'
             """,
             values);
