@@ -23,7 +23,7 @@ public sealed class ExchangeClient : IExchangeClient
 
     /// <summary>Lists what the caller may describe in one virtual host, or with null in all.</summary>
     public Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default) =>
-        RunAsync(ExchangeOperations.List, new(virtualHost), "list exchanges", token);
+        RunAsync(ExchangeOperations.List, new(virtualHost), "list definitions", token);
 
     /// <summary>Creates a virtual host. Needs Alter on the cluster.</summary>
     public Task<bool> DeclareVirtualHostAsync(

@@ -29,8 +29,10 @@ internal static class ManagementErrors
             int other => (other, problem.Title),
         };
 
-        // The remedies of invalid requests name the routes of the broker's own API.
-        string reason = status is 400 or 404 ? problem.Detail : $"{problem.Detail} {problem.Remedy}".TrimEnd();
+        // The remedies of invalid requests name the routes of the broker's own API. A denial has its own remedy.
+        string reason = status is 400 or 404 || error == "not_authorised"
+            ? problem.Detail
+            : $"{problem.Detail} {problem.Remedy}".TrimEnd();
         return ManagementCall.WriteAsync(http, new JsonObject { ["error"] = error, ["reason"] = reason }, status);
     }
 }

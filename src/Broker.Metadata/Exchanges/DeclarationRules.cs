@@ -184,10 +184,10 @@ public static class DeclarationRules
     internal static string? ShortText(FieldValue value) =>
         value is { Kind: FieldKind.Text, Payload.Length: <= TopologyNames.MaxBytes }
             ? null
-            : $"expected a string of at most {TopologyNames.MaxBytes} bytes";
+            : $"expected a string of at most {TopologyNames.MaxBytes} bytes; put a number in quotes";
 
     internal static Rule Number(long min, long max = long.MaxValue) => value =>
-        value.AsInteger is not { } number ? "expected an integer"
+        value.AsInteger is not { } number ? "expected an integer without a unit; times are in milliseconds"
         : number < min ? $"{number} is less than {min}"
         : number > max ? $"{number} is more than {max}"
         : null;

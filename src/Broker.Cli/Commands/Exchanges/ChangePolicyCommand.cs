@@ -51,6 +51,8 @@ internal sealed class ChangePolicyCommand : ClientCommand
         if (applies)
             await client.Exchanges.ChangePoliciesAsync(request, token);
         Print(effect, applies, parsed.GetValue(_format));
+        if (request.Set is [var policy])
+            await WarnOfMissingExchangesAsync(client, policy, token);
 
         string? failure = needsConsent ? "nothing was changed, because this can discard messages; add --yes"
             : !_sets && !effect.Existed ? $"{name} does not exist; see 'broker policy list'"
@@ -58,6 +60,27 @@ internal sealed class ChangePolicyCommand : ClientCommand
         if (failure is not null)
             await Console.Error.WriteLineAsync($"broker: {failure}");
         ExitCode = failure is null ? 0 : 1;
+    }
+
+    /// <summary>It is no error, because an application may declare the exchange later.</summary>
+    private static async Task WarnOfMissingExchangesAsync(
+        BrokerClient client, PolicyDefinition policy, CancellationToken token)
+    {
+        string[] named =
+        [
+            .. from setting in policy.Definition
+               where setting.Key is "dead-letter-exchange" or "alternate-exchange" && $"{setting.Value}" != ""
+               select $"{setting.Value}",
+        ];
+        if (named is [])
+            return;
+        TopologyDefinitions existing = await client.Exchanges.ListAsync(policy.VirtualHost, token);
+        foreach (string missing in named.Except(existing.Exchanges.Select(each => each.Name)))
+        {
+            await Console.Error.WriteLineAsync(
+                $"warning: exchange '{missing}' does not exist, or this user may not describe it. Messages for a "
+                + "missing exchange can be discarded.");
+        }
     }
 
     private PolicyDefinition DefinitionOf(PolicyName name, ParseResult parsed) => new(

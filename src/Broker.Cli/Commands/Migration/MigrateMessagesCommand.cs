@@ -45,7 +45,9 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         if (targets.Count == 0 || named.Any(name => !targets.ContainsKey(name)))
         {
             string missing = Array.Find(named, name => !targets.ContainsKey(name)) is { } one ? $" '{one}'" : "s";
-            throw new UsageException($"vhost '{host}' has no queue{missing}; import the definitions first");
+            throw new UsageException(
+                $"vhost '{host}' has no queue{missing} that this user may describe; import the definitions first, "
+                + "and check the user's ACLs");
         }
 
         await source.ConnectAsync(token);

@@ -51,8 +51,9 @@ internal sealed class RabbitSource : IAsyncDisposable
         catch (BrokerUnreachableException e)
         {
             throw new IOException(
-                $"cannot connect to RabbitMQ at {_factory.Endpoint}: {e.GetBaseException().Message}. Check the "
-                + $"address, the vhost, the user and {PasswordVariable}.");
+                $"cannot connect to RabbitMQ at {_factory.Endpoint}: {e.GetBaseException().Message.TrimEnd('.')}. "
+                + $"Check that this is its AMQP port {(_factory.Ssl.Enabled ? "with" : "without")} TLS, and check "
+                + $"the vhost, the user and {PasswordVariable}.");
         }
 
         // Moving a queue into itself would never end.

@@ -20,7 +20,7 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
         ClusterImage image = log.Image;
         ExchangeTopology topology = image.Topology;
         if (request.VirtualHost is { } named && !topology.Hosts.ContainsKey(named))
-            throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"no vhost '{named}'");
+            throw new AdminException(ErrorCode.UnknownTopicOrPartition, $"no vhost '{named}'; check its name");
 
         bool isOperator = authorizer.Allows(call, AclOperation.Describe, Resource.Cluster);
 

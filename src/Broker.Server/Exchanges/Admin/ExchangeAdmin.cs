@@ -96,7 +96,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             && !ProtectedNames.IsRefusal(inUse.Message))
         {
             string remedy = inUse.KafkaCode == ErrorCode.InvalidRequest ? "remove its bindings" : "wait for its delays";
-            throw new AdminException(ErrorCode.PolicyViolation, $"{inUse.Message}; {remedy}, or use the force option");
+            throw new AdminException(ErrorCode.PolicyViolation, $"{inUse.Message}; {remedy}, or force it (--force)");
         }
     }
 

@@ -54,13 +54,17 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
     {
         PolicyDeclaration policy = PolicyPlanner.PolicyOf(change);
         int queues = moves.Count(each => each.Before is QueueDeclaration);
+        PolicyMove[] losing = Array.FindAll(moves, each => each.Loss is not null);
+        List<string> discards = [.. losing.Take(MaxDiscards).Select(each => $"{each.Before}: {each.Loss}")];
+        if (losing.Length > MaxDiscards)
+            discards.Add($"and {losing.Length - MaxDiscards} more queue(s) or exchange(s)");
         return new(
             new(policy.Name, policy.VirtualHost, policy.IsOperator),
             Existed: image.Topology.FindPolicy(policy) is not null,
             Changed: !TopologyPlanner.IsDone(image.Topology, change),
             queues,
             moves.Length - queues,
-            [.. moves.Where(at => at.Loss is not null).Take(MaxDiscards).Select(at => $"{at.Before}: {at.Loss}")]);
+            discards);
     }
 
     private TopologyRecord[] Decode(CallContext call, ChangePoliciesRequest request)

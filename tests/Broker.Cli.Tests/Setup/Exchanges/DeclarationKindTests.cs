@@ -111,6 +111,19 @@ public sealed class DeclarationKindTests
     }
 
     [Fact]
+    public async Task A_plan_counts_the_losses_that_it_does_not_name()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1, Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        for (int i = 0; i < 12; i++)
+            await client.Exchanges.DeclareQueueAsync(new($"q{i}"), token: Token);
+
+        SetupPlan plan = await client.PlanAsync("policies: [{name: p, pattern: q, definition: {message-ttl: 1}}]");
+
+        Assert.Contains("and 2 more", plan.Text());
+    }
+
+    [Fact]
     public async Task A_file_whose_values_were_copied_creates_policies_only_on_request()
     {
         const string Definitions = """
