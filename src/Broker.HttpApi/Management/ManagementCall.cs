@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -11,6 +12,9 @@ namespace Broker.HttpApi.Management;
 /// <summary>One authenticated request to the management API.</summary>
 internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, string> parameters)
 {
+    /// <summary>Tools print a body as it is, so quotes are not escaped.</summary>
+    public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     /// <summary>Of a listed exchange, queue or binding.</summary>
     private const int BytesPerDefinition = 512;
 
@@ -26,7 +30,8 @@ internal sealed partial class ManagementCall(ApiCall call, Dictionary<string, st
     public static async Task WriteAsync(HttpContext http, JsonNode body, int status = StatusCodes.Status200OK)
     {
         (http.Response.StatusCode, http.Response.ContentType) = (status, JsonBody.MediaType);
-        await http.Response.WriteAsync(body.ToJsonString(), http.RequestAborted);
+        await using Utf8JsonWriter json = new(http.Response.Body, Writing);
+        body.WriteTo(json);
     }
 
     public string? Query(string name) => call.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;

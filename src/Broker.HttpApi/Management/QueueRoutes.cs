@@ -22,8 +22,6 @@ internal static class QueueRoutes
         new("DELETE", "queues/:vhost/:name/contents", PurgeAsync),
     ];
 
-    private const int QuorumDeliveryLimit = 20;
-
     /// <summary>Adds the counts that RabbitMQ has for a queue, and for all of them together.</summary>
     public static JsonObject With(this JsonObject json, QueueDepth? depth) => depth is null
         ? json
@@ -34,7 +32,7 @@ internal static class QueueRoutes
     {
         IReadOnlyList<QueueDefinition> all = (await call.ListAsync()).Queues;
         QueueDefinition[] queues = ResultList.Filter(call, all, each => each.Name);
-        await ResultList.WriteAsync(call, queues, await RendererAsync(call, queues), all.Count);
+        await ResultList.WriteAsync(call, queues, some => RendererAsync(call, some), all.Count);
     }
 
     private static async Task DescribeAsync(ManagementCall call)
@@ -106,6 +104,6 @@ internal static class QueueRoutes
 
     private static JsonNode? DeliveryLimitOf(QueueDefinition queue) => RabbitJson.TypeOf(queue) != "quorum" ? null
         : (queue.Settings?.FirstOrDefault(each => each.Name == "delivery-limit")?.Value.GetInt64()
-            ?? QuorumDeliveryLimit) is >= 0 and long limit ? limit
+            ?? QueueArguments.QuorumDeliveryLimit) is >= 0 and long limit ? limit
         : "unlimited";
 }

@@ -35,15 +35,25 @@ internal static class ResultList
     /// <summary>For a list that has pages.</summary>
     public static Task WriteAsync<T>(
         ManagementCall call, T[] all, Func<T, string> nameOf, Func<T, JsonObject> render) =>
-        WriteAsync(call, Filter(call, all, nameOf), render, all.Length);
+        WriteAsync(call, Filter(call, all, nameOf), _ => Task.FromResult(render), all.Length);
 
+    /// <summary>For a list that has no pages.</summary>
+    public static Task WriteAsync<T>(ManagementCall call, T[] all, Func<T, JsonObject> render) =>
+        WriteAsync(call, all, _ => Task.FromResult(render), total: null);
+
+    /// <param name="prepare">Gets the items that must be rendered: without a sort key, only those of the page.</param>
     /// <param name="total">The number of items before the filter; null for a list that has no pages.</param>
     public static async Task WriteAsync<T>(
-        ManagementCall call, IReadOnlyCollection<T> filtered, Func<T, JsonObject> render, int? total = null)
+        ManagementCall call, IReadOnlyCollection<T> filtered, Func<T[], Task<Func<T, JsonObject>>> prepare, int? total)
     {
-        IEnumerable<T> items = call.Query("sort") is { } key
-            ? filtered.OrderBy(each => ValueAt(render(each), key), Order)
-            : filtered;
+        IEnumerable<T> items = filtered;
+        Func<T, JsonObject>? render = null;
+        if (call.Query("sort") is { } key)
+        {
+            render = await prepare([.. filtered]);
+            items = filtered.OrderBy(each => ValueAt(render(each), key), Order);
+        }
+
         items = call.Has("sort_reverse") ? items.Reverse() : items;
         JsonObject? envelope = null;
         if (total is not null && call.Query("page") is { } number)
@@ -67,6 +77,7 @@ internal static class ResultList
             };
         }
 
+        render ??= await prepare([.. items]);
         string? columns = call.Query("columns");
         IEnumerable<JsonObject> rendered = items.Select(each => Select(render(each), columns));
         await (envelope is null
@@ -121,7 +132,7 @@ internal static class ResultList
     {
         HttpResponse response = call.Api.Http.Response;
         response.ContentType = JsonBody.MediaType;
-        await using Utf8JsonWriter json = new(response.Body);
+        await using Utf8JsonWriter json = new(response.Body, ManagementCall.Writing);
         await write(json);
     }
 

@@ -8,10 +8,10 @@ namespace Broker.Metadata.Exchanges;
 public readonly record struct QueueArguments(FieldTable Table, FieldTable Policy = default)
 {
     internal const string DeduplicationWindow = "x-deduplication-window";
+    internal const long QuorumDeliveryLimit = 20;
 
     private const string Overflow = "x-overflow";
     private const long MinExpiresMs = 1000;
-    private const long QuorumDeliveryLimit = 20;
 
     public string Type => this["x-queue-type"].AsText is { } type and not ("" or "undefined") ? type : "classic";
 

@@ -60,6 +60,13 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         };
         IReadOnlyList<QueueMove> results = await move.RunAsync(parsed.GetValue(_dryRun), token);
         Print(results, parsed.GetValue(_format));
+        if (named is [])
+        {
+            Console.Error.WriteLine(
+                $"AMQP cannot list the source's queues, so only the {queues.Length} of this cluster were checked. "
+                + "Before you remove the source, check with 'rabbitmqctl list_queues' that no other has messages.");
+        }
+
         bool isComplete = parsed.GetValue(_dryRun) || move.Follows || results.All(each => each.Remaining == 0);
         ExitCode = isComplete && results.All(each => each.Problem is null) ? 0 : FoundProblems;
     }
