@@ -152,22 +152,22 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         }
     }
 
-    /// <summary>The size of the log from the first ready offset on, up to <paramref name="enough"/>.</summary>
-    public async ValueTask<long> ReadyBytesAsync(ShareDelivery delivery, int enough)
+    /// <summary>The size of the log from the first ready offset on, up to <paramref name="enough"/> bytes.</summary>
+    public async ValueTask<(long Bytes, long Offsets)> MeasureReadyAsync(ShareDelivery delivery, int enough)
     {
         long limit = share.Limit;
         OffsetRun<bool> ready;
         using (share.Enter(out DeliveryMachine? machine))
         {
             if (machine is null || machine.UntilDue <= 0)
-                return enough;
+                return (enough, 0);
             if (!machine.TryFindReady(0, limit, out ready))
-                return 0;
+                return (0, 0);
         }
 
         using LogSlices read = delivery.NewRead();
         await ReadAsync(ready.First, enough, read, share.Config.ReadCommitted);
-        return read.NextOffset.Value < limit ? enough : read.Bytes;
+        return (read.NextOffset.Value < limit ? enough : read.Bytes, limit - ready.First);
     }
 
     /// <summary>Moves the start offset past markers, and looks up its timestamp if it has changed.</summary>

@@ -158,6 +158,26 @@ public sealed class FetchHandlerTests : IDisposable
         Assert.Equal(300, One(await waiting).Records.Length);
     }
 
+    [Theory]
+    [InlineData(250, 1 << 20, 250, true, 200)]
+    [InlineData(1 << 20, 250, 250, true, 200)]
+    [InlineData(250, 1 << 20, 100_000, false, 200)]
+    [InlineData(0, 0, 1, true, 100)]
+    public async Task A_fetch_that_its_limits_fill_does_not_wait(
+        int partitionMax, int max, int min, bool hasIdlePartition, int bytes)
+    {
+        _bench.Partitions.Host(_topic, 1);
+        for (int i = 0; i < 3; i++)
+            _partition.Append(100);
+        FetchRequest request = hasIdlePartition ? Fetching(12, (0, 0), (1, 0)) : Fetching(12, (0, 0));
+        (request.Topics[0].Partitions[0].PartitionMaxBytes, request.MaxBytes) = (partitionMax, max);
+        request.MinBytes = min;
+
+        FetchResponse response = await _bench.AskAsync(request, 12);
+
+        Assert.Equal((bytes, 1), (response.Responses[0].Partitions[0].Records.Length, _partition.Reads));
+    }
+
     [Fact]
     public async Task A_wait_ends_when_the_client_is_gone_or_the_leader_changes()
     {

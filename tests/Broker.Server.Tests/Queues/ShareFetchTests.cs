@@ -231,6 +231,21 @@ public sealed class ShareFetchTests(ShareFetchTests.OneBroker broker) : IClassFi
     }
 
     [Fact]
+    public async Task A_fetch_that_has_its_maximum_records_does_not_wait_for_its_minimum_bytes()
+    {
+        TestQueue queue = await CreateAsync("max-records");
+        using ShareWorker worker = await queue.JoinAsync();
+        await worker.FetchAsync();
+        await queue.ProduceAsync(10);
+        ShareFetchRequest request = worker.NextFetch(10, int.MaxValue);
+        request.MinBytes = 1 << 20;
+
+        ShareFetchResponse response = await worker.Connection.AskAsync(request, 2);
+
+        Assert.Equal(9, response.Responses[0].Partitions[0].AcquiredRecords[0].LastOffset);
+    }
+
+    [Fact]
     public async Task Dead_letters_carry_their_origin_and_may_exceed_the_size_limit()
     {
         TestQueue dead = await CreateAsync("dead", "max.message.bytes=1000");

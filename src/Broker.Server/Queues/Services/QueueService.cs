@@ -226,12 +226,20 @@ internal sealed class QueueService(
     private static bool HasFailed(SharePart part) =>
         part.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.InvalidRequest or SoleConsumers.Refused;
 
-    private static async ValueTask<bool> HasMinBytesAsync(List<SharePart> parts, int minBytes)
+    /// <summary>Whether a fetch would have its minimum size, or as many records as it may take.</summary>
+    private static async ValueTask<bool> HasEnoughAsync(List<SharePart> parts, ShareLimits limits)
     {
-        long bytes = 0;
-        for (int i = 0; i < parts.Count && bytes < minBytes; i++)
-            bytes += await parts[i].Share!.Reader.ReadyBytesAsync(parts[i].Delivery, minBytes);
-        return bytes >= minBytes;
+        (long bytes, long records) = (0, 0);
+        foreach (SharePart part in parts)
+        {
+            (long Bytes, long Offsets) ready =
+                await part.Share!.Reader.MeasureReadyAsync(part.Delivery, limits.MinBytes);
+            (bytes, records) = (bytes + ready.Bytes, records + ready.Offsets);
+            if (bytes >= limits.MinBytes || records >= limits.MaxRecords)
+                return true;
+        }
+
+        return false;
     }
 
     private void Acknowledge(in CallContext call, ShareRound round, SharePart part)
@@ -379,7 +387,7 @@ internal sealed class QueueService(
                 }
 
                 bool isLast = wait.IsOver;
-                bool isBusy = (isLast || limits.MinBytes <= 1 || await HasMinBytesAsync(parts, limits.MinBytes))
+                bool isBusy = (isLast || limits.MinBytes <= 1 || await HasEnoughAsync(parts, limits))
                     && await AcquireAsync(parts, round.Rotation, limits);
                 bool isSearching = isBusy && parts[0].Delivery.Acquisition.Selector is not null;
                 if ((isLast && !(isSearching && deadlines.Now < searchEnd)) || round.Parts.Exists(IsUrgent))

@@ -37,6 +37,10 @@ internal sealed class FetchPart(MemoryBudget budget)
 
     public LogSlices Slices { get; } = new() { Budget = budget };
 
+    /// <summary>Whether the last read left readable records behind, so that waiting cannot add to it.</summary>
+    public bool IsFull => (Slices.Bytes > 0 ? Slices.NextOffset : Position.Offset)
+        < (Position.ReadCommitted ? Outcome.LastStable : Outcome.HighWatermark);
+
     /// <summary>The error code to return for the partition.</summary>
     public ErrorCode Code => Error != ErrorCode.None ? Error : FaultCode.OfRead(Outcome.Fault);
 

@@ -51,9 +51,9 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
         ReleaseRecords();
         int room = memory.Room(maxBytes);
         IsThrottled = room == 0 && maxBytes > 0;
-        long total = 0;
+        long total = 0, counted = 0;
         int wasted = 0;
-        bool isDecided = false, isDownloading = false;
+        bool isDecided = false, isDownloading = false, canGrow = false;
         for (int i = 0; i < Count; i++)
         {
             FetchPart part = _parts[i];
@@ -61,8 +61,15 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
             {
                 bool reads = part.Preferred == BrokerId.None && !IsThrottled && wasted < MaxWastedReads;
                 int most = reads ? (int)Math.Clamp(room - total, 0, part.MaxBytes) : 0;
+
+                // The first batch is returned whatever the limits are, even if they are 0.
+                most = reads && total == 0 ? Math.Max(most, 1) : most;
                 part.Outcome = await part.Partition.ReadAsync(part.Position, most, total == 0, part.Slices);
                 total += part.Slices.Bytes;
+
+                // Whole batches rarely add up to a limit exactly, so a full partition counts with its limit.
+                counted += part.IsFull ? Math.Max(most, part.Slices.Bytes) : part.Slices.Bytes;
+                canGrow |= !part.IsFull && part.Slices.Bytes < part.MaxBytes;
                 IsThrottled |= part.Slices.IsThrottled;
                 isDownloading |= part.Outcome.Download is not null;
                 if (reads && most < part.MaxBytes && total > 0 && part.Slices.Bytes == 0 && !part.Outcome.IsRemote
@@ -75,10 +82,11 @@ internal sealed class FetchRound(FetchRoundPool pool, ResponseMemory memory) : I
             isDecided |= part.IsDecided;
         }
 
-        // Waiting cannot fill a response that memory limits. Whole batches rarely add up to the limit exactly.
+        // Waiting cannot fill a response that memory limits.
         int enough = IsThrottled ? 1 : Math.Min(minBytes, room < maxBytes ? room / 2 : room);
         AwaitsDownload = isDownloading && total == 0;
-        return isDecided || (total >= enough && (total > 0 || minBytes <= 0) && !AwaitsDownload);
+        bool mayBeEmpty = minBytes <= 0 || maxBytes == 0;
+        return isDecided || ((counted >= enough || !canGrow) && (total > 0 || mayBeEmpty) && !AwaitsDownload);
     }
 
     /// <summary>Whether any partition has this error code.</summary>
