@@ -203,4 +203,13 @@ public static class FeatureLevel
 
     /// <summary>A share group can drop the records that repeat a message id.</summary>
     internal const int Deduplication = 12;
+
+    /// <summary>The offsets of topics that a running group has left can expire, and do in a new cluster.</summary>
+    internal const int UnsubscribedOffsets = 12;
+
+    /// <summary>An ACL's host can be an address range. An older broker would ignore such a denial.</summary>
+    internal const int AclRanges = 12;
+
+    /// <summary>The image stores the level at which its cluster was created.</summary>
+    internal const int CreationLevels = 12;
 }

@@ -1,11 +1,13 @@
+using System.Net;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model.Acls;
 
 namespace Broker.Server.Security;
 
 /// <summary>
-/// A set of ACLs arranged for evaluation. A lookup costs one hash probe per distinct prefix length and does not
-/// allocate, however many ACLs exist. Immutable.
+/// A set of ACLs arranged for evaluation. A lookup costs one hash probe per distinct prefix length, however many
+/// ACLs exist, and one comparison per address range of the caller. Only ranges make it allocate. Immutable.
 /// </summary>
 internal sealed class AclIndex
 {
@@ -174,6 +176,7 @@ internal sealed class AclIndex
         public static readonly Entries None = new([]);
 
         private readonly Dictionary<(string Principal, string Host), (int Allowed, int Denied)> _bits = [];
+        private readonly Dictionary<string, List<(IPNetwork Range, string Host)>>? _ranges;
         private readonly bool _hasHosts;
 
         public Entries(IEnumerable<AclBinding> acls)
@@ -182,6 +185,12 @@ internal sealed class AclIndex
             {
                 _hasHosts |= acl.Host != AclBinding.Wildcard;
                 (string, string) key = (acl.Principal, ClientAddress.Normalize(acl.Host) ?? acl.Host);
+                if (!_bits.ContainsKey(key) && ClientAddress.RangeOf(acl.Host) is { } range)
+                {
+                    (_ranges ??= []).TryAdd(acl.Principal, []);
+                    _ranges[acl.Principal].Add((range, acl.Host));
+                }
+
                 (int allowed, int denied) = _bits.GetValueOrDefault(key);
                 int bits = acl.Operation == AclOperation.All ? int.MaxValue : Bit(acl.Operation);
                 _bits[key] = acl.Permission == AclPermission.Allow
@@ -199,6 +208,13 @@ internal sealed class AclIndex
                 Add(ref access, (principal, AclBinding.Wildcard));
                 if (_hasHosts)
                     Add(ref access, (principal, host));
+                if (_ranges?.GetValueOrDefault(principal) is not { } ranges || !IPAddress.TryParse(host, out var from))
+                    continue;
+                foreach ((IPNetwork range, string text) in ranges)
+                {
+                    if (range.Contains(from))
+                        Add(ref access, (principal, text));
+                }
             }
         }
 

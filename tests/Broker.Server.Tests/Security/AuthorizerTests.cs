@@ -50,13 +50,13 @@ public sealed class AuthorizerTests
                 Pick("a", "ab", "abc", "b", "*"))
             {
                 PatternType = Pick(AclPatternType.Literal, AclPatternType.Prefixed),
-                Host = Pick("*", "0:0:0:0:0:0:0:1", "192.0.2.9"),
+                Host = Pick("*", "0:0:0:0:0:0:0:1", "192.0.2.9", "::3/126", "::2/127", "0.0.0.0/0"),
                 Permission = Pick(AclPermission.Allow, AclPermission.Allow, AclPermission.Deny),
             })];
             (string name, AclOperation wanted) = (Pick("a", "ab", "abcd", "c"), Pick(operations));
             AclBinding[] matching = [.. _acls.Where(a => a.ResourceType == AclResourceType.Topic && a.AppliesTo(name))];
             ILookup<AclPermission, AclOperation> mine = matching
-                .Where(acl => acl is { Principal: not "User:bob", Host: not "192.0.2.9" })
+                .Where(acl => acl is { Principal: not "User:bob", Host: not ("192.0.2.9" or "::2/127" or "0.0.0.0/0") })
                 .ToLookup(acl => acl.Permission, acl => acl.Operation);
             bool isDenied = mine[AclPermission.Deny].Any(each => each == wanted || each == All);
             bool isAllowed = mine[AclPermission.Allow].Any(each => each == wanted || (each, wanted)

@@ -15,7 +15,8 @@ internal sealed class ChangeAclsCommand : ClientCommand
     private readonly Option<OutputFormat> _format = CommonOptions.Format();
     private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat the names as prefixes" };
     private readonly Option<bool> _deny = new("--deny") { Description = "Deny instead of allow" };
-    private readonly Option<string> _host = new("--host") { Description = "Only for clients at this IP address" };
+    private readonly Option<string> _host =
+        new("--host") { Description = "Only for clients at this IP address, or in a range such as 10.0.0.0/8" };
     private readonly Option<bool> _consumer = new("--consumer") { Description = "Read on the topics and groups" };
     private readonly Option<bool> _producer =
         new("--producer") { Description = "Write on the topics and transactional ids" };

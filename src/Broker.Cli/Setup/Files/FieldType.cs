@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
@@ -36,9 +35,11 @@ internal sealed record FieldType(string Expected, Func<string, string?> Parse, s
 
     public static readonly FieldType Address = new(
         "an IP address or '*'",
-        text => text == "*" || (IPAddress.TryParse(text, out IPAddress? ip) && (text.Contains(':') || $"{ip}" == text))
-            ? text
-            : null);
+        text => text == "*" || ClientAddress.Normalize(text) is not null ? text : null);
+
+    public static readonly FieldType AddressOrRange = new(
+        "an IP address, a range such as 10.0.0.0/8, or '*'",
+        text => ClientAddress.RangeOf(text) is not null ? text : Address.Parse(text));
 
     public static readonly FieldType PositiveNumber = new(
         "a number greater than 0",

@@ -47,7 +47,7 @@ internal sealed class AclKind() : ResourceKind("acls", "ACL")
         new(Prefixed, FieldType.Flag, "Whether the names are prefixes.", FieldRole.Qualifier),
         new(Operations, OperationNames, "The operations to allow or deny.", FieldRole.Qualifier),
         new(Deny, FieldType.Flag, "Whether to deny instead of allow.", FieldRole.Qualifier),
-        new(Host, FieldType.Address, "Only for clients at this IP address.", FieldRole.Qualifier),
+        new(Host, FieldType.AddressOrRange, "Only for clients at this IP address or range.", FieldRole.Qualifier),
     ];
 
     // The broker authorizes a request once, and orders its ACLs so that a partial change grants nothing extra.

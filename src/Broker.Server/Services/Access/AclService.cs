@@ -57,8 +57,12 @@ internal sealed class AclService(IClusterView cluster, IController controller, A
             $"The name of the cluster resource is '{AclBinding.ClusterName}'.",
         _ when acl.Principal.Split(':', 2) is not [not "", not ""] =>
             $"The principal '{acl.Principal}' must have the form TYPE:NAME, such as User:alice.",
-        _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null =>
-            "The host must be an IP address or *. Host names and ranges are not supported.",
+        _ when acl.Host != AclBinding.Wildcard && ClientAddress.Normalize(acl.Host) is null
+            && ClientAddress.RangeOf(acl.Host) is null =>
+            "The host must be an IP address, a range such as 10.0.0.0/8, or *. Host names are not supported.",
+        _ when acl.Host.Contains('/')
+            && FeatureLevelPlanner.Require(cluster.Image, FeatureLevel.AclRanges, "An address range") is { } refusal =>
+            refusal.Message,
         { ResourceType: AclResourceType.Topic, PatternType: AclPatternType.Prefixed }
             when acl.ResourceName.StartsWith(AclBinding.VirtualHostPrefix, StringComparison.Ordinal) =>
             "An ACL on a virtual host must be literal. It covers all names in that host.",

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Broker.Metadata;
 using Broker.Model.Quotas;
 using Broker.Server.Budgets;
 using Broker.Server.Controller;

@@ -31,7 +31,7 @@ public sealed class AclServiceTests : IDisposable
             OnTopic(Any), OnTopic(0), OnTopic(Read, ""), OnTopic(Read, new string('x', 2000)),
             valid with { Principal = "alice" }, valid with { Principal = "User:" },
             member with { Principal = "a:b" },
-            valid with { Host = "localhost" }, valid with { Host = "10.0.0.0/8" }, valid with { Host = "10" },
+            valid with { Host = "localhost" }, valid with { Host = "10.0.0.0/33" }, valid with { Host = "10" },
             valid with { PatternType = AclPatternType.Match }, valid with { ResourceType = AclResourceType.Cluster },
             member with { Permission = AclPermission.Deny }, member with { Principal = "Role:other" },
         ];
