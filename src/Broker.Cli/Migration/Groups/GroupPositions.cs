@@ -101,6 +101,13 @@ internal static class GroupPositions
         }
     }
 
+    /// <summary>Kafka reports a drained share group with an old start offset and a lag of 0.</summary>
+    /// <param name="later">Read after the end, so that its lag covers all records before that.</param>
+    internal static GroupPosition PositionOf(QueueProgress progress, Offset end, QueueProgress? later) =>
+        progress.Backlog == 0 && later is { Backlog: 0, PendingDeadLetters: 0 }
+            ? new(progress.Partition, Math.Max(end.Value, progress.StartOffset!.Value.Value), "")
+            : new(progress.Partition, progress.StartOffset!.Value.Value, "", ProblemOf(progress, end));
+
     private static async Task<IEnumerable<GroupPosition>> FetchAsync(ClusterState cluster, string group, bool isStable)
     {
         OffsetFetchRequest request = new() { RequireStable = isStable };
@@ -125,15 +132,19 @@ internal static class GroupPositions
 
     private static async Task<IEnumerable<GroupPosition>> ReadShareAsync(ClusterState cluster, string group)
     {
-        BrokerClient client = cluster.Client;
-        IReadOnlyList<QueueProgress> all = await client.Queues.ListOffsetsAsync(group, cluster.Token);
-        if (all.FirstOrDefault(each => each is { StartOffset: null, Error: not null }) is { } failed)
-            throw new IOException($"its offset in {failed.Partition} cannot be read: {failed.Error}");
-        QueueProgress[] known = [.. all.Where(each => each.StartOffset is not null)];
-        var ends = await client.Partitions.ListOffsetsAsync(
+        QueueProgress[] known = await ReadProgressAsync(cluster, group);
+        var ends = await cluster.Client.Partitions.ListOffsetsAsync(
             known.Select(each => each.Partition), StartPosition.Latest, token: cluster.Token);
-        return known.Select(each => new GroupPosition(
-            each.Partition, each.StartOffset!.Value.Value, "", ProblemOf(each, ends[each.Partition])));
+        var later = (await ReadProgressAsync(cluster, group)).ToDictionary(each => each.Partition);
+        return known.Select(each => PositionOf(each, ends[each.Partition], later.GetValueOrDefault(each.Partition)));
+    }
+
+    private static async Task<QueueProgress[]> ReadProgressAsync(ClusterState cluster, string group)
+    {
+        IReadOnlyList<QueueProgress> all = await cluster.Client.Queues.ListOffsetsAsync(group, cluster.Token);
+        return all.FirstOrDefault(each => each is { StartOffset: null, Error: not null }) is { } failed
+            ? throw new IOException($"its offset in {failed.Partition} cannot be read: {failed.Error}")
+            : [.. all.Where(each => each.StartOffset is not null)];
     }
 
     // The lag is the distance to the end, less the records after the start offset that are finished.

@@ -1,0 +1,24 @@
+using Broker.Cli.Migration.Groups;
+using Broker.Client.Queues;
+using Broker.Model;
+using Xunit;
+
+namespace Broker.Cli.Tests.Migration;
+
+public sealed class GroupPositionsTests
+{
+    [Theory]
+    [InlineData(0L, 0L, 400, false)]
+    [InlineData(0L, 1L, 362, true)]
+    [InlineData(5L, 0L, 362, true)]
+    [InlineData(38L, 38L, 362, false)]
+    [InlineData(null, null, 362, true)]
+    public void Only_a_share_group_without_lag_moves_to_the_end(long? lag, long? later, long offset, bool isInexact)
+    {
+        QueueProgress progress = new(new("jobs", 0), new Offset(362), lag, null, null, null, null);
+
+        GroupPosition position = GroupPositions.PositionOf(progress, new(400), progress with { Backlog = later });
+
+        Assert.Equal((offset, isInexact), (position.Offset, position.Problem is not null));
+    }
+}
