@@ -114,7 +114,7 @@ public sealed class ProducerWireTests(WireCluster cluster) : IClassFixture<WireC
         Assert.Equal(
             ErrorCode.InvalidProducerEpoch, await SendAsync(leader, WireCluster.Produce(id, producer, 0, 0, id)));
         var end = new EndTxnRequest { TransactionalId = id, ProducerId = producer, Committed = true };
-        Assert.Equal(ErrorCode.InvalidTxnState, (await coordinator.AskAsync(end, 5)).ErrorCode);
+        Assert.Equal(ErrorCode.ProducerFenced, (await coordinator.AskAsync(end, 5)).ErrorCode);
 
         (end.Committed, init.ProducerId, init.ProducerEpoch) = (false, producer, 0);
         short epoch = aborts

@@ -49,7 +49,13 @@ internal static class TransactionRules
         if (state.FindEnding() is not null)
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
         if (isBehind && state.Epoch <= LastEpochGiven)
-            return new TransactionDecision(ErrorCode.None, null);
+        {
+            // The abort has bumped the epoch already, but the request may have a new timeout.
+            return state is { Status: TransactionStatus.CompleteAbort, PresumedAfter: < 0 }
+                ? TransactionDecision.Write(Renew(state, state.Producer, state.Epoch, state.LastEpoch))
+                : new TransactionDecision(ErrorCode.None, null);
+        }
+
         if (state.Status == TransactionStatus.Ongoing)
         {
             return new TransactionDecision(
@@ -262,8 +268,9 @@ internal static class TransactionRules
 
     private static TransactionDecision Repeat(TransactionState state, bool commit, ProducerId? fresh)
     {
+        // A producer repeats only its own outcome, so the coordinator has aborted this commit's transaction.
         if (state.IsCommit != commit)
-            return TransactionDecision.Refuse(ErrorCode.InvalidTxnState);
+            return TransactionDecision.Refuse(commit ? ErrorCode.ProducerFenced : ErrorCode.InvalidTxnState);
         if (state.IsEnding)
             return TransactionDecision.Refuse(ErrorCode.ConcurrentTransactions);
         if (state.Epoch <= LastEpochGiven)

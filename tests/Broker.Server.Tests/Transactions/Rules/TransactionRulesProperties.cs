@@ -125,7 +125,11 @@ public sealed class TransactionRulesProperties
                 ErrorCode expectedError = named != _behind || _phase == Phase.Open ? ErrorCode.ProducerFenced
                     : _phase == Phase.Ending ? ErrorCode.ConcurrentTransactions
                     : ErrorCode.None;
-                Assert.Equal(new TransactionDecision(expectedError, null), decision);
+                bool renews = expectedError == ErrorCode.None && _phase == Phase.Ended && !_commits;
+                Assert.Equal((expectedError, renews), (decision.Error, decision.Next is not null));
+                Assert.Equal(_state.Heir, (decision.Next ?? _state).Heir);
+                Take(decision);
+                _phase = renews ? Phase.Idle : _phase;
                 return;
             }
 
@@ -243,9 +247,10 @@ public sealed class TransactionRulesProperties
 
             ErrorCode expected = _phase switch
             {
-                Phase.Ending when isRepeated && commit != _commits => ErrorCode.InvalidTxnState,
+                _ when isRepeated && commit != _commits =>
+                    commit ? ErrorCode.ProducerFenced : ErrorCode.InvalidTxnState,
                 Phase.Ending => ErrorCode.ConcurrentTransactions,
-                Phase.Ended when isRepeated => commit == _commits ? ErrorCode.None : ErrorCode.InvalidTxnState,
+                Phase.Ended when isRepeated => ErrorCode.None,
                 Phase.Open => ErrorCode.None,
                 _ => commit ? ErrorCode.InvalidTxnState : ErrorCode.None,
             };
