@@ -56,7 +56,7 @@ internal sealed class VersionTable
         ApiKey.Produce or ApiKey.Metadata => 12,
         ApiKey.OffsetCommit => 10,
         ApiKey.OffsetFetch => 9,
-        ApiKey.DescribeGroups => 5,
+        ApiKey.DescribeGroups or ApiKey.TxnOffsetCommit => 5,
         ApiKey.AddPartitionsToTxn or ApiKey.AddOffsetsToTxn => 3,
         _ => api.MaxVersion,
     };

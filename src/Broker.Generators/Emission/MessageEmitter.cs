@@ -56,7 +56,7 @@ internal static class MessageEmitter
 
     private static void EmitBody(CodeText code, StructSchema part, StructLayout layout)
     {
-        foreach (FieldSchema field in part.Fields)
+        foreach (FieldSchema field in PropertiesOf(part))
         {
             code.Summary(field.Comment);
             bool isKept = (field.Type.IsArray && field.Type.Nullable is null) || IsAlwaysThere(field);
@@ -73,6 +73,9 @@ internal static class MessageEmitter
         WriteEmitter.Emit(code, part, layout);
     }
 
+    private static IEnumerable<FieldSchema> PropertiesOf(StructSchema part) =>
+        part.Fields.GroupBy(field => field.Name, (_, places) => places.First());
+
     private static bool IsAlwaysThere(FieldSchema field) =>
         FieldCode.IsStructAlone(field) && !FieldCode.CanBeNull(field);
 
@@ -80,7 +83,7 @@ internal static class MessageEmitter
     private static void EmitReset(CodeText code, StructSchema part)
     {
         code.Open("public void Reset()");
-        foreach (FieldSchema field in part.Fields)
+        foreach (FieldSchema field in PropertiesOf(part))
         {
             bool kept = field.Type.IsArray && !FieldCode.DefaultIsNull(field);
             if (IsAlwaysThere(field))

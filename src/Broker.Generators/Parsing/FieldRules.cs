@@ -9,7 +9,7 @@ internal static class FieldRules
     public static IEnumerable<string> Check(
         FieldSchema field, ApiLimits limits, VersionRange parent, List<FieldSchema> earlier)
     {
-        if (earlier.Any(other => other.Name == field.Name))
+        if (earlier.Any(other => other.Name == field.Name && !HasMoved(other, field)))
             yield return $"the field '{field.Name}' is there twice";
         if (field.Versions.IsEmpty)
             yield return $"the versions of '{field.Name}' lie outside {parent}";
@@ -27,6 +27,11 @@ internal static class FieldRules
         if (field.Default is not null && !IsDefaultOf(field.Default, field.Type))
             yield return $"'{field.Default}' can't be the default of '{field.Name}'";
     }
+
+    // A field may change its place between versions, as when a tagged field becomes a regular one.
+    private static bool HasMoved(FieldSchema one, FieldSchema other) =>
+        one.Versions.Within(other.Versions).IsEmpty && one is { Ignorable: true, Type.IsArray: false }
+        && (one.Type, one.Default, one.Ignorable) == (other.Type, other.Default, other.Ignorable);
 
     private static bool MayBeNull(FieldType type) =>
         type.IsArray || type.IsText || type.Kind is FieldKind.Bytes or FieldKind.Records or FieldKind.Struct;

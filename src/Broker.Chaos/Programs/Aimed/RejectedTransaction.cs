@@ -27,7 +27,7 @@ internal sealed class RejectedTransaction : AimedFault
         foreach (var topic in request.Topics)
         {
             var result = response.Topics.Add();
-            result.Name = topic.Name;
+            (result.Name, result.TopicId) = (topic.Name, topic.TopicId);
             foreach (int index in topic.Partitions.Select(partition => partition.PartitionIndex))
                 result.Partitions.Add(new() { PartitionIndex = index, ErrorCode = ErrorCode.IllegalGeneration });
         }

@@ -127,7 +127,7 @@ internal sealed class KafkaOffsets(RecordTrail trail)
         TxnOffsetCommitRequest commit =>
             from topic in commit.Topics
             from each in topic.Partitions
-            select new OffsetRange(Find(topic.Name, default, each.PartitionIndex), 0, each.CommittedOffset - 1),
+            select new OffsetRange(Find(topic.Name, topic.TopicId, each.PartitionIndex), 0, each.CommittedOffset - 1),
         ShareFetchRequest fetch => fetch.Topics.SelectMany(topic => topic.Partitions.SelectMany(each =>
             each.AcknowledgementBatches.SelectMany(batch => RangesOf(
                 topic.TopicId, each.PartitionIndex, batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes)))),

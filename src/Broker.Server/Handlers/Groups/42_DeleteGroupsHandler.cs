@@ -7,7 +7,7 @@ using Answers = Broker.Server.Handlers.Dispatch.Exchange<
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>DeleteGroups, versions 0 to 2. Deletes empty groups, and responds when their records are deleted.</summary>
+/// <summary>DeleteGroups, versions 0 to 3. Deletes empty groups, and responds when their records are deleted.</summary>
 internal sealed class DeleteGroupsHandler(GroupService groups)
     : MessageHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups)
 {
@@ -18,6 +18,7 @@ internal sealed class DeleteGroupsHandler(GroupService groups)
             DeleteGroupsResponse.DeletableGroupResult result = exchange.Response.Results.Add();
             result.GroupId = group;
             result.ErrorCode = await groups.DeleteAsync(context.Call, group);
+            result.ErrorMessage = result.ErrorCode == ErrorCode.None ? null : ErrorText.MessageFor(result.ErrorCode);
         }
 
         return true;

@@ -10,7 +10,7 @@ using Response = Broker.Protocol.Messages.StreamsGroupHeartbeatResponse;
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>StreamsGroupHeartbeat, version 0 (KIP-1071). Responds when its changes are committed.</summary>
+/// <summary>StreamsGroupHeartbeat, versions 0 and 1 (KIP-1071). Responds when its changes are committed.</summary>
 internal sealed class StreamsGroupHeartbeatHandler(StreamsGroupService streams)
     : MessageHandler<Request, Response>(ApiKey.StreamsGroupHeartbeat)
 {

@@ -10,11 +10,14 @@ using Response = Broker.Protocol.Messages.StreamsGroupDescribeResponse;
 
 namespace Broker.Server.Handlers.Groups;
 
-/// <summary>StreamsGroupDescribe, version 0 (KIP-1071). A group of another type gets GROUP_ID_NOT_FOUND.</summary>
+/// <summary>StreamsGroupDescribe, versions 0 and 1 (KIP-1071). Other groups get GROUP_ID_NOT_FOUND.</summary>
 internal sealed class StreamsGroupDescribeHandler(
     GroupService groups, StreamsGroupService streams, Authorizer authorizer)
     : MessageHandler<Request, Response>(ApiKey.StreamsGroupDescribe)
 {
+    /// <summary>As in a Kafka that has no plugin for topology descriptions (KIP-1331).</summary>
+    private const sbyte DescriptionNotStored = 1;
+
     protected override ValueTask<bool> AnswerAsync(Exchange<Request, Response> exchange, RequestContext context)
     {
         // A topology is large, so repeating an id must not multiply the response.
@@ -26,6 +29,9 @@ internal sealed class StreamsGroupDescribeHandler(
             if (found.Consumer is { Topology: { } topology } group)
             {
                 Fill(entry, group, topology);
+                entry.AssignorName = groups.AssignorOf(group);
+                if (exchange.Request.IncludeTopologyDescription)
+                    entry.TopologyDescriptionStatus = DescriptionNotStored;
                 if (exchange.Request.IncludeAuthorizedOperations)
                     entry.AuthorizedOperations = authorizer.OperationsOn(context.Call, Resource.Group(id));
             }

@@ -17,13 +17,12 @@ internal static class StreamsHeartbeatCheck
             : null;
     }
 
-    // Kafka 4.3 refuses the same parts of the protocol.
+    // Task offsets are ignored: clients send them from Kafka 4.4 on, and only warm-up tasks would need them.
     private static string? Unsupported(Request request) => request switch
     {
         { InstanceId: not null } =>
             "Streams groups have no static members. Remove group.instance.id, or use group.protocol=classic.",
-        { TaskOffsets: not null } or { TaskEndOffsets: not null } or { WarmupTasks.Count: > 0 } =>
-            "Streams groups have no warm-up tasks, and take no task offsets.",
+        { WarmupTasks.Count: > 0 } => "Streams groups have no warm-up tasks.",
         { Topology: { } topology } when topology.Subtopologies.Any(part => part.SourceTopicRegex.Count > 0) =>
             "Streams groups cannot subscribe to a pattern. List the source topics, or use group.protocol=classic.",
         _ => null,

@@ -11,9 +11,9 @@ using PartitionAnswer = Broker.Protocol.Messages.TxnOffsetCommitResponse.TxnOffs
 namespace Broker.Server.Handlers.Transactions;
 
 /// <summary>
-/// TxnOffsetCommit, versions 0 to 5, on the group's coordinator. The offsets are pending until the transaction ends. As
+/// TxnOffsetCommit, versions 0 to 6, on the group's coordinator. The offsets are pending until the transaction ends. As
 /// for records, the transaction coordinator verifies that the transaction is open. From version 5 on, the same step
-/// adds the group's partition to it.
+/// adds the group's partition to it. Version 6 identifies topics by id (KIP-1319).
 /// </summary>
 internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
     : MessageHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(ApiKey.TxnOffsetCommit)
@@ -21,6 +21,7 @@ internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
     private const short FirstThatWaitsForLoading = 2;
     private const short FirstWithAbortable = 4;
     private const short FirstThatJoins = 5;
+    private const short FirstById = 6;
 
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)
     {
@@ -30,12 +31,13 @@ internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
         foreach (TxnOffsetCommitRequest.TxnOffsetCommitRequestTopic topic in request.Topics)
         {
             TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic entry = exchange.Response.Topics.Add();
-            entry.Name = topic.Name;
+            (entry.Name, entry.TopicId) = (topic.Name, topic.TopicId);
+            bool byId = context.Version >= FirstById || !topic.TopicId.IsEmpty;
             foreach (TxnOffsetCommitRequest.TxnOffsetCommitRequestPartition part in topic.Partitions)
             {
                 results.Add(entry.Partitions.Add());
                 commits.Add(new OffsetToCommit(
-                    TopicRef.Of(topic.Name, topic.TopicId, byId: !topic.TopicId.IsEmpty),
+                    TopicRef.Of(topic.Name, topic.TopicId, byId),
                     part.PartitionIndex,
                     part.CommittedOffset,
                     part.CommittedLeaderEpoch,
@@ -57,6 +59,7 @@ internal sealed class TxnOffsetCommitHandler(OffsetService offsets)
         ErrorCode.InvalidTxnState when version >= FirstWithAbortable => ErrorCode.TransactionAbortable,
         ErrorCode.CoordinatorLoadInProgress when version < FirstThatWaitsForLoading =>
             ErrorCode.CoordinatorNotAvailable,
+        ErrorCode.GroupIdNotFound or ErrorCode.StaleMemberEpoch when version < FirstById => ErrorCode.IllegalGeneration,
         _ => error,
     };
 }

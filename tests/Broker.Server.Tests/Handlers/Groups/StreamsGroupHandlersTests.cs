@@ -173,6 +173,25 @@ public sealed class StreamsGroupHandlersTests : IDisposable
     }
 
     [Fact]
+    public async Task Version_1_accepts_task_offsets_and_stores_no_topology_description()
+    {
+        Request join = Join("one");
+        (join.TaskOffsets, join.TaskEndOffsets) = ([new() { SubtopologyId = "0", Offset = 7 }], []);
+        Response joined = await _bench.AskAsync(join, 1);
+        Assert.Equal(
+            (ErrorCode.None, -1, false), (joined.ErrorCode, joined.MaxWarmupLag, joined.TopologyDescriptionRequired));
+
+        foreach (bool includes in (bool[])[false, true])
+        {
+            StreamsGroupDescribeRequest request =
+                new() { GroupIds = { join.GroupId }, IncludeTopologyDescription = includes };
+            var group = (await _bench.AskAsync(request, 1)).Groups[0];
+            Assert.Equal(("sticky", includes ? 1 : 0), (group.AssignorName, group.TopologyDescriptionStatus));
+            Assert.Null(group.TopologyDescription);
+        }
+    }
+
+    [Fact]
     public async Task Only_an_empty_group_changes_its_topology()
     {
         await SendAsync(Join("a", epoch: 1));
