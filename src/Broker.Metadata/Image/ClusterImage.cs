@@ -88,6 +88,9 @@ public sealed record ClusterImage
     /// <summary>The cluster was created at <see cref="FeatureLevel.CheckpointIds"/>, which is the same level.</summary>
     public bool EvictsIdsEarly => AdaptsCatchUp;
 
+    /// <summary>Selects later defaults. 0 below <see cref="FeatureLevel.CreationLevels"/>.</summary>
+    internal int CreatedAtLevel { get; init; }
+
     /// <summary>The default replication factor if none is configured and there are that many voters.</summary>
     internal int BuiltInReplicationFactor { get; init; } = 1;
 
@@ -332,6 +335,7 @@ public sealed record ClusterImage
             BalancesByDefault = record.Level >= FeatureLevel.Balancer,
             KeepsBackupHistory = record.Level >= FeatureLevel.VerifiedBackups,
             AdaptsCatchUp = record.Level >= FeatureLevel.AdaptiveCatchUp,
+            CreatedAtLevel = record.Level >= FeatureLevel.CreationLevels ? record.Level : 0,
         };
     }
 

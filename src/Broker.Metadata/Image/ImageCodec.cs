@@ -35,6 +35,7 @@ public static class ImageCodec
             BalancesByDefault = image.BalancesByDefault,
             KeepsBackupHistory = image.KeepsBackupHistory,
             AdaptsCatchUp = image.AdaptsCatchUp,
+            CreatedAtLevel = image.CreatedAtLevel,
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
@@ -92,6 +93,7 @@ public static class ImageCodec
             BalancesByDefault = snapshot.BalancesByDefault,
             KeepsBackupHistory = snapshot.KeepsBackupHistory,
             AdaptsCatchUp = snapshot.AdaptsCatchUp,
+            CreatedAtLevel = snapshot.CreatedAtLevel,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),

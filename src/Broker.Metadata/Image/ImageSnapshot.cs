@@ -72,4 +72,7 @@ public sealed record ImageSnapshot(
 
     [Key(25)]
     public ClusterId Origin { get; init; }
+
+    [Key(26)]
+    public int CreatedAtLevel { get; init; }
 }

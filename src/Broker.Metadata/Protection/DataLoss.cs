@@ -48,6 +48,8 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
         "log.retention.extension.ms" when Shrinks(key) =>
             "records and offsets that only the extension kept are deleted",
         "offsets.retention.minutes" when Shrinks(key) => "the offsets of inactive groups are deleted sooner",
+        "offsets.expire.unsubscribed.enable" when bool.TryParse(after(key), out bool expires) && expires =>
+            "running groups lose old offsets of the topics that they do not subscribe to",
         "producer.id.expiration.ms" or "transactional.id.expiration.ms" when Shrinks(key) =>
             "the state of idle producers is deleted sooner",
         "backup.retained.hours" or "backup.retained.days" when KeepsFewerPoints(key) =>

@@ -299,6 +299,7 @@ public static class BrokerOptionsLoader
         TopicReplicas = values.Get(Settings.OffsetsReplicas),
         MaxMetadataLength = values.Get(Settings.OffsetMetadataLength),
         Retention = TimeSpan.FromMinutes(values.Get(Settings.OffsetsRetention)),
+        ExpiresUnused = bool.TryParse(values.Get(Settings.ExpiresUnusedOffsets), out bool expires) ? expires : null,
         CommitTimeout = values.Get(Settings.OffsetCommitTimeout),
     };
 

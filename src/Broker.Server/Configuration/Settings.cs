@@ -330,6 +330,12 @@ public static class Settings
         "offsets.retention.minutes", 10_080, 1, int.MaxValue,
         "How long an empty group's offsets are retained, in minutes; checked every `log.retention.check.interval.ms`.");
 
+    public static readonly Setting<string> ExpiresUnusedOffsets = new(
+        "offsets.expire.unsubscribed.enable", "auto", "true, false, auto",
+        "Whether a running group's offsets for a topic that it does not subscribe to expire, as in Kafka. "
+        + "`auto`: unless the cluster was upgraded from a release before 1.3.0.",
+        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
+
     public static readonly Setting<TimeSpan> OffsetCommitTimeout = SettingKind.Milliseconds(
         "offsets.commit.timeout.ms", 5_000, 1, int.MaxValue,
         "How long an offset commit waits for a majority to flush it; after a timeout its outcome is unknown.");
@@ -409,7 +415,8 @@ public static class Settings
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
         ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,
         .. RemoteLogSettings.All,
-        OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, OffsetCommitTimeout,
+        OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, ExpiresUnusedOffsets,
+        OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,
         ConsumerMigration, .. StreamsSettings.All, .. ShareSettings.All,

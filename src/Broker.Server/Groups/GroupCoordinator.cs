@@ -184,14 +184,12 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             ErrorCode error = Check();
             if (error == ErrorCode.None && _shares.Contains(group))
                 error = ErrorCode.GroupIdNotFound;
-            Func<string, bool> isRead = _ => false;
-            if (error == ErrorCode.None && _consumers.IsLive(group))
-                isRead = topic => _table.ConsumerOf(group)?.Reads(topic) == true;
-            else if (error == ErrorCode.None)
-                error = _groups.CheckOffsetDelete(group, out isRead);
+            if (error == ErrorCode.None && !_consumers.IsLive(group))
+                error = _groups.CheckOffsetDelete(group);
             if (error != ErrorCode.None)
                 return (error, []);
 
+            Func<string, bool> isRead = SubscriptionOf(group) ?? (_ => false);
             outcomes = [.. partitions.Select(
                 one => isRead(one.Topic) ? ErrorCode.GroupSubscribedToTopic : ErrorCode.None)];
             OffsetRecord[] gone = [.. partitions
@@ -220,6 +218,10 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             _partition.Guard(table => _ = _partition.GuardAsync(RemoveAsync(choose(table, IsLive))), _table);
         }
     }
+
+    /// <summary>Deletes expired offsets and groups. Does nothing on an inactive coordinator.</summary>
+    public void Expire(OffsetExpiry expiry) =>
+        Forget((table, isLive) => expiry.Select(table, isLive, SubscriptionOf));
 
     /// <summary>Reads the groups for an admin request. <paramref name="look"/> is called under the lock.</summary>
     public (ErrorCode Error, T? Found) Look<T>(Func<GroupViews, T> look)
@@ -293,6 +295,12 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         _budget.Close();
     }
 
+    /// <summary>Whether the members may be reading a topic. Null for a group without members.</summary>
+    private Func<string, bool>? SubscriptionOf(string group) =>
+        _table.ConsumerOf(group) is { Members.IsEmpty: false } consumer
+            ? consumer.Reads
+            : _groups.SubscriptionOf(group);
+
     private ErrorCode CheckNow()
     {
         lock (_gate)
@@ -311,18 +319,13 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
         string group, MemberClaim claim, IReadOnlyList<OffsetRecord> offsets, bool isTransactional)
     {
         if (_shares.Contains(group))
-            return isTransactional ? ErrorCode.IllegalGeneration : ErrorCode.GroupIdNotFound;
+            return ErrorCode.GroupIdNotFound;
         if (_table.ConsumerOf(group) is { Members.IsEmpty: false } consumer)
         {
             // A producer that was given only the group id sends no member.
             if (isTransactional && claim is { Generation: -1, MemberId.Length: 0, InstanceId: null })
                 return ErrorCode.None;
-            if (OwnsSinceClaimedEpoch(consumer, claim, offsets))
-                return ErrorCode.None;
-
-            // TxnOffsetCommit knows generations, not member epochs.
-            ErrorCode claimed = Check(consumer, claim);
-            return isTransactional && claimed == ErrorCode.StaleMemberEpoch ? ErrorCode.IllegalGeneration : claimed;
+            return OwnsSinceClaimedEpoch(consumer, claim, offsets) ? ErrorCode.None : Check(consumer, claim);
         }
 
         if (_groups.Find(group) is null && _table.MetadataOf(group) is null)
@@ -333,7 +336,7 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
             // The sender may be the group's last member, and not know that it was removed. This makes it rejoin.
             if (_table.ConsumerOf(group) is not null || _table.OffsetsOf(group).Count > 0)
                 return ErrorCode.UnknownMemberId;
-            return isTransactional ? ErrorCode.IllegalGeneration : ErrorCode.GroupIdNotFound;
+            return ErrorCode.GroupIdNotFound;
         }
 
         LiveGroup live = _groups.Get(group);

@@ -48,14 +48,19 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     /// <summary>Generates a member id for a client that sends none.</summary>
     public string NewMemberId() => resources.NewId().ToString();
 
-    /// <summary>Deletes the offsets and groups that have had no members for the retention period.</summary>
-    public void Expire(TimeSpan retention)
+    /// <summary>Deletes the offsets and groups that were not used for the retention period.</summary>
+    /// <param name="coversRunning">Null leaves it to the cluster's default.</param>
+    public void Expire(TimeSpan retention, bool? coversRunning = null)
     {
         long now = resources.Time.ExpiryNow();
-        long before = now - (long)retention.TotalMilliseconds;
+        OffsetExpiry expiry = new(
+            now - (long)retention.TotalMilliseconds,
+            now,
+            coversRunning ?? cluster.Image.CreatedAtLevel >= FeatureLevel.UnsubscribedOffsets);
         foreach (GroupCoordinator coordinator in All())
         {
-            coordinator.Forget((table, isLive) => [.. OffsetExpiry.Of(table, isLive, before, now), .. Lost(table)]);
+            coordinator.Expire(expiry);
+            coordinator.Forget((table, _) => Lost(table));
             coordinator.Partition.Guard(static each => each.ExpireShareGroups(), coordinator);
         }
     }

@@ -90,21 +90,24 @@ internal sealed class LiveGroups(
         return ErrorCode.None;
     }
 
-    /// <param name="isRead">Whether a topic's offsets are in use.</param>
-    public ErrorCode CheckOffsetDelete(string id, out Func<string, bool> isRead)
+    public ErrorCode CheckOffsetDelete(string id)
     {
-        isRead = _ => false;
         if (Find(id) is not { } live)
             return table.Ids.Contains(id) ? ErrorCode.None : ErrorCode.GroupIdNotFound;
-        if (live.Group.MemberCount == 0)
-            return ErrorCode.None;
-        if (live.Group.ProtocolType != Subscriptions.ProtocolType)
-            return ErrorCode.NonEmptyGroup;
+        return live.Group.MemberCount == 0 || live.Group.ProtocolType == Subscriptions.ProtocolType
+            ? ErrorCode.None
+            : ErrorCode.NonEmptyGroup;
+    }
+
+    /// <summary>Whether the members may be reading a topic. Null for a group without members.</summary>
+    public Func<string, bool>? SubscriptionOf(string id)
+    {
+        if (Find(id)?.Group is not { MemberCount: > 0 } group)
+            return null;
 
         // Subscriptions are unknown during a rebalance, so every topic counts as in use.
-        SortedSet<string>? topics = Subscriptions.Of(live.Group.Describe());
-        isRead = topic => topics is null || live.Group.State != GroupState.Stable || topics.Contains(topic);
-        return ErrorCode.None;
+        return group is { State: GroupState.Stable, ProtocolType: Subscriptions.ProtocolType }
+            && Subscriptions.InUse(group.Describe()) is { } topics ? topics.Contains : _ => true;
     }
 
     /// <summary>Runs after each call to a group: appends its pending writes, and sets its timer.</summary>

@@ -9,44 +9,55 @@ namespace Broker.Server.Groups;
 
 /// <summary>
 /// Selects expired offsets. An empty group keeps an offset for the retention period, counted from the commit or from
-/// when its last member left, whichever is later. The group is deleted with its last offset.
+/// when its last member left, whichever is later. The group is deleted with its last offset. A running group keeps the
+/// offsets of a topic that it does not subscribe to for the retention period after the commit.
 /// </summary>
-internal static class OffsetExpiry
+/// <param name="Before">The retention cutoff, in Unix milliseconds.</param>
+/// <param name="CoversRunning">Otherwise a running group keeps all its offsets.</param>
+internal readonly record struct OffsetExpiry(long Before, long Now, bool CoversRunning)
 {
     /// <summary>Such a group holds a redrive's position. If it expired, the next run would repeat records.</summary>
     public const string RedriveSuffix = ".redrive";
 
-    /// <summary>Returns the tombstones. Skips live groups, which have current or pending members.</summary>
-    /// <param name="before">The retention cutoff, in Unix milliseconds.</param>
-    public static IReadOnlyList<GroupRecord> Of(GroupTable table, Func<string, bool> isLive, long before, long now)
+    /// <summary>Returns the tombstones.</summary>
+    /// <param name="isLive">Whether a group has current or pending members.</param>
+    /// <param name="subscriptionOf">Returns a test for a group's topics; null if it has no members yet.</param>
+    public IReadOnlyList<GroupRecord> Select(
+        GroupTable table, Func<string, bool> isLive, Func<string, Func<string, bool>?> subscriptionOf)
     {
         var gone = new List<GroupRecord>();
-        foreach (string group in table.Ids.Where(group => !isLive(group)))
+        foreach (string group in table.Ids)
         {
+            Func<string, bool>? reads = null;
+            if (isLive(group) && (!CoversRunning || (reads = subscriptionOf(group)) is null))
+                continue;
+
             StoredGroup? stored = table.MetadataOf(group);
             ConsumerGroup? consumer = table.ConsumerOf(group);
-            long since = stored?.Since ?? consumer?.Since ?? -1;
+            long since = reads is not null ? -1 : stored?.Since ?? consumer?.Since ?? -1;
             IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets = table.OffsetsOf(group);
             bool isRedrive = group.EndsWith(RedriveSuffix, StringComparison.Ordinal);
             int left = offsets.Count;
             foreach ((TopicPartition partition, CommittedOffset offset) in offsets)
             {
                 // A tombstone would also discard the pending transactional offset.
-                if (table.Pending.Has(group, partition))
+                if (table.Pending.Has(group, partition) || reads?.Invoke(partition.Topic) == true)
                     continue;
 
                 bool isOver = offset.ExpireTimestamp >= 0
-                    ? offset.ExpireTimestamp < now
-                    : !isRedrive && Math.Max(offset.CommitTimestamp, since) < before;
+                    ? offset.ExpireTimestamp < Now
+                    : !isRedrive && Math.Max(offset.CommitTimestamp, since) < Before;
                 if (!isOver)
                     continue;
                 gone.Add(new OffsetRecord(group, partition, null));
                 left--;
             }
 
-            if (left == 0 && stored is not null && since < before)
+            if (left > 0 || reads is not null || since >= Before)
+                continue;
+            if (stored is not null)
                 gone.Add(new GroupMetadataRecord(group, null));
-            if (left == 0 && consumer is not null && since < before)
+            if (consumer is not null)
                 gone.AddRange(Changes.End(consumer));
         }
 

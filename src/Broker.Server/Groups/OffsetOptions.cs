@@ -13,6 +13,9 @@ public sealed record OffsetOptions
     /// <summary>How long a group without members keeps its offsets.</summary>
     public required TimeSpan Retention { get; init; }
 
+    /// <summary>Whether a running group's offsets of other topics expire. Null for the cluster's default.</summary>
+    internal bool? ExpiresUnused { get; init; }
+
     /// <summary>An offset commit times out after this long, with an unknown outcome.</summary>
     public required TimeSpan CommitTimeout { get; init; }
 }

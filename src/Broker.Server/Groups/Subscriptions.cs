@@ -37,6 +37,14 @@ internal static class Subscriptions
         return topics;
     }
 
+    /// <summary>Adds the assigned topics: a static member that changes its subscription keeps its assignment.</summary>
+    public static SortedSet<string>? InUse(GroupMetadata group)
+    {
+        SortedSet<string>? topics = Of(group);
+        topics?.UnionWith(group.Members.SelectMany(each => PartitionsOf(each.Assignment)).Select(each => each.Topic));
+        return topics;
+    }
+
     /// <summary>Parses a subscription. Returns null if it is malformed.</summary>
     public static ConsumerProtocolSubscription? Read(ReadOnlyMemory<byte> subscription) =>
         Read(subscription, ConsumerProtocolSubscription.MaxVersion, new ConsumerProtocolSubscription());

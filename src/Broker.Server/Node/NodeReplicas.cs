@@ -255,7 +255,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private void Expire(BrokerOptions options)
     {
-        Groups.Expire(options.Offsets.Retention + options.Backup.RetentionExtension);
+        Groups.Expire(options.Offsets.Retention + options.Backup.RetentionExtension, options.Offsets.ExpiresUnused);
         Transactions.Expire(options.Transactions.IdExpiration);
         Queues.Replicas.Expire();
     }

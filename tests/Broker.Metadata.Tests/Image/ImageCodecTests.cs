@@ -43,6 +43,16 @@ public sealed class ImageCodecTests
     }
 
     [Theory]
+    [InlineData(11, 0)]
+    [InlineData(12, 12)]
+    public void The_level_of_a_creation_is_stored_only_if_no_release_would_drop_it(int level, int stored)
+    {
+        ClusterImage image = ClusterImage.Empty.Then(new ClusterCreated(Cluster.Id, level));
+
+        Assert.Equal(stored, ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image))).CreatedAtLevel);
+    }
+
+    [Theory]
     [InlineData(10, false)]
     [InlineData(11, true)]
     public void Only_a_new_cluster_adapts_its_catch_up_rate_and_hashes_that_field(int level, bool isNew)

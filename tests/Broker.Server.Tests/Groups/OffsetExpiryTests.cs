@@ -14,7 +14,7 @@ public sealed class OffsetExpiryTests
     public void A_redrive_position_is_kept_until_its_topic_is_deleted()
     {
         Commit("workers.redrive", 0, at: 10);
-        Assert.Empty(OffsetExpiry.Of(_table, _ => false, before: 20, now: 40));
+        Assert.Empty(Expire(before: 20, now: 40));
         Assert.Single(OffsetExpiry.Of(_table, _ => true));
     }
 
@@ -29,7 +29,7 @@ public sealed class OffsetExpiryTests
         Commit("gone", 0, at: 10);
         Commit("live", 0, at: 10);
 
-        IReadOnlyList<GroupRecord> gone = OffsetExpiry.Of(_table, group => group == "live", before: 20, now: 40);
+        IReadOnlyList<GroupRecord> gone = Expire(before: 20, now: 40);
 
         Assert.Equal(
             [
@@ -44,8 +44,8 @@ public sealed class OffsetExpiryTests
     public void An_offset_with_an_end_of_its_own_goes_then()
     {
         _table.Apply(new OffsetRecord("g", Orders(0), new CommittedOffset(1, -1, "", 10, 50)));
-        Assert.Empty(OffsetExpiry.Of(_table, _ => false, before: 20, now: 49));
-        Assert.Single(OffsetExpiry.Of(_table, _ => false, before: 5, now: 51));
+        Assert.Empty(Expire(before: 20, now: 49));
+        Assert.Single(Expire(before: 5, now: 51));
     }
 
     [Fact]
@@ -58,6 +58,9 @@ public sealed class OffsetExpiryTests
     }
 
     private static TopicPartition Orders(int partition) => new("orders", partition);
+
+    private IReadOnlyList<GroupRecord> Expire(long before, long now) =>
+        new OffsetExpiry(before, now, CoversRunning: true).Select(_table, group => group == "live", _ => _ => true);
 
     private void Commit(string group, int partition, long at) =>
         _table.Apply(new OffsetRecord(group, Orders(partition), new CommittedOffset(1, -1, "", at)));

@@ -36,6 +36,10 @@ public static class DynamicSettings
         DynamicSetting.Of(Settings.DemotesSlowBroker, (options, value) =>
             options with { DemotesSlowBroker = bool.TryParse(value, out bool isOn) ? isOn : null })
             .From(FeatureLevel.SlowBrokers),
+        DynamicSetting.Of(Settings.ExpiresUnusedOffsets, (options, value) => options with
+        {
+            Offsets = options.Offsets with { ExpiresUnused = bool.TryParse(value, out bool isOn) ? isOn : null },
+        }).From(FeatureLevel.UnsubscribedOffsets),
         .. BalancerSettings.Dynamic,
         .. BudgetSettings.Dynamic,
         .. BackupSettings.Dynamic,
