@@ -24,7 +24,7 @@ internal sealed class OffsetForLeaderEpochHandler(PartitionService partitions)
                 answer.Partition = part.Partition;
                 (answer.ErrorCode, EpochEnd end) = await partitions.EndOfEpochAsync(
                     context.Call, new(wish.Topic, part.Partition), new(part.LeaderEpoch), new(part.CurrentLeaderEpoch));
-                if (answer.ErrorCode == ErrorCode.None)
+                if (answer.ErrorCode == ErrorCode.None && part.LeaderEpoch >= 0)
                     (answer.LeaderEpoch, answer.EndOffset) = (end.Epoch.Value, end.End.Value);
             }
         }

@@ -67,10 +67,7 @@ internal sealed class DescribeTopicPartitionsHandler(
         entry.Name = name;
         (_, _, entry.ErrorCode, TopicImage? topic) = metadata.Describe(call, name);
         if (topic is null)
-        {
-            room--;
             return true;
-        }
 
         entry.TopicId = topic.Id;
         entry.IsInternal = InternalTopics.IsInternal(name);

@@ -54,6 +54,51 @@ public sealed class GroupWireTests : IDisposable
     }
 
     [Fact]
+    public async Task TxnOffsetCommit_6_has_topic_ids_and_the_errors_of_the_consumer_protocol()
+    {
+        (ProducerId producer, _) = await _bench.InitAsync();
+        (TopicId id, TopicId deleted) = (await TopicIdAsync(), TopicId.New(new Random(1)));
+        Assert.Equal(ErrorCode.GroupIdNotFound, await CommitByIdAsync(id, 1));
+        Assert.Equal(ErrorCode.IllegalGeneration, await CommitAsync(producer, "a", 1, 0));
+        int epoch = (await JoinAsync("a")).MemberEpoch;
+
+        Assert.Equal(ErrorCode.UnknownTopicId, await CommitByIdAsync(deleted, epoch));
+        Assert.Equal(ErrorCode.UnknownTopicId, await CommitByIdAsync(TopicId.Empty, epoch));
+        Assert.Equal(ErrorCode.StaleMemberEpoch, await CommitByIdAsync(id, epoch + 1));
+        Assert.Equal(ErrorCode.None, await CommitByIdAsync(id, epoch));
+
+        async Task<ErrorCode> CommitByIdAsync(TopicId topic, int memberEpoch)
+        {
+            var request = new TxnOffsetCommitRequest { GroupId = Group, MemberId = "a", GenerationId = memberEpoch };
+            (request.TransactionalId, request.ProducerId) = (TransactionHandlerBench.Id, producer);
+            request.Topics.Add(new() { Name = Topic, TopicId = topic, Partitions = { new() } });
+            var result = Assert.Single((await _bench.AskAsync(request, 6)).Topics);
+            Assert.Equal(topic, result.TopicId);
+            return result.Partitions[0].ErrorCode;
+        }
+    }
+
+    [Fact]
+    public async Task DeleteGroups_3_has_a_message()
+    {
+        await JoinAsync("a");
+        DeleteGroupsResponse response = await _bench.AskAsync(new DeleteGroupsRequest { GroupsNames = { Group } }, 3);
+        Assert.Equal("The group has members.", response.Results[0].ErrorMessage);
+    }
+
+    [Fact]
+    public async Task A_repeated_join_does_not_let_an_older_epoch_commit()
+    {
+        await JoinAsync("b");
+        await HeartbeatAsync("b", -1);
+        int epoch = (await JoinAsync("a")).MemberEpoch;
+        Assert.Equal(epoch, (await JoinAsync("a")).MemberEpoch);
+
+        Assert.Equal(ErrorCode.StaleMemberEpoch, await CommitAsync("a", epoch - 1, 0));
+        Assert.Equal(ErrorCode.None, await CommitAsync("a", epoch, 0));
+    }
+
+    [Fact]
     public async Task An_older_epoch_commits_only_partitions_owned_ever_since()
     {
         (ProducerId producer, _) = await _bench.InitAsync();

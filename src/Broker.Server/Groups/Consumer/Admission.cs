@@ -77,8 +77,13 @@ internal static class Admission
         return (Update(group, member, ask), null);
     }
 
-    private static CurrentAssignment Anew(CurrentAssignment holding) =>
-        holding with { Epoch = 0, PreviousEpoch = 0, Since = AssignmentEpochs.None };
+    // The partitions keep their epochs, so that a commit from before the member owned them stays fenced.
+    private static CurrentAssignment Anew(CurrentAssignment holding) => holding with
+    {
+        Epoch = 0,
+        PreviousEpoch = 0,
+        Since = new(holding.Assigned.Select(each => (each, Math.Max(0, holding.EpochOf(each)))), int.MaxValue),
+    };
 
     private static ConsumerGroup Update(ConsumerGroup group, ConsumerMember member, HeartbeatArgs ask)
     {

@@ -250,12 +250,14 @@ internal sealed partial class ConsumerGroups(
             return answer;
 
         live.Sessions.Heard(ask.MemberId, ask.Owned, Now);
-        bool isKnown = !ask.IsFull && answer.Assigned?.Equals(live.Sessions.OwnedBy(ask.MemberId)) == true;
-        if (ask.Streams is not null && !ask.IsLeave && table.ConsumerOf(live.Id) is { Topology: not null } group)
+        ConsumerGroup? group = table.ConsumerOf(live.Id);
+
+        // The member may be losing partitions or tasks that it has received, but not reported yet.
+        bool isKnown = !ask.IsFull && answer.Assigned?.Equals(live.Sessions.OwnedBy(ask.MemberId)) == true
+            && group?.Members.GetValueOrDefault(ask.MemberId)?.Current.State != MemberState.Revoking;
+        if (ask.Streams is not null && !ask.IsLeave && group is { Topology: not null })
         {
-            // The member may be losing tasks that it has received, but not reported yet.
-            isKnown &= ask.Epoch == answer.Epoch
-                && group.Members.GetValueOrDefault(ask.MemberId)?.Current.State != MemberState.Revoking;
+            isKnown &= ask.Epoch == answer.Epoch;
             answer = answer with { Group = group };
         }
 

@@ -52,8 +52,14 @@ internal sealed record HeartbeatArgs
     public bool IsFull =>
         IsJoin || (RebalanceTimeout is not null && (Topics ?? (object?)Pattern) is not null && Owned is not null);
 
-    /// <summary>Applies this heartbeat to the member's previous subscription.</summary>
-    public Subscription Change(Subscription known) => new()
+    /// <summary>
+    /// Applies this heartbeat to the member's previous subscription. A join replaces that, since it may come from a
+    /// restarted static member with another protocol or configuration.
+    /// </summary>
+    public Subscription Change(Subscription known) =>
+        Merge(IsJoin ? Subscription.None with { InstanceId = known.InstanceId, Process = known.Process } : known);
+
+    private Subscription Merge(Subscription known) => new()
     {
         InstanceId = InstanceId ?? known.InstanceId,
         RackId = RackId ?? known.RackId,

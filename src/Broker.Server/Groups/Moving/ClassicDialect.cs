@@ -77,8 +77,12 @@ internal static class ClassicDialect
     public static SyncAnswer Sync(ConsumerGroup group, SyncAsk ask)
     {
         ErrorCode error = Check(group, ask.Claim, out ConsumerMember member);
-        if (error == ErrorCode.None && ask.ProtocolType is not (null or Subscriptions.ProtocolType))
+        if (error == ErrorCode.None && (ask.ProtocolType is not (null or Subscriptions.ProtocolType)
+            || (ask.ProtocolName is { } name && name != member.Subscription.Classic!.Protocols[0].Name)))
+        {
             error = ErrorCode.InconsistentGroupProtocol;
+        }
+
         bool isBehind = error == ErrorCode.None && member.Current.Epoch < group.Epoch;
         if (isBehind && member.Current.State != MemberState.Revoking)
             error = ErrorCode.RebalanceInProgress;
@@ -86,7 +90,7 @@ internal static class ClassicDialect
         {
             Error = ErrorCode.None,
             ProtocolType = Subscriptions.ProtocolType,
-            ProtocolName = ask.ProtocolName ?? member.Subscription.Classic!.Protocols[0].Name,
+            ProtocolName = member.Subscription.Classic!.Protocols[0].Name,
             Assignment = Subscriptions.Write(member.Current.Assigned, group.Topics),
         };
     }

@@ -50,7 +50,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(MembershipService members)
     {
         (response.ErrorCode, response.ErrorMessage) = (answer.Error, answer.Message);
         (response.MemberId, response.MemberEpoch) = (answer.MemberId, answer.Epoch);
-        if (answer.Error != ErrorCode.None)
+        if (answer.Error != ErrorCode.None || answer.Epoch < 0)
             return;
 
         response.HeartbeatIntervalMs = (int)members.HeartbeatIntervalOf(group).TotalMilliseconds;

@@ -61,7 +61,10 @@ internal sealed class ConsumerGroupDescribeHandler(GroupService groups, ICluster
             (told.ClientId, told.ClientHost) = (said.ClientId, said.ClientHost);
             told.SubscribedTopicNames.AddRange(said.Topics);
             told.SubscribedTopicRegex = said.Pattern;
-            foreach ((TopicId topic, string name, IEnumerable<int> partitions) in Named(member.Current.Assigned))
+
+            // The member still owns the partitions that it has not released.
+            PartitionSet owned = member.Current.Assigned.With(member.Current.Revoking);
+            foreach ((TopicId topic, string name, IEnumerable<int> partitions) in Named(owned))
             {
                 ConsumerGroupDescribeResponse.CurrentPartitions has = told.Assignment.TopicPartitions.Add();
                 (has.TopicId, has.TopicName) = (topic, name);

@@ -150,6 +150,64 @@ public sealed class ConsumerGroupHandlersTests : IDisposable
         Assert.Equal((2, 3), (more.MemberEpoch, AssignedTo(more)!.Split(',').Length));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_static_member_that_restarts_has_only_its_new_subscription(bool isClassic)
+    {
+        _bench.Handlers.Cluster.AddTopic("audit", 1);
+        await AskAsync(JoinOf("other"), 1);
+        ConsumerGroupHeartbeatRequest old = JoinOf("old", "instance");
+        (old.SubscribedTopicRegex, old.ServerAssignor, old.RackId) = ("aud.*", "range", "east");
+        await AskAsync(old, 1);
+        await AskAsync(LeaveOf("old", "instance"), 1);
+
+        if (isClassic)
+            await ClassicAsync(_bench, "", "instance");
+        else
+            await AskAsync(JoinOf("new", "instance"), 1);
+
+        var group = (await _bench.AskAsync(new ConsumerGroupDescribeRequest { GroupIds = { "g" } }, 1)).Groups[0];
+        var member = group.Members.Single(each => each.InstanceId == "instance");
+        Assert.Equal(("uniform", null, null), (group.AssignorName, member.SubscribedTopicRegex, member.RackId));
+        Assert.DoesNotContain(member.TargetAssignment.TopicPartitions, each => each.TopicName == "audit");
+    }
+
+    [Theory]
+    [InlineData(true, null, "orders")]
+    [InlineData(false, null, "orders")]
+    [InlineData(true, false, "audit,orders")]
+    [InlineData(false, false, "audit,orders")]
+    public async Task A_running_group_loses_only_old_offsets_of_other_topics(bool isClassic, bool? isOn, string kept)
+    {
+        _bench.Handlers.Cluster.AddTopic("audit", 1);
+        var commit = new OffsetCommitRequest { GroupId = "g" };
+        commit.Topics.Add(new() { Name = "audit", Partitions = { new() } });
+        commit.Topics.Add(new() { Name = "orders", Partitions = { new() } });
+        await _bench.AskAsync(commit, 9);
+        if (isClassic)
+        {
+            string member = (await ClassicAsync("")).MemberId;
+            int generation = (await ClassicAsync(member)).GenerationId;
+            Assert.Equal("audit,orders", await ExpireAsync(-TimeSpan.FromHours(1)));
+            await SyncAsync(member, generation, 0, 1);
+        }
+        else
+            await AskAsync(JoinOf("one"), 1);
+
+        Assert.Equal("audit,orders", await ExpireAsync(TimeSpan.FromHours(1)));
+        Assert.Equal(kept, await ExpireAsync(-TimeSpan.FromHours(1)));
+
+        async Task<string> ExpireAsync(TimeSpan retention)
+        {
+            _bench.Handlers.Services.Groups.Expire(retention, isOn);
+            _bench.Log.TakeProposals();
+            _bench.Log.CommitAll();
+            var fetch = new OffsetFetchRequest { Groups = { new() { GroupId = "g", Topics = null } } };
+            return string.Join(',', (await _bench.AskAsync(fetch, 9)).Groups[0].Topics.Select(each => each.Name));
+        }
+    }
+
     [Fact]
     public async Task Offsets_are_committed_and_fetched_in_the_epoch_that_a_member_is_in()
     {
@@ -327,12 +385,13 @@ public sealed class ConsumerGroupHandlersTests : IDisposable
 
     private Task<JoinGroupResponse> ClassicAsync(string member) => ClassicAsync(_bench, member);
 
-    private static Task<JoinGroupResponse> ClassicAsync(CoordinatedBench bench, string member)
+    private static Task<JoinGroupResponse> ClassicAsync(CoordinatedBench bench, string member, string? instance = null)
     {
         var request = new JoinGroupRequest
         {
             GroupId = "g",
             MemberId = member,
+            GroupInstanceId = instance,
             ProtocolType = "consumer",
             SessionTimeoutMs = 30_000,
             RebalanceTimeoutMs = 60_000,
