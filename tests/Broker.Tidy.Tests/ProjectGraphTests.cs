@@ -59,9 +59,9 @@ public sealed class ProjectGraphTests
             "Broker.Simulation.Tests", "Broker.Interop.Tests", "Broker.Tidy.Tests", "Broker.Benchmarks",
             "Broker.Mutants", "Broker.Samples.Tests", "Broker.Browser.Tests", "Broker.Aspire.Tests",
 
-            // No suites: the simulator itself, which scripts/simulate runs, and what scripts/record-fixtures runs to
-            // record stock clients.
-            "Broker.Simulation", "Broker.Protocol.Recorder",
+            // No suites: the simulator itself, which scripts/simulate runs, and the programs of scripts/record-fixtures
+            // and scripts/compare-kafka.
+            "Broker.Simulation", "Broker.Protocol.Recorder", "Broker.Comparison",
 
             // The library with which suites test thread interleavings.
             "Broker.Interleaving",
