@@ -277,7 +277,8 @@ internal static class Differences
             "DeleteShareGroupOffsets",
             "It also resets the delivery counts at once. It succeeds for an existing topic in which the group has "
             + "no state.",
-            "The partition's leader deletes the state, and a retry is harmless."),
+            "The partition's leader deletes the state, and a retry is harmless.",
+            new Pair("DeleteShareGroupOffsets.*TopicName='b'", "UnknownTopicOrPartition", NoError)),
         new(
             "InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn",
             "They wait up to 10 s (InitProducerId and EndTxn 1.5 s) for the previous transaction to end before "

@@ -27,10 +27,10 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.AddPartitionsToTxn, 0, 0, 5, 3)]
     [InlineData(ApiKey.AddOffsetsToTxn, 0, 0, 4, 3)]
     [InlineData(ApiKey.EndTxn, 0, 0, 5, 3)]
-    [InlineData(ApiKey.TxnOffsetCommit, 0, 0, 5, 3)]
+    [InlineData(ApiKey.TxnOffsetCommit, 0, 0, 6, 3)]
     [InlineData(ApiKey.DescribeConfigs, 1, 1, 4, 4)]
     [InlineData(ApiKey.CreatePartitions, 0, 0, 3, 2)]
-    [InlineData(ApiKey.DeleteGroups, 0, 0, 2, 2)]
+    [InlineData(ApiKey.DeleteGroups, 0, 0, 3, 2)]
     [InlineData(ApiKey.ElectLeaders, 0, 0, 2, 2)]
     [InlineData(ApiKey.IncrementalAlterConfigs, 0, 0, 1, 1)]
     [InlineData(ApiKey.AlterPartitionReassignments, 0, 0, 1, 0)]
@@ -51,8 +51,8 @@ public sealed class ApiCatalogueTests
     [InlineData(ApiKey.CreateAcls, 1, 1, 3, 2)]
     [InlineData(ApiKey.DeleteAcls, 1, 1, 3, 2)]
     [InlineData(ApiKey.UnregisterBroker, 0, 0, 0, 0)]
-    [InlineData(ApiKey.StreamsGroupHeartbeat, 0, 0, 0, 0)]
-    [InlineData(ApiKey.StreamsGroupDescribe, 0, 0, 0, 0)]
+    [InlineData(ApiKey.StreamsGroupHeartbeat, 0, 0, 1, 0)]
+    [InlineData(ApiKey.StreamsGroupDescribe, 0, 0, 1, 0)]
     [InlineData(ApiKey.Admin, 0, 0, 0, 0)]
     public void The_versions_are_those_of_the_design(ApiKey key, short min, short served, short max, short flexible)
     {
