@@ -50,6 +50,10 @@ internal static class Differences
             "It equals the first response.",
             new Mask("Produce.*producer", @"LogAppendTimeMs=1\d{3}\b")),
         new(
+            "transactional Produce",
+            "A repeated batch of the previous transaction does not make the next batch fail.",
+            "The next batch has the expected sequence number."),
+        new(
             "Produce 12, TxnOffsetCommit 5",
             "A write that is too large does not add its partition to the transaction.",
             "It is checked before the coordinator is called."),
@@ -122,6 +126,15 @@ internal static class Differences
             new Pair("AlterClientQuotas.*Key='speed' [^}]*Remove=True", NoError, "InvalidRequest")
             { Diverges = true },
             new Pair("IncrementalAlterConfigs.*ConfigOperation=3 Value='shred'", NoError, "InvalidConfig")
+            { Diverges = true }),
+        new(
+            "IncrementalAlterConfigs",
+            "Subtracting every item of `cleanup.policy` is refused.",
+            "The topic would grow without limit. An empty list can be set explicitly.",
+            new Pair(
+                "IncrementalAlterConfigs.*'cleanup.policy' ConfigOperation=3 Value='(delete|compact)",
+                NoError,
+                "InvalidConfig")
             { Diverges = true }),
         new(
             "DescribeClientQuotas",
@@ -216,6 +229,7 @@ internal static class Differences
             "The new assignment does not depend on one from the other protocol.",
             new Mask(@"ConsumerGroupHeartbeat.*InstanceId.*Names=.*TopicPartitions=\[\]", @"MemberEpoch=\w+")
             { Diverges = true },
+            new Pair("TargetsAfterUpgrade", "", "") { Diverges = true },
             new Pair("StateAfterDowngrade.*InstanceId", "Stable", "PreparingRebalance") { Diverges = true },
             new Pair("JoinGroup.*InstanceId", "GenerationId=0", "GenerationId=e") { Diverges = true }),
         new(
@@ -227,7 +241,8 @@ internal static class Differences
             "a group's change of protocol",
             "Classic members need no common assignor while the group has other members. Afterwards, each supports only "
             + "the selected assignor until it rejoins.",
-            "The broker assigns the partitions meanwhile, and a classic group stores one assignor."),
+            "The broker assigns the partitions meanwhile, and a classic group stores one assignor.",
+            new Pair("JoinGroup", "InconsistentGroupProtocol", "^(?!.*(Leader|Error))") { Diverges = true }),
         new(
             "StreamsGroupHeartbeat",
             "An empty group accepts a new topology. See [Kafka "

@@ -6,6 +6,9 @@ namespace Broker.Comparison.Steps;
 /// <summary>The consumer protocol (KIP-848).</summary>
 internal sealed class ConsumerMembers(Session session, Topics topics, Offsets offsets)
 {
+    /// <summary>Whether the last join was that of a former classic member, and its targets are not noted yet.</summary>
+    private bool _hasUpgraded;
+
     public bool WasUsed { get; private set; }
 
     private Dice Dice => session.Dice;
@@ -14,6 +17,7 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
 
     public async Task JoinAsync(Member member)
     {
+        _hasUpgraded = member.IsClassic;
         (member.IsClassic, WasUsed) = (false, true);
         member.Topics = [.. Dice.Some(topics.Any(), topics.Any()).Distinct()];
         ConsumerGroupHeartbeatRequest request = Request(member, epoch: 0);
@@ -39,7 +43,7 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
     {
         ConsumerGroupHeartbeatRequest request =
             Request(member, !isValid && Dice.Chance(8) ? member.Epoch + 5 : member.Epoch);
-        if (Dice.Chance(20) && !await MayBeRevokingAsync(member))
+        if (!isValid && Dice.Chance(20) && !await MayBeRevokingAsync(member))
             request.SubscribedTopicNames = [.. member.Topics = Dice.Mostly([topics.Any()], Array.Empty<string>())];
         if (Dice.Chance(75))
         {
@@ -83,9 +87,10 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
                 select ($"{topic.TopicName[^1]}{index}", member.ClientId)).Order(),
         ];
         string partitions = string.Concat(targets.Select(each => each.Partition));
-        string owners = string.Concat(targets.Select(each => each.Client));
+        string text = $"{partitions}|{string.Concat(targets.Select(each => each.Client))}";
         if (targets is not [])
-            session.Note("Targets", request, $"{partitions}|{owners}", explainsLast);
+            session.Note(_hasUpgraded ? "TargetsAfterUpgrade" : "Targets", request, text, explainsLast);
+        _hasUpgraded = false;
     }
 
     private ConsumerGroupHeartbeatRequest Request(Member member, int epoch) =>
@@ -95,7 +100,7 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
     {
         var group = (await session.QueryAsync(new ConsumerGroupDescribeRequest { GroupIds = { Group.Key } }, Group))
             .Groups[0];
-        return member.Epoch < group.AssignmentEpoch;
+        return member.Epoch < group.GroupEpoch;
     }
 
     private async Task SendAsync(Member member, ConsumerGroupHeartbeatRequest request)

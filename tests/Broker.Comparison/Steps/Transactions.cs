@@ -176,6 +176,7 @@ internal sealed class Transactions(Session session, Topics topics, Writes writes
             await SettleAsync();
         }
 
+        instance.Producer.EndTransaction();
         if (instance.IsVersion2 && response.ErrorCode == ErrorCode.None)
             instance.Producer.Begin(response.ProducerId, response.ProducerEpoch);
     }

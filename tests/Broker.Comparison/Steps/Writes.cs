@@ -154,11 +154,18 @@ internal sealed class Producer
         if (_stored.GetValueOrDefault((topic, partition)) is not [.., var last] stored)
             return (Epoch, 0, count);
         (int next, (int Sequence, int Count) old) = (last.Sequence + last.Count, dice.Pick([.. stored]));
-        return dice.Chance(65) ? (Epoch, next, count) : dice.Pick(
+        return dice.Chance(65) || old.Count == 0 ? (Epoch, next, count) : dice.Pick(
             (Epoch, old.Sequence, old.Count),
             (Epoch, old.Sequence, old.Count + 1),
             (Epoch, next + 1, count),
             ((short)Math.Max(0, Epoch - 1), next, count));
+    }
+
+    /// <summary>Keeps only the next sequence numbers, so that no batch is repeated in a later transaction.</summary>
+    public void EndTransaction()
+    {
+        foreach (var (partition, stored) in _stored.ToArray())
+            _stored[partition] = [(stored[^1].Sequence + stored[^1].Count, 0)];
     }
 
     public void Stored(string topic, int partition, int sequence, int count)

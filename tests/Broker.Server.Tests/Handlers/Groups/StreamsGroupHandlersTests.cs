@@ -264,6 +264,7 @@ public sealed class StreamsGroupHandlersTests : IDisposable
         [
             r => r.MemberId = " ", r => r.RackId = "", r => r.InstanceId = "i", r => r.RebalanceTimeoutMs = -1,
             r => r.Topology = null, r => r.MemberEpoch = 1, r => r.MemberEpoch = -2, r => r.StandbyTasks = null,
+            r => r.ProcessId = new('p', 1001),
             r => r.Topology!.Subtopologies[0].SourceTopicRegex.Add(".*"),
         ];
         foreach (Action<Request> mistake in mistakes)
