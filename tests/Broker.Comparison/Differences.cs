@@ -10,7 +10,7 @@ internal static class Differences
         new(
             "any with an error",
             "Error messages have other words, and the fields beside an error code may have other values.",
-            "Messages name the cause and the remedy. Clients do not read those fields."),
+            "Messages name the cause and the remedy. The comparison does not check those fields."),
         new(
             "any with two faults",
             "Either error may be returned, as for an invalid config of a missing topic.",
@@ -19,8 +19,7 @@ internal static class Differences
             new Pair("(Alter|Delete)ShareGroupOffsets", "NonEmptyGroup|GroupIdNotFound", "UnknownTopicOrPartition"),
             new Pair("Produce.*Acks=2", "UnknownTopic|AuthorizationFailed", "InvalidRequiredAcks"),
             new Pair("ListOffsets.*Timestamp=-[3-7]", "TopicAuthorizationFailed", "UnsupportedVersion"),
-            new Pair("ConsumerGroupHeartbeat", "UnreleasedInstanceId", "InvalidRegularExpression"),
-            new Pair("DescribeGroups", "GroupIdNotFound|'Dead'", "TopicAuthorizationFailed")),
+            new Pair("ConsumerGroupHeartbeat", "UnreleasedInstanceId", "InvalidRegularExpression")),
         new(
             "any with a timeout",
             "A timeout of 0 or less means 10 s. Produce with `acks=1` and ListPartitionReassignments get at least "
@@ -54,7 +53,7 @@ internal static class Differences
             "A repeated batch of the previous transaction does not make the next batch fail.",
             "The next batch has the expected sequence number."),
         new(
-            "Produce 12, TxnOffsetCommit 5",
+            "Produce 12+, TxnOffsetCommit 5+",
             "A write that is too large does not add its partition to the transaction.",
             "It is checked before the coordinator is called."),
         new(
@@ -165,9 +164,9 @@ internal static class Differences
             new Mask("DescribeGroups", @"(?<=Rebalance.*)MemberAssignment=\{(AssignedPartitions=\[.*?\]\}\])?\}")),
         new(
             "DescribeGroups 0–5",
-            "A consumer or streams group is described like a classic one, instead of as `Dead`.",
+            "A consumer, share or streams group is described like a classic one, instead of as `Dead`.",
             "Older tools see it.",
-            new Pair("DescribeGroups [0-5]", "'Dead'", "ProtocolType='(consumer|streams|share)'")),
+            new Pair("DescribeGroups [0-5].*<not classic>", "'Dead'", "ProtocolType='(consumer|streams|share)'")),
         new(
             "OffsetCommit",
             "The commit time of version 1 and the retention time of versions 2–4 are ignored. Members of the "
@@ -179,10 +178,16 @@ internal static class Differences
             "These versions do not define that error.",
             new Mask("OffsetCommit [1-8] ", "GroupIdNotFound", "IllegalGeneration")),
         new(
+            "offsets of a running group",
+            "Those of a topic that it does not subscribe to expire only once its members have not changed for an hour, "
+            + "or for a tenth of a shorter retention. Upgraded clusters need `offsets.expire.unsubscribed.enable`.",
+            "A consumer that restarts keeps its old offset in a quiet topic."),
+        new(
             "OffsetDelete",
             "During a classic group's rebalance, every topic counts as subscribed. So does one that is still assigned.",
             "A member may be reading it.",
-            new Pair("OffsetDelete", @"\{(PartitionIndex=\d)?\}", "GroupSubscribedToTopic") { Diverges = true }),
+            new Pair("OffsetDelete.*<rebalancing or static>", @"\{(PartitionIndex=\d)?\}", "GroupSubscribedToTopic")
+            { Diverges = true }),
         new(
             "ConsumerGroupHeartbeat",
             "Ids that consist of white space are accepted. Every negative rebalance timeout counts as missing.",
@@ -195,7 +200,7 @@ internal static class Differences
             "ConsumerGroupHeartbeat",
             "A static member can repeat its join under the same member id.",
             "The response may have been lost.",
-            new Pair("ConsumerGroupHeartbeat.*InstanceId", "UnreleasedInstanceId", "MemberEpoch")
+            new Pair("ConsumerGroupHeartbeat.*<repeated join>", "UnreleasedInstanceId", "MemberEpoch")
             { Diverges = true }),
         new(
             "ConsumerGroupHeartbeat",
@@ -210,17 +215,18 @@ internal static class Differences
             "ConsumerGroupHeartbeat, StreamsGroupHeartbeat",
             "The assignment is repeated until the member reports that it owns it.",
             "A response may have been lost.",
-            new Extra("StreamsGroupHeartbeat", @"ActiveTasks=.*WarmupTasks=\[\]"),
-            new Extra("ConsumerGroupHeartbeat", @"Assignment=\{.*\}(?=\})")),
+            new Extra("StreamsGroupHeartbeat.*<same assignment>", @"ActiveTasks=.*WarmupTasks=\[\]"),
+            new Extra("ConsumerGroupHeartbeat.*<same assignment>", @"Assignment=\{.*\}(?=\})")),
         new(
             "ConsumerGroupDescribe",
             "A member without a pattern has a null one instead of an empty one.",
             "Released SDKs expect null.",
             new Mask("ConsumerGroupDescribe", "SubscribedTopicRegex=''")),
         new(
-            "ConsumerGroupDescribe",
-            "It also needs Describe on the subscribed topics that are not assigned.",
+            "ConsumerGroupDescribe, DescribeGroups",
+            "For a consumer or streams group, they need Describe on all subscribed topics, also on unassigned ones.",
             "The response has their names.",
+            new Pair("DescribeGroups.*<not classic>", "GroupIdNotFound|'Dead'", "TopicAuthorizationFailed"),
             new Pair("ConsumerGroupDescribe", "SubscribedTopicNames", "TopicAuthorizationFailed")),
         new(
             "a group's change of protocol",
@@ -248,7 +254,7 @@ internal static class Differences
             "An empty group accepts a new topology. See [Kafka "
             + "Streams](../develop/streams.md#limits-and-differences-from-kafka) for the other limits.",
             "An application can be upgraded without deleting its group.",
-            new Pair("StreamsGroupHeartbeat.*Topology=", "InvalidRequest", "MemberEpoch") { Diverges = true }),
+            new Pair("StreamsGroupHeartbeat.*<new topology>", "InvalidRequest", "MemberEpoch") { Diverges = true }),
         new(
             "share group APIs",
             "There is no `__share_group_state` topic or share coordinator. Kafka's formatters cannot read the "
@@ -275,7 +281,7 @@ internal static class Differences
             "Acknowledging a finished record fails. One that was never delivered may get `INVALID_RECORD_STATE` or "
             + "`INVALID_REQUEST`.",
             "The consumer learns that its acknowledgement had no effect.",
-            new Pair("UnheldShareAcknowledge", "", "InvalidRecordState|InvalidRequest")),
+            new Pair("ShareAcknowledge.*<not held>", "Partitions=", "InvalidRecordState|InvalidRequest")),
         new(
             "DescribeShareGroupOffsets",
             "The start offset and the lag are current, also before the first acknowledgement. A partition without "
@@ -307,13 +313,13 @@ internal static class Differences
         new(
             "EndTxn 5",
             "A commit after the transaction's timeout gets `PRODUCER_FENCED` instead of `INVALID_TXN_STATE`.",
-            "Kafka Streams recovers from it. Later Kafka versions do the same (KAFKA-20785).",
-            new Pair("EndTxn 5.*Committed=True", "InvalidTxnState", "ProducerFenced")),
+            "Kafka Streams recovers from it. Kafka's trunk does the same after 4.4 (KAFKA-20785).",
+            new Pair("EndTxn 5.*<timed out>", "InvalidTxnState", "ProducerFenced")),
         new(
             "EndTxn 5",
             "A fenced producer's request never counts as a retry of its successor's.",
             "It would receive its successor's epoch.",
-            new Pair("FencedEndTxn5", "ProducerEpoch|InvalidTxnState", "ProducerFenced") { Diverges = true }),
+            new Pair("EndTxn 5.*<fenced>", "ProducerEpoch|InvalidTxnState", "ProducerFenced") { Diverges = true }),
         new(
             "WriteTxnMarkers",
             "Abort only, with the producer's current epoch. It affects only the listed partitions: if the producer "

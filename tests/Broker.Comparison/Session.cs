@@ -76,13 +76,22 @@ internal sealed class Session(Cluster cluster, ApiVersions versions, IReadOnlyLi
     public void Note(string subject, IRequest request, string observation, bool explainsLast = false) =>
         _calls.Insert(_calls.Count - (explainsLast ? 1 : 0), new($"{subject} -", request) { Response = observation });
 
+    /// <summary>Adds a situation to the last request's text, so that a rule can apply only in it.</summary>
+    public void Mark(bool applies, string situation)
+    {
+        if (applies)
+            _calls[^1].Marks += $" <{situation}>";
+    }
+
     /// <summary>Returns the exchanges since the last call. Aliases follow their order, not that of arrival.</summary>
     public Exchange[] TakeExchanges()
     {
         Exchange[] taken =
         [
             .. _calls.Select(each => new Exchange(
-                each.Api, Text.OfRequest(each.Request), each.Response as string ?? Text.Of(each.Response))),
+                each.Api,
+                Text.OfRequest(each.Request) + each.Marks,
+                each.Response as string ?? Text.Of(each.Response))),
         ];
         _recorded += taken.Length;
         _calls.Clear();
@@ -162,6 +171,8 @@ internal sealed class Session(Cluster cluster, ApiVersions versions, IReadOnlyLi
     private sealed record Call(string Api, IRequest? Request)
     {
         public object? Response { get; set; }
+
+        public string Marks { get; set; } = "";
     }
 }
 

@@ -48,7 +48,7 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
         "log.retention.extension.ms" when Shrinks(key) =>
             "records and offsets that only the extension kept are deleted",
         "offsets.retention.minutes" when Shrinks(key) => "the offsets of inactive groups are deleted sooner",
-        "offsets.expire.unsubscribed.enable" when bool.TryParse(after(key), out bool expires) && expires =>
+        "offsets.expire.unsubscribed.enable" when Rank(after(key)) > Rank(before(key)) =>
             "running groups lose old offsets of the topics that they do not subscribe to",
         "producer.id.expiration.ms" or "transactional.id.expiration.ms" when Shrinks(key) =>
             "the state of idle producers is deleted sooner",
@@ -56,6 +56,9 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             "older backup points are deleted",
         _ => null,
     };
+
+    // "auto" may mean either.
+    private static int Rank(string? flag) => !bool.TryParse(flag, out bool isOn) ? 0 : isOn ? 1 : -1;
 
     /// <summary>What a declared queue discards if its effective arguments change; null for nothing.</summary>
     public static string? OfArguments(QueueArguments before, QueueArguments after)

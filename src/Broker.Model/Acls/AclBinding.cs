@@ -35,7 +35,7 @@ public sealed record AclBinding(
     /// <summary>Whether <see cref="ResourceName"/> is a name or a prefix.</summary>
     public AclPatternType PatternType { get; init; } = AclPatternType.Literal;
 
-    /// <summary>The client's IP address, or <c>*</c>.</summary>
+    /// <summary>The client's IP address, a range in CIDR notation, or <c>*</c>.</summary>
     public string Host { get; init; } = Wildcard;
 
     /// <summary>Whether the operation is allowed or denied.</summary>

@@ -299,7 +299,8 @@ public static class BrokerOptionsLoader
         TopicReplicas = values.Get(Settings.OffsetsReplicas),
         MaxMetadataLength = values.Get(Settings.OffsetMetadataLength),
         Retention = TimeSpan.FromMinutes(values.Get(Settings.OffsetsRetention)),
-        ExpiresUnused = bool.TryParse(values.Get(Settings.ExpiresUnusedOffsets), out bool expires) ? expires : null,
+        ExpiresUnsubscribed =
+            bool.TryParse(values.Get(Settings.ExpireUnsubscribedOffsets), out bool expires) ? expires : null,
         CommitTimeout = values.Get(Settings.OffsetCommitTimeout),
     };
 

@@ -328,12 +328,12 @@ public static class Settings
 
     public static readonly Setting<int> OffsetsRetention = SettingKind.Integer(
         "offsets.retention.minutes", 10_080, 1, int.MaxValue,
-        "How long an empty group's offsets are retained, in minutes; checked every `log.retention.check.interval.ms`.");
+        "How long unused offsets are retained, in minutes; checked every `log.retention.check.interval.ms`.");
 
-    public static readonly Setting<string> ExpiresUnusedOffsets = new(
+    public static readonly Setting<string> ExpireUnsubscribedOffsets = new(
         "offsets.expire.unsubscribed.enable", "auto", "true, false, auto",
-        "Whether a running group's offsets for a topic that it does not subscribe to expire, as in Kafka. "
-        + "`auto`: unless the cluster was upgraded from a release before 1.3.0.",
+        "Whether a running group's offsets for a topic that it does not subscribe to expire, once its members "
+        + "have not changed for an hour. `auto`: unless the cluster was upgraded from a release before 1.3.0.",
         text => text == "auto" || bool.TryParse(text, out _) ? text : null);
 
     public static readonly Setting<TimeSpan> OffsetCommitTimeout = SettingKind.Milliseconds(
@@ -415,7 +415,7 @@ public static class Settings
         RebalanceLeaders, RebalanceDelay, RebalanceRate,
         ReplicaRebuildDelay, RebuildReplicas, ConcurrentRebuilds, .. BalancerSettings.All,
         .. RemoteLogSettings.All,
-        OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, ExpiresUnusedOffsets,
+        OffsetsPartitions, OffsetsReplicas, OffsetMetadataLength, OffsetsRetention, ExpireUnsubscribedOffsets,
         OffsetCommitTimeout,
         GroupInitialRebalanceDelay, GroupMinSession, GroupMaxSession, GroupMaxSize,
         ConsumerSession, ConsumerHeartbeat, ConsumerMaxSize, ConsumerAssignors,

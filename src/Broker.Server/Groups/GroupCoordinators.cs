@@ -49,14 +49,14 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
     public string NewMemberId() => resources.NewId().ToString();
 
     /// <summary>Deletes the offsets and groups that were not used for the retention period.</summary>
-    /// <param name="coversRunning">Null leaves it to the cluster's default.</param>
-    public void Expire(TimeSpan retention, bool? coversRunning = null)
+    /// <param name="expiresUnsubscribed">Null leaves it to the cluster's default.</param>
+    public void Expire(TimeSpan retention, bool? expiresUnsubscribed = null)
     {
         long now = resources.Time.ExpiryNow();
         OffsetExpiry expiry = new(
             now - (long)retention.TotalMilliseconds,
             now,
-            coversRunning ?? cluster.Image.CreatedAtLevel >= FeatureLevel.UnsubscribedOffsets);
+            expiresUnsubscribed ?? cluster.Image.CreatedAtLevel >= FeatureLevel.UnsubscribedOffsets);
         foreach (GroupCoordinator coordinator in All())
         {
             coordinator.Expire(expiry);

@@ -10,14 +10,17 @@ namespace Broker.Server.Groups;
 /// <summary>
 /// Selects expired offsets. An empty group keeps an offset for the retention period, counted from the commit or from
 /// when its last member left, whichever is later. The group is deleted with its last offset. A running group keeps the
-/// offsets of a topic that it does not subscribe to for the retention period after the commit.
+/// offsets of a topic that it does not subscribe to for the retention period after the commit, and until its
+/// members have not changed for an hour, or for a tenth of a short retention period.
 /// </summary>
 /// <param name="Before">The retention cutoff, in Unix milliseconds.</param>
-/// <param name="CoversRunning">Otherwise a running group keeps all its offsets.</param>
-internal readonly record struct OffsetExpiry(long Before, long Now, bool CoversRunning)
+/// <param name="ExpiresUnsubscribed">Otherwise a running group keeps all its offsets.</param>
+internal readonly record struct OffsetExpiry(long Before, long Now, bool ExpiresUnsubscribed)
 {
     /// <summary>Such a group holds a redrive's position. If it expired, the next run would repeat records.</summary>
     public const string RedriveSuffix = ".redrive";
+
+    private const long MaxRestartMs = 3_600_000;
 
     /// <summary>Returns the tombstones.</summary>
     /// <param name="isLive">Whether a group has current or pending members.</param>
@@ -28,13 +31,18 @@ internal readonly record struct OffsetExpiry(long Before, long Now, bool CoversR
         var gone = new List<GroupRecord>();
         foreach (string group in table.Ids)
         {
-            Func<string, bool>? reads = null;
-            if (isLive(group) && (!CoversRunning || (reads = subscriptionOf(group)) is null))
+            Func<string, bool>? reads = ExpiresUnsubscribed ? subscriptionOf(group) : null;
+            if (reads is null && isLive(group))
                 continue;
 
             StoredGroup? stored = table.MetadataOf(group);
             ConsumerGroup? consumer = table.ConsumerOf(group);
-            long since = reads is not null ? -1 : stored?.Since ?? consumer?.Since ?? -1;
+            long since = stored?.Since ?? consumer?.Since ?? -1;
+
+            // A member that has just left may be restarting, and its commits to a quiet topic are old.
+            if (reads is not null && since > Now - Math.Min((Now - Before) / 10, MaxRestartMs))
+                continue;
+            since = reads is null ? since : -1;
             IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets = table.OffsetsOf(group);
             bool isRedrive = group.EndsWith(RedriveSuffix, StringComparison.Ordinal);
             int left = offsets.Count;

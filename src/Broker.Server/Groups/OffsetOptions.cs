@@ -14,7 +14,7 @@ public sealed record OffsetOptions
     public required TimeSpan Retention { get; init; }
 
     /// <summary>Whether a running group's offsets of other topics expire. Null for the cluster's default.</summary>
-    internal bool? ExpiresUnused { get; init; }
+    internal bool? ExpiresUnsubscribed { get; init; }
 
     /// <summary>An offset commit times out after this long, with an unknown outcome.</summary>
     public required TimeSpan CommitTimeout { get; init; }

@@ -255,7 +255,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
 
     private void Expire(BrokerOptions options)
     {
-        Groups.Expire(options.Offsets.Retention + options.Backup.RetentionExtension, options.Offsets.ExpiresUnused);
+        Groups.Expire(
+            options.Offsets.Retention + options.Backup.RetentionExtension, options.Offsets.ExpiresUnsubscribed);
         Transactions.Expire(options.Transactions.IdExpiration);
         Queues.Replicas.Expire();
     }

@@ -29,6 +29,8 @@ public sealed class ComparisonTests
     [InlineData("brokers", "log.retention.ms: 30d", "")]
     [InlineData("brokers", "", "log.retention.bytes: 1GiB")]
     [InlineData("brokers", "", "offsets.retention.minutes: 1")]
+    [InlineData("brokers", "", "offsets.expire.unsubscribed.enable: true")]
+    [InlineData("brokers", "offsets.expire.unsubscribed.enable: false", "")]
     [InlineData("brokers", "backup.retained.days: 30", "")]
     public void A_change_that_discards_data_is_marked_and_its_reverse_is_not(string section, string from, string to)
     {

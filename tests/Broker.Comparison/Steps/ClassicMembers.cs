@@ -189,6 +189,5 @@ internal sealed class ClassicMembers(
     private Task<JoinGroupResponse> SendJoinAsync(Member member, short version) =>
         session.SendAsync(JoinOf(member), Group, version, member.Name);
 
-    private async Task<DescribeGroupsResponse.DescribedGroup> DescribeAsync() =>
-        (await session.QueryAsync(new DescribeGroupsRequest { Groups = { Group.Key } }, Group)).Groups[0];
+    private Task<DescribeGroupsResponse.DescribedGroup> DescribeAsync() => offsets.DescribeClassicAsync();
 }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 
@@ -48,7 +49,7 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
         if (Dice.Chance(75))
         {
             request.TopicPartitions = [];
-            foreach ((Model.TopicId topic, int[] partitions) in member.Assigned)
+            foreach ((TopicId topic, int[] partitions) in member.Assigned)
             {
                 request.TopicPartitions.Add().TopicId = topic;
                 request.TopicPartitions[^1].Partitions.AddRange(partitions);
@@ -75,7 +76,7 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
         new ConsumerGroupDescribeRequest { GroupIds = { Group.Key }, IncludeAuthorizedOperations = Dice.Chance(25) },
         Group);
 
-    /// <summary>Records which partitions the target assignment covers, and after a bar who gets them.</summary>
+    /// <summary>Records the target's partitions, the number of owners of each topic, and the owners.</summary>
     public async Task NoteTargetsAsync(bool explainsLast = false)
     {
         ConsumerGroupDescribeRequest request = new() { GroupIds = { Group.Key } };
@@ -87,7 +88,9 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
                 select ($"{topic.TopicName[^1]}{index}", member.ClientId)).Order(),
         ];
         string partitions = string.Concat(targets.Select(each => each.Partition));
-        string text = $"{partitions}|{string.Concat(targets.Select(each => each.Client))}";
+        IEnumerable<int> spread = targets.GroupBy(each => each.Partition[0], each => each.Client)
+            .Select(owners => owners.Distinct().Count());
+        string text = $"{partitions}/{string.Concat(spread)}|{string.Concat(targets.Select(each => each.Client))}";
         if (targets is not [])
             session.Note(_hasUpgraded ? "TargetsAfterUpgrade" : "Targets", request, text, explainsLast);
         _hasUpgraded = false;
@@ -109,9 +112,15 @@ internal sealed class ConsumerMembers(Session session, Topics topics, Offsets of
         if (response.ErrorCode != ErrorCode.None)
             return;
         bool repeatsStaticJoin = member.HasJoined && request is { MemberEpoch: 0, InstanceId: not null };
-        await NoteTargetsAsync(explainsLast: !repeatsStaticJoin);
+        (TopicId Topic, int[] Partitions)[] before = member.Assigned;
         (member.Id, member.Epoch) = (request.MemberId, response.MemberEpoch);
         if (response.Assignment is { } assignment)
             member.Assigned = [.. assignment.TopicPartitions.Select(each => (each.TopicId, each.Partitions.ToArray()))];
+        session.Mark(repeatsStaticJoin, "repeated join");
+        session.Mark(PartitionsOf(before).SetEquals(PartitionsOf(member.Assigned)), "same assignment");
+        await NoteTargetsAsync(explainsLast: !repeatsStaticJoin);
+
+        static HashSet<PartitionId> PartitionsOf((TopicId Topic, int[] Partitions)[] assigned) =>
+            [.. assigned.SelectMany(each => each.Partitions, (each, index) => new PartitionId(each.Topic, index))];
     }
 }

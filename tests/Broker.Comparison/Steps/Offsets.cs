@@ -84,7 +84,7 @@ internal sealed class Offsets(Session session, Topics topics, Member[] members)
         return session.SendAsync(request, Group, version);
     }
 
-    public Task DeleteAsync()
+    public async Task DeleteAsync()
     {
         OffsetDeleteRequest request = new() { GroupId = Group.Key };
         foreach ((string name, _, int[] partitions) in topics.Some())
@@ -94,13 +94,26 @@ internal sealed class Offsets(Session session, Topics topics, Member[] members)
                 request.Topics[^1].Partitions.Add().PartitionIndex = index;
         }
 
-        return session.SendAsync(request, Group);
+        await session.SendAsync(request, Group);
+        var group = await DescribeClassicAsync();
+        session.Mark(
+            group.GroupState.EndsWith("Rebalance", StringComparison.Ordinal)
+                || group.Members.Any(each => each.GroupInstanceId is not null),
+            "rebalancing or static");
     }
 
     public Task DeleteGroupAsync() => session.SendAsync(new DeleteGroupsRequest { GroupsNames = { Group.Key } }, Group);
 
-    public Task DescribeGroupAsync() => session.SendAsync(
-        new DescribeGroupsRequest { Groups = { Group.Key }, IncludeAuthorizedOperations = Dice.Chance(25) }, Group);
+    public async Task DescribeGroupAsync()
+    {
+        await session.SendAsync(
+            new DescribeGroupsRequest { Groups = { Group.Key }, IncludeAuthorizedOperations = Dice.Chance(25) }, Group);
+        session.Mark((await DescribeClassicAsync()).ErrorCode != ErrorCode.None, "not classic");
+    }
+
+    /// <summary>The latest version finds only classic groups.</summary>
+    public async Task<DescribeGroupsResponse.DescribedGroup> DescribeClassicAsync() =>
+        (await session.QueryAsync(new DescribeGroupsRequest { Groups = { Group.Key } }, Group)).Groups[0];
 
     public Task ListGroupsAsync()
     {

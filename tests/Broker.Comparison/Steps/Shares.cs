@@ -104,12 +104,8 @@ internal sealed class Shares(Session session, Topics topics, Writes writes)
             Topics = { new() { TopicId = topics.IdOf(Topic) } },
         };
         request.Topics[0].Partitions.Add().AcknowledgementBatches.Add(batch);
-        bool isHeld = reader.Held.Contains(offset);
-        ShareAcknowledgeResponse response = await (isHeld
-            ? session.SendAsync(request, lane: reader.Id)
-            : session.QueryAsync(request, lane: reader.Id));
-        if (!isHeld)
-            session.Note("UnheldShareAcknowledge", request, session.Text.Of(response));
+        ShareAcknowledgeResponse response = await session.SendAsync(request, lane: reader.Id);
+        session.Mark(!reader.Held.Contains(offset), "not held");
         if (response.ErrorCode != ErrorCode.None)
             return;
         reader.Session++;
@@ -132,9 +128,12 @@ internal sealed class Shares(Session session, Topics topics, Writes writes)
     public Task AlterOffsetsAsync()
     {
         NoteReset();
-        string name = Dice.Mostly(Topic, session.Prefix + "c");
+
+        // Kafka creates the group even if the request has no valid partition.
+        bool exists = _readers.Any(each => each.Epoch > 0);
+        string name = exists ? Dice.Mostly(Topic, session.Prefix + "c") : Topic;
         AlterShareGroupOffsetsRequest request = new() { GroupId = Group.Key, Topics = { new() { TopicName = name } } };
-        request.Topics[0].Partitions.Add(new() { PartitionIndex = Dice.Mostly(0, 2), StartOffset = 0 });
+        request.Topics[0].Partitions.Add(new() { PartitionIndex = exists ? Dice.Mostly(0, 2) : 0, StartOffset = 0 });
         return session.SendAsync(request, Group);
     }
 

@@ -10,6 +10,7 @@ internal sealed class Streams(Session session, Topics topics, Offsets offsets, M
     private (string Subtopology, int[] Partitions)[] _active = [];
     private string[] _sources = [];
     private bool _isCopartitioned;
+    private string? _accepted;
 
     private Dice Dice => session.Dice;
 
@@ -69,6 +70,12 @@ internal sealed class Streams(Session session, Topics topics, Offsets offsets, M
         StreamsGroupHeartbeatResponse response = await session.SendAsync(request, offsets.Group);
         if (response.ErrorCode != ErrorCode.None)
             return;
+        string? topology = request.Topology is null ? _accepted : session.Text.Of(request.Topology);
+        session.Mark(!member.HasJoined && request.RebalanceTimeoutMs > 0 && topology != _accepted, "new topology");
+        _accepted = topology;
+        IEnumerable<int> before = _active.SelectMany(each => each.Partitions);
+        session.Mark(
+            response.ActiveTasks?.SelectMany(each => each.Partitions).SequenceEqual(before) == true, "same assignment");
         (member.Id, member.Epoch, member.IsClassic) = (request.MemberId, response.MemberEpoch, false);
         if (response.ActiveTasks is { } tasks)
             _active = [.. tasks.Select(each => (each.SubtopologyId, each.Partitions.ToArray()))];

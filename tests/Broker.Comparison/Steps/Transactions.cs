@@ -91,7 +91,7 @@ internal sealed class Transactions(Session session, Topics topics, Writes writes
         }
 
         await Session.UntilAsync(async () => await StateAsync() == "CompleteAbort", "the transaction has timed out");
-        await EndAsync(instance);
+        await EndAsync(instance, hasTimedOut: true);
         while (!await InitAsync(instance, TimeoutMs) && instance.Id != ProducerId.None)
             instance.Producer.Begin(ProducerId.None, 0);
     }
@@ -151,7 +151,7 @@ internal sealed class Transactions(Session session, Topics topics, Writes writes
         return response.Results.All(topic => topic.Results.All(each => each.PartitionErrorCode == ErrorCode.None));
     }
 
-    private async Task EndAsync(Instance instance)
+    private async Task EndAsync(Instance instance, bool hasTimedOut = false)
     {
         EndTxnRequest request = new()
         {
@@ -162,23 +162,24 @@ internal sealed class Transactions(Session session, Topics topics, Writes writes
         };
         short version =
             instance.IsVersion2 ? session.Version(ApiKey.EndTxn, 5) : session.Version(ApiKey.EndTxn, max: 4);
-        bool isFenced = instance != _instances[_latest];
-        EndTxnResponse response =
-            await (isFenced ? session.QueryAsync(request, Id, version) : session.SendAsync(request, Id, version));
-        if (isFenced)
-            session.Note($"FencedEndTxn{version}", request, session.Text.Of(response));
-        await SettleAsync();
+        EndTxnResponse response = await SendAsync();
 
         // As after a lost response.
-        if (!isFenced && Dice.Chance(20))
-        {
-            await session.SendAsync(request, Id, version);
-            await SettleAsync();
-        }
+        if (Dice.Chance(20))
+            await SendAsync();
 
         instance.Producer.EndTransaction();
         if (instance.IsVersion2 && response.ErrorCode == ErrorCode.None)
             instance.Producer.Begin(response.ProducerId, response.ProducerEpoch);
+
+        async Task<EndTxnResponse> SendAsync()
+        {
+            EndTxnResponse result = await session.SendAsync(request, Id, version);
+            session.Mark(instance != _instances[_latest], "fenced");
+            session.Mark(hasTimedOut, "timed out");
+            await SettleAsync();
+            return result;
+        }
     }
 
     /// <summary>Waits until the markers are written.</summary>

@@ -54,7 +54,7 @@ public sealed class KafkaFixtureTests
     [InlineData("OffsetCommit 9", "{ErrorCode=IllegalGeneration}", "{}")]
     [InlineData("EndTxn 5", "{ProducerEpoch=2}", "{ErrorCode=ProducerFenced}")]
     [InlineData("FetchWait -", "returns", "waits")]
-    [InlineData("Targets -", "a0a1|ab", "a0|a")]
+    [InlineData("Targets -", "a0a1/2|ab", "a0a1/1|aa")]
     public void An_unlisted_difference_is_reported(string api, string kafka, string own) =>
         Assert.Null(Differences.Explain(kafka, new(api, "{}", own)));
 

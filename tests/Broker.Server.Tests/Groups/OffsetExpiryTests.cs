@@ -40,6 +40,22 @@ public sealed class OffsetExpiryTests
             gone);
     }
 
+    [Theory]
+    [InlineData(1_000, 99, 0)]
+    [InlineData(1_000, 100, 1)]
+    [InlineData(100_000_000, 3_599_999, 0)]
+    [InlineData(100_000_000, 3_600_000, 1)]
+    public void A_running_group_keeps_other_offsets_while_a_member_may_be_restarting(int retention, int calm, int gone)
+    {
+        const long Now = 1_000_000_000;
+        Empty("live", since: Now - calm);
+        Commit("live", 0, at: 10);
+        _table.Apply(new OffsetRecord("live", new("audit", 0), new CommittedOffset(1, -1, "", 10)));
+
+        Assert.Equal(
+            Enumerable.Repeat(new OffsetRecord("live", new("audit", 0), null), gone), Expire(Now - retention, Now));
+    }
+
     [Fact]
     public void An_offset_with_an_end_of_its_own_goes_then()
     {
@@ -60,7 +76,12 @@ public sealed class OffsetExpiryTests
     private static TopicPartition Orders(int partition) => new("orders", partition);
 
     private IReadOnlyList<GroupRecord> Expire(long before, long now) =>
-        new OffsetExpiry(before, now, CoversRunning: true).Select(_table, group => group == "live", _ => _ => true);
+        new OffsetExpiry(before, now, ExpiresUnsubscribed: true)
+            .Select(_table, IsLive, group => IsLive(group) ? ReadsOrders : null);
+
+    private static bool IsLive(string group) => group == "live";
+
+    private static bool ReadsOrders(string topic) => topic == "orders";
 
     private void Commit(string group, int partition, long at) =>
         _table.Apply(new OffsetRecord(group, Orders(partition), new CommittedOffset(1, -1, "", at)));

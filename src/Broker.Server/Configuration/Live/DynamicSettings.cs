@@ -36,9 +36,9 @@ public static class DynamicSettings
         DynamicSetting.Of(Settings.DemotesSlowBroker, (options, value) =>
             options with { DemotesSlowBroker = bool.TryParse(value, out bool isOn) ? isOn : null })
             .From(FeatureLevel.SlowBrokers),
-        DynamicSetting.Of(Settings.ExpiresUnusedOffsets, (options, value) => options with
+        DynamicSetting.Of(Settings.ExpireUnsubscribedOffsets, (options, value) => options with
         {
-            Offsets = options.Offsets with { ExpiresUnused = bool.TryParse(value, out bool isOn) ? isOn : null },
+            Offsets = options.Offsets with { ExpiresUnsubscribed = bool.TryParse(value, out bool isOn) ? isOn : null },
         }).From(FeatureLevel.UnsubscribedOffsets),
         .. BalancerSettings.Dynamic,
         .. BudgetSettings.Dynamic,

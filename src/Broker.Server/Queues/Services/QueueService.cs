@@ -226,7 +226,7 @@ internal sealed class QueueService(
     private static bool HasFailed(SharePart part) =>
         part.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.InvalidRequest or SoleConsumers.Refused;
 
-    /// <summary>Whether a fetch would have its minimum size, or as many records as it may take.</summary>
+    /// <summary>Whether the ready part of the logs has the fetch's minimum bytes or maximum records.</summary>
     private static async ValueTask<bool> HasEnoughAsync(List<SharePart> parts, ShareLimits limits)
     {
         (long bytes, long records) = (0, 0);
