@@ -3,7 +3,7 @@ using Broker.Client.Queues;
 using Broker.Model;
 using Xunit;
 
-namespace Broker.Cli.Tests.Migration;
+namespace Broker.Cli.Tests.Migration.Groups;
 
 public sealed class GroupPositionsTests
 {
