@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Broker.Client;
@@ -10,8 +11,38 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
 {
     public static DevAddresses Loopback { get; } = new(IPAddress.Loopback, "127.0.0.1");
 
+    /// <summary>The advertised client ports by the bound ones, if a container maps them to other numbers.</summary>
+    private Dictionary<int, int> Published { get; init; } = [];
+
+    /// <param name="advertise">A host, which the first port or all ports may follow.</param>
+    /// <param name="firstPort">The first bound client port.</param>
     /// <exception cref="UsageException">A value is malformed, or clients could not use the result.</exception>
-    public static DevAddresses Parse(string? bind, string? advertise)
+    public static DevAddresses Parse(string? bind, string? advertise, int firstPort = 9092)
+    {
+        int colon = advertise?.LastIndexOf(':') ?? -1;
+        if (colon < 0 || ParseAddress(advertise!) is not null)
+            return ParseHosts(bind, advertise);
+
+        int[] ports = [.. advertise![(colon + 1)..].Split(',').Select(ParsePort)];
+        ports = ports is [> 0 and int first] ? [.. Enumerable.Range(first, DevCluster.Brokers)] : ports;
+        if (ports.Length != DevCluster.Brokers || ports.Distinct().Count(port => port is > 0 and <= ushort.MaxValue)
+            != DevCluster.Brokers)
+        {
+            throw new UsageException(
+                "--advertise needs a host, alone or with the first of three consecutive ports or with three different "
+                + $"ports, such as localhost:32771,32768,32770, not '{advertise}'.");
+        }
+
+        return ParseHosts(bind, advertise[..colon]) with
+        {
+            Published = ports.Index().ToDictionary(port => firstPort + port.Index, port => port.Item),
+        };
+    }
+
+    private static int ParsePort(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
+
+    private static DevAddresses ParseHosts(string? bind, string? advertise)
     {
         IPAddress address = bind is null or "localhost" ? IPAddress.Loopback
             : ParseAddress(bind) ?? throw new UsageException(
@@ -23,7 +54,7 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
         if (literal is null ? Uri.CheckHostName(advertise) != UriHostNameType.Dns : IsWildcard(literal))
         {
             throw new UsageException(
-                $"--advertise needs the host name or IP address that clients use, without a port, not '{advertise}'.");
+                $"--advertise needs the host name or IP address that clients use, not '{advertise}'.");
         }
 
         if (literal?.AddressFamily == AddressFamily.InterNetworkV6 && address.AddressFamily != literal.AddressFamily)
@@ -35,7 +66,7 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
 
     public HostAndPort BindAt(int port) => new($"{Bind}", port);
 
-    public HostAndPort AdvertiseAt(int port) => new(Advertised, port);
+    public HostAndPort AdvertiseAt(int port) => new(Advertised, Published.GetValueOrDefault(port, port));
 
     /// <summary>The AMQP and registry ports are chosen at binding, so that a conflict is not an error.</summary>
     public IReadOnlyDictionary<string, string> Settings(int clientPort)
@@ -55,14 +86,18 @@ internal sealed record DevAddresses(IPAddress Bind, string Advertised)
 
     /// <summary>For this process's own clients. In a container, they may not reach the advertised host.</summary>
     public ClientOptions ConnectLocally(ClientOptions options) =>
-        Advertised == $"{Reachable(Bind)}" ? options : options with { OpenTunnel = ConnectAsync };
+        Advertised == $"{Reachable(Bind)}" && Published.Count == 0
+            ? options
+            : options with { OpenTunnel = ConnectAsync };
 
     private async Task<Stream> ConnectAsync(HostAndPort broker, CancellationToken token)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(Reachable(Bind), broker.Port, token);
+            int port = Published.Where(each => each.Value == broker.Port).Select(each => each.Key)
+                .FirstOrDefault(broker.Port);
+            await socket.ConnectAsync(Reachable(Bind), port, token);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

@@ -11,7 +11,8 @@ namespace Broker.Cli.Commands.Dev;
 /// <summary>Three brokers in this process.</summary>
 internal sealed class DevCluster(int port, int? httpPort, string? directory, ILoggerFactory loggers, LogLevel level)
 {
-    private const int Brokers = 3;
+    public const int Brokers = 3;
+
     private const int PeerPortOffset = 100;
     private const int HttpPortOffset = 200;
 

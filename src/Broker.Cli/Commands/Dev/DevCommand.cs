@@ -38,7 +38,8 @@ internal sealed class DevCommand : Command
 
     private readonly Option<string?> _advertise = new("--advertise")
     {
-        Description = "The host name or IP address that clients connect to [default: --bind, or 127.0.0.1 for 0.0.0.0]",
+        Description = "The host that clients connect to; behind mapped ports, HOST:FIRST-PORT or HOST:PORT,PORT,PORT "
+            + "[default: --bind, or 127.0.0.1 for 0.0.0.0]",
     };
 
     private readonly Option<DirectoryInfo?> _data = new("--data")
@@ -71,7 +72,7 @@ internal sealed class DevCommand : Command
     private async Task RunAsync(ParseResult parsed, CancellationToken stop)
     {
         string? bind = parsed.GetValue(_bind);
-        var addresses = DevAddresses.Parse(bind, parsed.GetValue(_advertise));
+        var addresses = DevAddresses.Parse(bind, parsed.GetValue(_advertise), parsed.GetValue(_port));
         if (bind is null && Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true")
             await Console.Error.WriteLineAsync("broker: to serve clients outside this container, add --bind 0.0.0.0.");
 

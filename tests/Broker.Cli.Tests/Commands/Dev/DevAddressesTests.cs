@@ -21,13 +21,34 @@ public sealed class DevAddressesTests
     }
 
     [Theory]
+    [InlineData("broker:19092", "broker:19092 broker:19093 broker:19094")]
+    [InlineData("127.0.0.1:32771,32768,32770", "127.0.0.1:32771 127.0.0.1:32768 127.0.0.1:32770")]
+    [InlineData("[::1]:7000", "[::1]:7000 [::1]:7001 [::1]:7002")]
+    [InlineData("::1", "[::1]:100 [::1]:101 [::1]:102")]
+    public void Mapped_ports_are_advertised(string advertise, string expected)
+    {
+        var addresses = DevAddresses.Parse("::", advertise, firstPort: 100);
+
+        Assert.Equal(
+            expected.Split(' '),
+            Enumerable.Range(100, 3).Select(port => addresses.Settings(port)["listeners.client.advertised"]));
+        Assert.Equal("[::]:101", addresses.Settings(101)["listeners.client.bind"]);
+    }
+
+    [Theory]
     [InlineData("", null, "--bind needs")]
     [InlineData("9092", null, "--bind needs")]
     [InlineData("0.0.0.0:9092", null, "--bind needs")]
     [InlineData("[::]:9092", null, "--bind needs")]
     [InlineData("0.0.0.0", "", "--advertise needs")]
     [InlineData("0.0.0.0", "0.0.0.0", "--advertise needs")]
-    [InlineData("0.0.0.0", "broker:9092", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:0", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:65534", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:1,2", "--advertise needs")]
+    [InlineData("0.0.0.0", "broker:1,2,1", "--advertise needs")]
+    [InlineData("0.0.0.0", "a:1,a:2,a:3", "--advertise needs")]
+    [InlineData("0.0.0.0", ":9092", "--advertise needs")]
     [InlineData("0.0.0.0", "PLAINTEXT://broker", "--advertise needs")]
     [InlineData("0.0.0.0", "::1", "--bind ::")]
     [InlineData(null, "broker", "Add --bind")]
