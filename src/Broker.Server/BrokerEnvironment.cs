@@ -16,6 +16,12 @@ public sealed partial record BrokerEnvironment
 {
     public required TimeProvider Time { get; init; }
 
+    /// <summary>
+    /// For tests: how far the cluster time is ahead of <see cref="Time"/>. It must be equal on all brokers, and never
+    /// decrease. Heartbeats, sessions and request timeouts ignore it. See <see cref="BrokerNode.RunDueWorkAsync"/>.
+    /// </summary>
+    public Func<TimeSpan>? SkippedTime { get; init; }
+
     public required IScheduler Scheduler { get; init; }
 
     public required IFileSystem Files { get; init; }

@@ -82,7 +82,7 @@ public sealed class BrokerNode
             environment.Loggers,
             new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
             environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
-        _clock = new ClusterClock(environment.Time);
+        _clock = new ClusterClock(environment.Time, environment.SkippedTime);
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(
             options.Id, options.DiskStallTimeout, environment.Time, environment.Scheduler,
@@ -184,6 +184,15 @@ public sealed class BrokerNode
 
     /// <summary>Whether this broker's replica of a partition serves consumers although it knows no leader.</summary>
     public bool ServesWithoutLeader(PartitionId partition) => _replicas?.ServesWithoutLeader(partition) == true;
+
+    /// <summary>
+    /// Applies the delays, expiries, lock timeouts and retention that are due in the partitions that this broker leads,
+    /// without waiting for their timers. Call it after <see cref="BrokerEnvironment.SkippedTime"/> has grown.
+    /// </summary>
+    /// <returns>Null if everything has taken effect. Otherwise the obstacle, and the call can be repeated.</returns>
+    public Task<string?> RunDueWorkAsync(CancellationToken cancellation) => _isReady
+        ? new DueWork(_replicas!, Cluster!).RunAsync(cancellation)
+        : Task.FromResult<string?>("it is starting or stopping");
 
     /// <summary>The number of partitions led by this broker that have a learner catching up.</summary>
     public int Filling => _replicas?.Filling ?? 0;

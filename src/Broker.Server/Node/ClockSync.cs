@@ -32,7 +32,7 @@ internal sealed class ClockSync : IPeerObserver
     {
         (_clock, _mesh, _options, _monitor) = (clock, mesh, options, monitor);
         _agreement = new ClockAgreement(options.ClockStepDelay);
-        mesh.Serve(Call, (_, _) => new(Cluster: _isAgreed ? clock.GetUtcNow() : null, System: clock.SystemNow));
+        mesh.Serve(Call, (_, _) => new(Cluster: _isAgreed ? clock.Unskipped : null, System: clock.SystemNow));
         mesh.Observe(this);
     }
 
@@ -41,7 +41,7 @@ internal sealed class ClockSync : IPeerObserver
     public async Task StartAsync(IMetadataLog log, DateTimeOffset? passed, NodeWork work, CancellationToken stop)
     {
         if (passed is { } time)
-            _agreement.StartWithoutMajority(_clock.OffsetOf(time, _clock.Uptime).Min);
+            _agreement.StartWithoutMajority(_clock.OffsetOf(time - _clock.Skipped, _clock.Uptime).Min);
         work.Add(cancellation => RunAsync(log, cancellation));
         while (!await _known.Task.WithinAsync(TimeSpan.FromSeconds(10), _clock, stop))
             _monitor.LogWaiting();

@@ -88,17 +88,31 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
         return true;
     }
 
+    /// <summary>A background run that starts now, and expires records even if the last one has just done so.</summary>
+    public async Task RunNowAsync(CancellationToken cancellation)
+    {
+        while (!TryStart())
+            await Task.Delay(TimeSpan.FromMilliseconds(1), resources.Deadlines.Time, cancellation);
+        _nextSweep = 0;
+        await RunAsync();
+    }
+
     protected internal override void Expired() => share.Guard(static indexer => indexer.OnTimer(), this);
 
     private void OnTimer()
     {
-        bool wasRunning;
         lock (_gate)
-            (wasRunning, _isRunning, _timerDue) = (_isRunning, true, long.MaxValue);
-        if (wasRunning)
-            Schedule();
-        else
+            _timerDue = long.MaxValue;
+        if (TryStart())
             _ = RunAsync();
+        else
+            Schedule();
+    }
+
+    private bool TryStart()
+    {
+        lock (_gate)
+            return !_isRunning && (_isRunning = true);
     }
 
     private bool CanGrow(BacklogIndex index) => index.Entries < GuaranteedEntries

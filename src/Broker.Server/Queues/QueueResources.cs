@@ -46,4 +46,7 @@ internal sealed record QueueResources
     public int MaxEntries => (int)Math.Min(Limits.HeapBytes / 512, ShareBudget.MaxPartitionEntries);
 
     public long Now => Deadlines.Time.ExpiryNow();
+
+    /// <summary>See <see cref="BrokerEnvironment.SkippedTime"/>.</summary>
+    public TimeSpan Skipped => (Deadlines.Time as ClusterClock)?.Skipped ?? TimeSpan.Zero;
 }

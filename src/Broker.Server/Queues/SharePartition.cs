@@ -28,6 +28,7 @@ internal sealed class SharePartition : Deadline
     private readonly QueueResources _resources;
     private readonly ShareBudget _budget;
     private readonly long _createdAt;
+    private readonly TimeSpan _skippedEarlier;
     private readonly List<PartitionWaiter> _waiters = [];
 
     // The members with a fetch in progress, by selector.
@@ -56,7 +57,7 @@ internal sealed class SharePartition : Deadline
         QueueResources resources, long inheritedEnd = 0)
     {
         (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
-        (_budget, _createdAt) = (store.Budget, resources.Deadlines.Now);
+        (_budget, _createdAt, _skippedEarlier) = (store.Budget, resources.Deadlines.Now, resources.Skipped);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
@@ -207,8 +208,9 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    /// <summary>Monotonic milliseconds since this share-partition was created.</summary>
-    public long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
+    /// <summary>Monotonic milliseconds since this share-partition was created, including skipped time.</summary>
+    public long Uptime =>
+        (long)(_resources.Deadlines.Since(_createdAt) + _resources.Skipped - _skippedEarlier).TotalMilliseconds;
 
     private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
 

@@ -29,6 +29,7 @@ internal sealed class RetentionKeeper(
     private const int MaxStepsPerCheck = 100;
 
     private readonly SortedDictionary<PartitionId, BrokerId> _told = [];
+    private readonly Turns _steps = new(1);
 
     /// <summary>The first offset of a partition that must outlive retention, if there is one.</summary>
     public Func<PartitionId, Offset?> KeepFrom { get; init; } = _ => null;
@@ -52,12 +53,41 @@ internal sealed class RetentionKeeper(
         int steps = (int)Math.Clamp(options.RetentionCheckInterval.TotalSeconds, 1, MaxStepsPerCheck);
         using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, time);
         for (long step = 1; await timer.WaitForNextTickAsync(cancellation); step++)
+            await StepAsync(isCheck: step % steps == 0, cancellation);
+    }
+
+    /// <summary>An additional check. Returns once its deletions are committed, or names one that is not.</summary>
+    public async Task<PartitionId?> CheckNowAsync(CancellationToken cancellation)
+    {
+        await StepAsync(isCheck: true, cancellation);
+        foreach (Replica replica in host.Replicas.Where(each => each.Status.IsLeaderReady && HasExpiredRecords(each)))
         {
-            bool isCheck = step % steps == 0;
+            // This deletes nothing, but commits after the check's own entry.
+            if ((await replica.DeleteRecordsAsync(Offset.Zero)).Outcome != DeletionOutcome.Done)
+                return replica.Id;
+        }
+
+        return null;
+    }
+
+    private bool HasExpiredRecords(Replica replica) =>
+        partitions.Find(replica.Id) is { Settings: { Deletes: true, RetentionMs: >= 0 } settings }
+        && replica.Log.RetentionCut(Now() - settings.RetentionMs, -1, replica.CommitIndex)?.FirstOffset
+            > replica.Log.LogStartOffset;
+
+    private async Task StepAsync(bool isCheck, CancellationToken cancellation)
+    {
+        await _steps.EnterAsync(cancellation);
+        try
+        {
             expiry.Begin(isCheck);
             List<Replica> due = Look(isCheck);
             expiry.End();
             await VerifyTimestampsAsync(due, cancellation);
+        }
+        finally
+        {
+            _steps.Leave();
         }
     }
 

@@ -5,7 +5,8 @@ namespace Broker.Server.Timing;
 /// system clock has no effect by itself. Without agreement the time is a range: timestamps take its end and expiry
 /// takes its start, which can only delay a deletion. Timers are the system's. Thread-safe.
 /// </summary>
-internal sealed class ClusterClock(TimeProvider system) : TimeProvider
+/// <param name="skipped">See <see cref="BrokerEnvironment.SkippedTime"/>.</param>
+internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped = null) : TimeProvider
 {
     /// <summary>Expiry advances at most this far after an update, in case the monotonic clock jumps as well.</summary>
     public static readonly TimeSpan MaxUnchecked = TimeSpan.FromSeconds(10);
@@ -21,6 +22,11 @@ internal sealed class ClusterClock(TimeProvider system) : TimeProvider
 
     public DateTimeOffset SystemNow => system.GetUtcNow();
 
+    public TimeSpan Skipped => skipped?.Invoke() ?? TimeSpan.Zero;
+
+    /// <summary>The latest that the time can be, without <see cref="Skipped"/>. Brokers agree on this.</summary>
+    public DateTimeOffset Unskipped => TimeAt(Uptime + _state.Offset.Max);
+
     /// <summary>The earliest that the time can be.</summary>
     public DateTimeOffset Earliest
     {
@@ -28,7 +34,7 @@ internal sealed class ClusterClock(TimeProvider system) : TimeProvider
         {
             State state = _state;
             (TimeSpan uptime, TimeSpan limit) = (Uptime, state.UpdatedAt + MaxUnchecked);
-            return TimeAt((uptime < limit ? uptime : limit) + state.Offset.Min);
+            return TimeAt((uptime < limit ? uptime : limit) + state.Offset.Min) + Skipped;
         }
     }
 
@@ -37,7 +43,7 @@ internal sealed class ClusterClock(TimeProvider system) : TimeProvider
     public override TimeZoneInfo LocalTimeZone => system.LocalTimeZone;
 
     /// <summary>The latest that the time can be.</summary>
-    public override DateTimeOffset GetUtcNow() => TimeAt(Uptime + _state.Offset.Max);
+    public override DateTimeOffset GetUtcNow() => Unskipped + Skipped;
 
     public override long GetTimestamp() => system.GetTimestamp();
 
