@@ -83,6 +83,12 @@ public sealed record ClientOptions
     /// <summary>The clock for all timeouts and backoffs. Default: the system clock.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
+    /// <summary>
+    /// The clock for the retry backoffs and circuit breakers of hosted handlers. A test can advance it without
+    /// timing out requests. Default: <see cref="Clock"/>.
+    /// </summary>
+    public TimeProvider? HandlerClock { get; init; }
+
     /// <summary>Receives the client's log, in the category <c>Broker.Client</c>. Default: no logging.</summary>
     public ILoggerFactory? LoggerFactory { get; init; }
 

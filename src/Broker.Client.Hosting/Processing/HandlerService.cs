@@ -73,7 +73,8 @@ internal sealed class HandlerService(
             TransactionalId = null,
             CloseTimeout = TimeSpan.Zero,
         });
-        RecordProcessor processor = new(options, binding, scopes, deadLetters, status, _clock, _log);
+        RecordProcessor processor = new(
+            options, binding, scopes, deadLetters, status, _clock, clientOptions.HandlerClock ?? _clock, _log);
         status.Outage = processor.DescribeOutage;
         try
         {

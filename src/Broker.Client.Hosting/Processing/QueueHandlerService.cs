@@ -28,6 +28,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
 
     private readonly CancellationTokenSource _abort = new();
     private readonly TimeProvider _clock = clientOptions.Clock;
+    private readonly TimeProvider _retryClock = clientOptions.HandlerClock ?? clientOptions.Clock;
     private readonly TimedCalls _calls = new(options.CallTimeout, clientOptions.Clock);
     private readonly ILogger _log = GuardedLogger.Create(clientOptions.LoggerFactory, HandlerTelemetry.LogCategory);
     private readonly RecentCalls _recent = new(clientOptions.Clock);
@@ -58,7 +59,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         status.SerdeOutage = () => (consumer as QueueConsumer<TKey, TValue>)?.SerdeOutage;
         status.Stall = DescribeStall;
         if (options.CircuitBreaker is { } breaker)
-            _gate = new(new(breaker, Group, _clock, _log), options.MaxConcurrency, _clock);
+            _gate = new(new(breaker, Group, _retryClock, _log), options.MaxConcurrency, _clock);
         status.Outage = () => _gate?.Breaker.Describe() ?? _recent.Describe();
         await base.StartAsync(token).ConfigureAwait(false);
     }

@@ -14,6 +14,7 @@ internal sealed class RecordProcessor(
     IBrokerProducer<byte[], byte[]> deadLetters,
     HandlerStatus status,
     TimeProvider clock,
+    TimeProvider retryClock,
     ILogger log)
 {
     private const string HeaderPrefix = "dead-letter.";
@@ -23,7 +24,7 @@ internal sealed class RecordProcessor(
     private readonly RecentCalls _recent = new(clock);
 
     public CircuitBreaker? Breaker { get; } =
-        options.CircuitBreaker is { } breaker ? new(breaker, options.Consumer.GroupId!, clock, log) : null;
+        options.CircuitBreaker is { } breaker ? new(breaker, options.Consumer.GroupId!, retryClock, log) : null;
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
@@ -91,7 +92,7 @@ internal sealed class RecordProcessor(
                 }
 
                 TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
-                await Task.Delay(pause, clock, token).ConfigureAwait(false);
+                await Task.Delay(pause, retryClock, token).ConfigureAwait(false);
                 await ResumeAsync(token).ConfigureAwait(false);
             }
 
