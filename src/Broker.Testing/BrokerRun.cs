@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Broker.Amqp;
 using Broker.Model;
 using Broker.SchemaRegistry;
 using Broker.Server;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
+using Broker.Server.Network;
 using Broker.Testing.Faults;
 using Broker.Tiering;
 
@@ -23,7 +25,9 @@ internal sealed class BrokerRun
     /// <summary>Changes with every power loss. A file, because the data directory may outlive the cluster.</summary>
     private readonly string _bootFile;
 
-    public BrokerRun(BrokerOptions options, TestCluster cluster, ActiveFaults faults)
+    /// <param name="bound">Receives the address of each listener by its name.</param>
+    public BrokerRun(
+        BrokerOptions options, TestCluster cluster, ActiveFaults faults, IDictionary<string, HostAndPort> bound)
     {
         _links = cluster.Links;
         _peer = options.PeerAdvertised;
@@ -37,17 +41,28 @@ internal sealed class BrokerRun
         {
             BootId = real.BootId + (real.BootId != "" && File.Exists(_bootFile) ? File.ReadAllText(_bootFile) : ""),
             PeerNetwork = _links.Attach(_peer, new PausablePeerNetwork(real.PeerNetwork, faults, killed)),
-            Listen = listener => new KillableListener(real.Listen(listener), faults, killed),
+            SkippedTime = () => cluster.TestClock.Skipped,
+            Listen = Listen,
             WrapDispatcher = inner => new FaultyDispatcher(
-                inner, faults, cluster.LostResponses, () => Node!.Cluster!.Image),
+                inner, faults, cluster.LostResponses, cluster.TestClock, () => Node!.Cluster!.Image),
             NewMeter = NewMeter,
         };
         environment = environment.WithFaultyTiering(
             cluster.RemoteStorage.Faults, TimeProvider.System, _resources.Enqueue);
-        environment = environment.WithSchemaRegistry();
+        environment = environment.WithSchemaRegistry().WithAmqp();
         Node = new BrokerNode(
             options, cluster.Options.ConfigureEnvironment?.Invoke(options.Id.Value, environment) ?? environment);
-        Exited = Task.Run(RunAsync);
+        var http = new BrokerHttp(Node, options, Listen, loggers);
+        Exited = Task.Run(() => RunAsync(http));
+
+        IClientListener Listen(ListenerOptions listener)
+        {
+            // Kafka's responses are delayed by the dispatcher.
+            bool delays = options.Listeners.All(kafka => kafka.Name != listener.Name);
+            var opened = new KillableListener(real.Listen(listener), faults, delays, killed);
+            bound[listener.Name] = opened.BoundAddress;
+            return opened;
+        }
     }
 
     public BrokerNode Node { get; }
@@ -81,10 +96,11 @@ internal sealed class BrokerRun
         return meter;
     }
 
-    private async Task<Exception?> RunAsync()
+    private async Task<Exception?> RunAsync(BrokerHttp http)
     {
         try
         {
+            await http.StartAsync(_stop.Token).ConfigureAwait(false);
             await Node.RunAsync(_stop.Token).ConfigureAwait(false);
             return null;
         }
@@ -98,6 +114,7 @@ internal sealed class BrokerRun
         {
             await _killed.CancelAsync().ConfigureAwait(false);
             await _files.FenceAsync().ConfigureAwait(false);
+            await http.DisposeAsync().ConfigureAwait(false);
             while (_resources.TryDequeue(out IDisposable? resource))
                 resource?.Dispose();
         }

@@ -1,3 +1,4 @@
+using Broker.Model;
 using Broker.Server.Configuration;
 
 namespace Broker.Testing;
@@ -29,25 +30,53 @@ internal static class ClusterConfigs
             settings["broker.id"] = $"{id}";
             settings["data.dir"] = Path.Combine(root, $"broker-{id}");
             settings["listeners.client.bind"] = Address(id - 1);
-            settings["schema.registry.bind"] = $"127.0.0.1:{RegistryPort(options.FirstPort, ports)}";
+            settings["schema.registry.bind"] = FreeAddress(options.FirstPort, ports);
             settings["peer.bind"] = peers[id];
             settings["metadata.voters"] = string.Join(',', peers.Select(peer => $"{peer.Key}@{peer.Value}"));
             if (options.RemoteStorage)
                 settings["remote.storage.url"] = FileUrl(Path.Combine(root, "remote-storage"));
+            if (options.Amqp)
+            {
+                settings["amqp.bind"] = FreeAddress(options.FirstPort, ports);
+                settings["amqp.security.protocol"] = security is null ? "PLAINTEXT" : "SASL_SSL";
+            }
+
+            if (options.HttpApi)
+            {
+                settings["http.bind"] = FreeAddress(options.FirstPort, ports);
+                settings["http.api.enable"] = settings["http.api.rabbitmq.enable"] = "true";
+                settings["http.ssl.enable"] = security is null ? "false" : "true";
+            }
+
             IEnumerable<KeyValuePair<string, string>>? own = options.BrokerSettings?.Invoke(id);
             return settings.Concat(security?.CreateSettings(id) ?? [])
                 .Concat(options.Settings).Concat(own ?? []).ToArray();
         })];
     }
 
+    /// <exception cref="ConfigurationException">Several brokers would bind the same port.</exception>
+    public static void CheckSharedPorts(List<KeyValuePair<string, string>[]> brokers)
+    {
+        string[] errors =
+        [
+            .. from key in (string[])["amqp.bind", "http.bind", "http.probe.bind"]
+               from same in brokers.GroupBy(settings => settings.LastOrDefault(each => each.Key == key).Value ?? "")
+               where same.Count() > 1 && HostAndPort.TryParse(same.Key, out HostAndPort bind) && bind.Port != 0
+               select $"{key}: {same.Count()} brokers cannot all bind {same.Key}. Use port 0, BrokerSettings, or the "
+                   + "options Amqp and HttpApi, which choose free ports.",
+        ];
+        if (errors.Length > 0)
+            throw new ConfigurationException(errors);
+    }
+
     // Fixed ports are not reserved, and may lie in the range of the free ones.
-    private static int RegistryPort(int? firstPort, PortReservation ports)
+    private static string FreeAddress(int? firstPort, PortReservation ports)
     {
         while (true)
         {
             int port = ports.Next();
             if (port - firstPort is not (>= 0 and <= 2 * TestClusterOptions.PeerPortOffset))
-                return port;
+                return $"127.0.0.1:{port}";
         }
     }
 

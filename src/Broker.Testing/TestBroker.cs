@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Broker.Model;
 using Broker.Server;
@@ -15,8 +16,10 @@ public sealed class TestBroker
 {
     private readonly TestCluster _cluster;
     private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<string, HostAndPort> _bound = [];
     private volatile BrokerRun _run;
     private KeyValuePair<string, string>[] _settings;
+    private volatile KeyValuePair<string, string>[] _effective = [];
     private volatile Uri? _formerRegistryUrl;
     private bool _closed;
     private bool _hasLostPower;
@@ -26,7 +29,7 @@ public sealed class TestBroker
         _cluster = cluster;
         _settings = settings;
         Options = ClusterConfigs.Load(settings);
-        _run = new BrokerRun(Options, cluster, Faults);
+        _run = Run();
     }
 
     /// <summary>The broker id, from 1.</summary>
@@ -39,6 +42,16 @@ public sealed class TestBroker
     /// <exception cref="InvalidOperationException">The setting <c>schema.registry.bind</c> is empty.</exception>
     public Uri SchemaRegistryUrl => Node.SchemaRegistryUrl ?? _formerRegistryUrl
         ?? throw new InvalidOperationException($"Broker {Id} has no schema registry listener.");
+
+    /// <summary>The URL for AMQP 1.0 and 0-9-1 clients, without credentials.</summary>
+    /// <exception cref="InvalidOperationException">The broker does not serve AMQP.</exception>
+    public Uri AmqpUrl => UrlOf(
+        "amqp", Has("amqp.security.protocol", "SSL") ? "amqps" : "amqp", nameof(TestClusterOptions.Amqp));
+
+    /// <summary>The base URL of the HTTP API, the console, the health checks and the metrics.</summary>
+    /// <exception cref="InvalidOperationException">The broker does not serve HTTP.</exception>
+    public Uri HttpUrl => UrlOf(
+        BrokerHttp.Listener, Has("http.ssl.enable", "true") ? "https" : "http", nameof(TestClusterOptions.HttpApi));
 
     /// <summary>The effective configuration, including the data directory.</summary>
     public BrokerOptions Options { get; private set; }
@@ -103,7 +116,7 @@ public sealed class TestBroker
             Faults.Clear(FaultKinds.Pause);
             Options = ClusterConfigs.Load(_settings);
             _formerRegistryUrl = Node.SchemaRegistryUrl ?? _formerRegistryUrl;
-            _run = new BrokerRun(Options, _cluster, Faults);
+            _run = Run();
         }
     }
 
@@ -184,6 +197,12 @@ public sealed class TestBroker
     /// <inheritdoc/>
     public override string ToString() => $"broker {Id} ({Address})";
 
+    /// <summary>The partition's leader, as far as this broker knows.</summary>
+    internal BrokerId LeaderOf(string topic, int partition) =>
+        Node.Cluster is { } view && view.Image.FindTopic(topic) is { } image && partition < image.Partitions.Count
+            ? view.LeaderOf(image, partition).Leader
+            : BrokerId.None;
+
     internal void ThrowIfFailed()
     {
         if (Exited is { IsCompleted: true, Result: { } failure })
@@ -200,6 +219,22 @@ public sealed class TestBroker
         Faults.Clear(FaultKinds.All);
         return StopAsync();
     }
+
+    private BrokerRun Run()
+    {
+        _effective = _settings;
+        _cluster.ExportMetrics(Options);
+        return new BrokerRun(Options, _cluster, Faults, _bound);
+    }
+
+    private bool Has(string key, string text) =>
+        _effective.LastOrDefault(each => each.Key == key).Value?.Contains(text, StringComparison.OrdinalIgnoreCase)
+            == true;
+
+    private Uri UrlOf(string listener, string scheme, string option) =>
+        _bound.TryGetValue(listener, out HostAndPort bound)
+            ? new Uri($"{scheme}://{LocalAddress.Of(bound)}/")
+            : throw new InvalidOperationException($"Broker {Id} has no such port. Set TestClusterOptions.{option}.");
 
     // Under the lock, so that a concurrent start cannot open the files first.
     private void CompletePowerLoss()

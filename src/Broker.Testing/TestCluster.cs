@@ -2,7 +2,9 @@ using System.Diagnostics;
 using Broker.Client;
 using Broker.Model;
 using Broker.Server.Configuration;
+using Broker.Server.Http;
 using Broker.Testing.Faults;
+using Broker.Testing.Time;
 
 namespace Broker.Testing;
 
@@ -11,13 +13,14 @@ namespace Broker.Testing;
 /// connect to <see cref="BootstrapServers"/>. Thread-safe; several clusters can run side by side.
 /// </summary>
 /// <example><code>await using TestCluster cluster = await TestCluster.StartAsync();</code></example>
-public sealed class TestCluster : IAsyncDisposable
+public sealed partial class TestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly PortReservation _ports = new();
     private readonly List<TestBroker> _brokers = [];
     private readonly DirectoryInfo _root;
+    private IDisposable? _metricsExport;
     private bool _disposed;
 
     private TestCluster(TestClusterOptions options, bool isSecure)
@@ -49,17 +52,25 @@ public sealed class TestCluster : IAsyncDisposable
     public ClientOptions ClientOptions =>
         ClientOptions.For(BootstrapServers) with { Tls = Security?.Tls, Sasl = Security?.Admin };
 
+    /// <summary>
+    /// The cluster's time, for <see cref="ClientOptions.HandlerClock"/> and the application's own timers. It runs like
+    /// the system clock, and jumps with <see cref="AdvanceAsync"/>.
+    /// </summary>
+    public TimeProvider Clock => TestClock;
+
     /// <summary>Injects faults into the object store, if the brokers have one.</summary>
     public TestRemoteStorage RemoteStorage { get; } = new();
 
     internal string Root => _root.FullName;
+
+    internal TestClock TestClock { get; } = new();
 
     internal PeerLinks Links { get; } = new();
 
     internal LostResponses LostResponses { get; } = new();
 
     // A broker with a hung disk cannot follow the metadata log, so its view is as outdated as a paused one's.
-    private IEnumerable<TestBroker> Connected => _brokers.Where(broker => broker.IsRunning && (_brokers.Count == 1
+    internal IEnumerable<TestBroker> Connected => _brokers.Where(broker => broker.IsRunning && (_brokers.Count == 1
         || !(broker.IsIsolated || broker.Faults.HasAny(FaultKinds.Pause | FaultKinds.HungDisk))));
 
     /// <summary>The broker with an id, from 1.</summary>
@@ -88,7 +99,9 @@ public sealed class TestCluster : IAsyncDisposable
         var cluster = new TestCluster(options, isSecure);
         try
         {
-            foreach (var config in ClusterConfigs.Create(options, cluster.Root, cluster._ports, cluster.Security))
+            var configs = ClusterConfigs.Create(options, cluster.Root, cluster._ports, cluster.Security);
+            ClusterConfigs.CheckSharedPorts(configs);
+            foreach (var config in configs)
                 cluster._brokers.Add(new TestBroker(cluster, config));
             await cluster.WaitUntilReadyAsync(token).ConfigureAwait(false);
             return cluster;
@@ -129,12 +142,7 @@ public sealed class TestCluster : IAsyncDisposable
             throw new ArgumentException($"Partition {topic}-{partition} does not exist. Create its topic first.");
 
         return WaitForAgreementAsync(
-            broker => broker.Node.Cluster is { } view && view.Image.FindTopic(topic) is { } image
-                && partition < image.Partitions.Count
-                    ? view.LeaderOf(image, partition).Leader
-                    : BrokerId.None,
-            $"a leader of {topic}-{partition}",
-            token);
+            broker => broker.LeaderOf(topic, partition), $"a leader of {topic}-{partition}", token);
     }
 
     /// <summary>Waits until the running, connected brokers agree that one of them leads the metadata quorum.</summary>
@@ -241,6 +249,7 @@ public sealed class TestCluster : IAsyncDisposable
         bool keepsData = Options.DataDirectory is not null;
         await Task.WhenAll(_brokers.Select(broker => broker.CloseAsync(keepsData))).ConfigureAwait(false);
         _ports.Dispose();
+        _metricsExport?.Dispose();
         if (!keepsData)
             _root.Delete(recursive: true);
     }
@@ -258,6 +267,24 @@ public sealed class TestCluster : IAsyncDisposable
         "the brokers to be ready",
         token);
 
+    // Once for all brokers: meters belong to the process, and every series is labelled with its broker.
+    internal void ExportMetrics(BrokerOptions options)
+    {
+        if (options.Metrics.OtlpEndpoint.Length == 0)
+            return;
+        lock (_ports)
+            _metricsExport ??= OtlpExport.Start(options, Options.Loggers);
+    }
+
+    internal TopicPartition[] PartitionsOf(string topic) =>
+        [.. Enumerable.Range(0, PartitionCount(topic)).Select(index => new TopicPartition(topic, index))];
+
+    /// <summary>The connected broker that all connected brokers name, if there is one.</summary>
+    internal TestBroker? FindAgreed(Func<TestBroker, BrokerId> leaderSeenBy) =>
+        Connected.Select(leaderSeenBy).Distinct().ToList() is [var id]
+            ? Connected.FirstOrDefault(broker => broker.Options.Id == id)
+            : null;
+
     private int PartitionCount(string topic) =>
         _brokers.Max(broker => broker.Node.Cluster?.Image.FindTopic(topic)?.Partitions.Count ?? 0);
 
@@ -265,11 +292,7 @@ public sealed class TestCluster : IAsyncDisposable
         Func<TestBroker, BrokerId> leaderSeenBy, string subject, CancellationToken token)
     {
         TestBroker? leader = null;
-        await WaitAsync(
-            () => Connected.Select(leaderSeenBy).Distinct().ToList() is [var id]
-                && (leader = Connected.FirstOrDefault(broker => broker.Options.Id == id)) is not null,
-            subject,
-            token).ConfigureAwait(false);
+        await WaitAsync(() => (leader = FindAgreed(leaderSeenBy)) is not null, subject, token).ConfigureAwait(false);
         return leader!;
     }
 

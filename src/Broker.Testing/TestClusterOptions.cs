@@ -36,6 +36,15 @@ public sealed record TestClusterOptions
     /// </summary>
     public bool RemoteStorage { get; init; }
 
+    /// <summary>Serves AMQP 1.0 and 0-9-1 at each broker's <see cref="TestBroker.AmqpUrl"/>. Default: off.</summary>
+    public bool Amqp { get; init; }
+
+    /// <summary>
+    /// Serves the HTTP API, the console and RabbitMQ's management API at each broker's
+    /// <see cref="TestBroker.HttpUrl"/>. Default: off.
+    /// </summary>
+    public bool HttpApi { get; init; }
+
     /// <summary>Receives the brokers' logs. Default: none.</summary>
     public ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
 
@@ -44,7 +53,7 @@ public sealed record TestClusterOptions
     /// </summary>
     public LogLevel? LogLevel { get; init; }
 
-    /// <summary>How long to wait for a broker to be ready or a leader to be elected. Default 60 s.</summary>
+    /// <summary>The limit of every wait, such as for a broker to be ready or a leader. Default 60 s.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>

@@ -35,7 +35,7 @@ internal static class ProjectTable
         ["Broker.Testing"] =
         [
             "Broker.Server", "Broker.Client", "Broker.Model", "Broker.Metadata", "Broker.Replication", "Broker.Storage",
-            "Broker.Protocol", "Broker.Tiering", "Broker.SchemaRegistry",
+            "Broker.Protocol", "Broker.Tiering", "Broker.SchemaRegistry", "Broker.Amqp", "Broker.HttpApi",
         ],
         ["Broker.HttpApi"] =
         [

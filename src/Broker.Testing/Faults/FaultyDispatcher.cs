@@ -3,6 +3,7 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Network;
 using Broker.Server.Network.Frames;
+using Broker.Testing.Time;
 
 namespace Broker.Testing.Faults;
 
@@ -10,7 +11,8 @@ namespace Broker.Testing.Faults;
 /// Delays and loses responses. It works on whole requests, above TLS, so a large response is delayed only once.
 /// </summary>
 internal sealed class FaultyDispatcher(
-    IRequestDispatcher inner, ActiveFaults faults, LostResponses lost, Func<ClusterImage> image) : IRequestDispatcher
+    IRequestDispatcher inner, ActiveFaults faults, LostResponses lost, TestClock clock, Func<ClusterImage> image)
+    : IRequestDispatcher
 {
     public bool IsLowOnMemory => inner.IsLowOnMemory;
 
@@ -22,10 +24,14 @@ internal sealed class FaultyDispatcher(
 
     public bool Overlaps(short apiKey) => inner.Overlaps(apiKey);
 
-    public ValueTask<ResponseFrame?> HandleAsync(ClientSession session, RequestFrame frame) =>
-        lost.IsArmed || faults.HasAny(FaultKinds.ClientLatency)
+    public ValueTask<ResponseFrame?> HandleAsync(ClientSession session, RequestFrame frame)
+    {
+        if (frame.ApiKey == (short)ApiKey.Produce && clock.Skipped > TimeSpan.Zero)
+            RecordTimestamps.Advance(frame.Memory, clock.Skipped);
+        return lost.IsArmed || faults.HasAny(FaultKinds.ClientLatency)
             ? HandleWithFaultsAsync(session, frame)
             : inner.HandleAsync(session, frame);
+    }
 
     private async ValueTask<ResponseFrame?> HandleWithFaultsAsync(ClientSession session, RequestFrame frame)
     {

@@ -7,11 +7,13 @@ namespace Broker.Testing.Faults;
 /// A client connection that stays open but carries nothing while its broker is paused or cut off from clients. The
 /// bytes arrive afterwards, as TCP would retransmit them.
 /// </summary>
-internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults faults) : IClientTransport
+/// <param name="delays">Whether latency applies to the first send after each receive, so once per round trip.</param>
+internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults faults, bool delays) : IClientTransport
 {
     private const FaultKinds Silence = FaultKinds.Pause | FaultKinds.ClientPartition;
 
     private readonly CancellationTokenSource _aborted = new();
+    private bool _owesDelay;
 
     public string RemoteAddress => inner.RemoteAddress;
 
@@ -23,11 +25,13 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
         int count = await inner.ReceiveAsync(into).ConfigureAwait(false);
         if (faults.HasAny(Silence))
             await HoldAsync().ConfigureAwait(false);
+        if (delays && faults.HasAny(FaultKinds.ClientLatency))
+            Volatile.Write(ref _owesDelay, true);
         return count;
     }
 
     public ValueTask SendAsync(List<ArraySegment<byte>> segments) =>
-        faults.HasAny(Silence) ? SendLaterAsync(segments) : inner.SendAsync(segments);
+        faults.HasAny(Silence) || Volatile.Read(ref _owesDelay) ? SendLaterAsync(segments) : inner.SendAsync(segments);
 
     public void AcknowledgeNow() => inner.AcknowledgeNow();
 
@@ -46,6 +50,8 @@ internal sealed class FaultyTransport(IClientTransport inner, ActiveFaults fault
 
     private async ValueTask SendLaterAsync(List<ArraySegment<byte>> segments)
     {
+        if (Interlocked.Exchange(ref _owesDelay, false))
+            await faults.DelayAsync(FaultKinds.ClientLatency, _aborted.Token).ConfigureAwait(false);
         await HoldAsync().ConfigureAwait(false);
         await inner.SendAsync(segments).ConfigureAwait(false);
     }

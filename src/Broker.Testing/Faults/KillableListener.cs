@@ -9,13 +9,16 @@ internal sealed class KillableListener : IClientListener
 {
     private readonly IClientListener _inner;
     private readonly ActiveFaults _faults;
+    private readonly bool _delays;
     private readonly CancellationToken _killed;
     private readonly ConditionalWeakTable<IClientTransport, object?> _accepted = [];
 
-    public KillableListener(IClientListener inner, ActiveFaults faults, CancellationToken killed)
+    /// <param name="delays">Whether its connections add the latency of <see cref="TestBroker.DelayClients"/>.</param>
+    public KillableListener(IClientListener inner, ActiveFaults faults, bool delays, CancellationToken killed)
     {
         _inner = inner;
         _faults = faults;
+        _delays = delays;
         _killed = killed;
         killed.Register(Kill);
     }
@@ -27,7 +30,7 @@ internal sealed class KillableListener : IClientListener
         if (await _inner.AcceptAsync().ConfigureAwait(false) is not { } accepted)
             return null;
 
-        var transport = new FaultyTransport(accepted, _faults);
+        var transport = new FaultyTransport(accepted, _faults, _delays);
         _accepted.Add(transport, null);
         if (_killed.IsCancellationRequested)
             transport.Abort();

@@ -51,4 +51,31 @@ public sealed class TestingGuideTests
             token);
         // </snippet>
     }
+
+    [Fact]
+    public async Task The_guide_to_protocols_and_time_runs()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        // <snippet>
+        var options = new TestClusterOptions { Amqp = true, HttpApi = true };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, token);
+        Uri amqp = cluster[1].AmqpUrl;
+        using var http = new HttpClient { BaseAddress = cluster[1].HttpUrl };
+        // </snippet>
+        Assert.Equal("amqp", amqp.Scheme);
+        Assert.Equal("live\n", await http.GetStringAsync("health/live", token));
+        await using BrokerClient client = await cluster.ConnectAsync(token);
+        await using Producer producer = client.CreateProducer();
+
+        // <snippet>
+        await client.Queues.CreateAsync("jobs", token: token);
+        var job = new ProducerRecord { Topic = "jobs", Value = "remind"u8.ToArray() };
+        await producer.SendAsync(job.WithTimeToLive(TimeSpan.FromDays(1)), token);
+
+        await cluster.AdvanceAsync(TimeSpan.FromDays(1), token);
+
+        ConsumedRecord expired = await cluster.WaitForRecordAsync("jobs.dlq", _ => true, token);
+        Assert.Equal("remind"u8, expired.Value);
+        // </snippet>
+    }
 }

@@ -70,12 +70,15 @@ public sealed class ExtensionLifecycleTests
         new TestClusterOptions
         {
             Brokers = 1,
-            ConfigureEnvironment = (_, environment) => !_hasExtensions ? environment : environment
+            ConfigureEnvironment = (_, environment) => !_hasExtensions ? WithoutAmqp(environment) : environment
                 .WithExtension(ExtensionId.Amqp, _ => Create("b"))
                 .WithExtension(ExtensionId.SchemaRegistry, _ => null)
                 .WithExtension(ExtensionId.Tiering, _ => Create("a")),
         },
         Token);
+
+    private static BrokerEnvironment WithoutAmqp(BrokerEnvironment environment) =>
+        environment with { Extensions = environment.Extensions.Remove(ExtensionId.Amqp) };
 
     private Recorder Create(string name)
     {

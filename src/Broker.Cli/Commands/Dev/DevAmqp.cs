@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Broker.Amqp;
 using Broker.Model;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -14,7 +13,7 @@ internal sealed class DevAmqp(int firstPort)
 
     public int PortOf(int broker) => _bound[broker].Port;
 
-    public BrokerEnvironment Configure(int broker, BrokerEnvironment environment) => environment.WithAmqp() with
+    public BrokerEnvironment Configure(int broker, BrokerEnvironment environment) => environment with
     {
         Listen = listener => listener.Name == "amqp"
             ? Listen(broker, listener, environment.Listen)
