@@ -29,7 +29,10 @@ internal sealed class BrokerHttp(
     public async ValueTask DisposeAsync()
     {
         while (_started.TryPop(out IAsyncDisposable? each))
-            await (each?.DisposeAsync() ?? default).ConfigureAwait(false);
+        {
+            if (each is not null)
+                await each.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     // The server binds another port, so that its clients pass through a listener that has the broker's faults.

@@ -21,7 +21,7 @@ public sealed partial class TestCluster
     }
 
     /// <summary>Waits until a consumer group has committed all records of a topic.</summary>
-    /// <exception cref="TimeoutException">It is still behind. The message says where.</exception>
+    /// <exception cref="TimeoutException">It still lags. The message names the partitions.</exception>
     public async Task WaitForGroupAsync(string group, string topic, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(group);
@@ -38,13 +38,13 @@ public sealed partial class TestCluster
     /// <summary>Waits until a queue or share group has no waiting, delayed or locked job.</summary>
     /// <param name="queue">Its name, also as an AMQP 0-9-1 client declared it in the default virtual host.</param>
     /// <exception cref="ArgumentException">The queue is transient.</exception>
-    /// <exception cref="TimeoutException">Jobs are unfinished. The message says which.</exception>
+    /// <exception cref="TimeoutException">Jobs are unfinished. The message counts them.</exception>
     public Task WaitForEmptyQueueAsync(string queue, CancellationToken token = default) =>
         WaitForEmptyQueueAsync("/", queue, token);
 
     /// <summary>Waits until a queue of a virtual host has no waiting, delayed or locked job.</summary>
     /// <exception cref="ArgumentException">The queue is transient.</exception>
-    /// <exception cref="TimeoutException">Jobs are unfinished. The message says which.</exception>
+    /// <exception cref="TimeoutException">Jobs are unfinished. The message counts them.</exception>
     public async Task WaitForEmptyQueueAsync(string virtualHost, string queue, CancellationToken token = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(virtualHost);

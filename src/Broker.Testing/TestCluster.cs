@@ -234,7 +234,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         _brokers.ForEach(broker => broker.Faults.Clear(FaultKinds.All));
         _brokers.ForEach(broker => broker.Reconnect());
         _brokers.ForEach(broker => broker.Start());
-        return WaitUntilReadyAsync(token);
+        return RecoverAsync(token);
     }
 
     /// <summary>
@@ -284,6 +284,14 @@ public sealed partial class TestCluster : IAsyncDisposable
         Connected.Select(leaderSeenBy).Distinct().ToList() is [var id]
             ? Connected.FirstOrDefault(broker => broker.Options.Id == id)
             : null;
+
+    // A broker that was paused or cut off has missed the work that became due in an advance.
+    private async Task RecoverAsync(CancellationToken token)
+    {
+        await WaitUntilReadyAsync(token).ConfigureAwait(false);
+        if (TestClock.Skipped > TimeSpan.Zero)
+            await AdvanceAsync(TimeSpan.Zero, token).ConfigureAwait(false);
+    }
 
     private int PartitionCount(string topic) =>
         _brokers.Max(broker => broker.Node.Cluster?.Image.FindTopic(topic)?.Partitions.Count ?? 0);

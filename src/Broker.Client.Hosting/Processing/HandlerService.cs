@@ -74,7 +74,7 @@ internal sealed class HandlerService(
             CloseTimeout = TimeSpan.Zero,
         });
         RecordProcessor processor = new(
-            options, binding, scopes, deadLetters, status, _clock, clientOptions.HandlerClock ?? _clock, _log);
+            options, binding, scopes, deadLetters, status, _clock, _log, clientOptions.HandlerClock);
         status.Outage = processor.DescribeOutage;
         try
         {

@@ -14,8 +14,8 @@ internal sealed class RecordProcessor(
     IBrokerProducer<byte[], byte[]> deadLetters,
     HandlerStatus status,
     TimeProvider clock,
-    TimeProvider retryClock,
-    ILogger log)
+    ILogger log,
+    TimeProvider? retryClock = null)
 {
     private const string HeaderPrefix = "dead-letter.";
     private const int MaxHeaderLength = 1000;
@@ -24,7 +24,9 @@ internal sealed class RecordProcessor(
     private readonly RecentCalls _recent = new(clock);
 
     public CircuitBreaker? Breaker { get; } =
-        options.CircuitBreaker is { } breaker ? new(breaker, options.Consumer.GroupId!, retryClock, log) : null;
+        options.CircuitBreaker is { } breaker
+            ? new(breaker, options.Consumer.GroupId!, retryClock ?? clock, log)
+            : null;
 
     public RateGate Rate { get; } = new(options.RateLimit, clock);
 
@@ -92,7 +94,7 @@ internal sealed class RecordProcessor(
                 }
 
                 TimeSpan pause = isOutage || failure.IsRetriable ? Backoff(failures) : Timeout.InfiniteTimeSpan;
-                await Task.Delay(pause, retryClock, token).ConfigureAwait(false);
+                await Task.Delay(pause, retryClock ?? clock, token).ConfigureAwait(false);
                 await ResumeAsync(token).ConfigureAwait(false);
             }
 

@@ -1,8 +1,8 @@
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Controller;
 using Broker.Server.Queues;
-using Broker.Server.Queues.Transient;
 
 namespace Broker.Server.Node;
 
@@ -15,13 +15,23 @@ internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
         if (FindUnready() is { } unready)
             return $"it does not serve {unready} yet";
 
-        TransientQueue[] transient = replicas.Queues.Transient.All();
-        IEnumerable<SharePartition> shares = replicas.Queues.Replicas.Led().Concat(transient.Select(one => one.Share));
-        string?[] obstacles = await Task.WhenAll(shares.Select(share => RunAsync(share, cancellation)));
-        Array.ForEach(transient, queue => queue.Expired());
-        return await replicas.Retention.CheckNowAsync(cancellation) is { } untrimmed
-            ? $"retention is not committed in {untrimmed}"
-            : obstacles.OfType<string>().FirstOrDefault();
+        NodeQueues queues = replicas.Queues;
+        await queues.Cleaner.ExpireNowAsync();
+        Task<string?>[] runs =
+        [
+            .. queues.Replicas.Led().Concat(queues.Transient.All().Select(queue => queue.Share))
+                .Select(share => RunAsync(share, cancellation)),
+        ];
+        await Waiting.AllAsync(runs);
+        foreach (Task<string?> run in runs)
+        {
+            if (await run is { } obstacle)
+                return obstacle;
+        }
+
+        return await replicas.Retention.CheckNowAsync(cluster.IsAlive, cancellation) is { } waiting
+            ? $"retention waits for a replica of {cluster.Image.FindTopic(waiting.Topic)?.Name}-{waiting.Index}"
+            : null;
     }
 
     private static async Task<string?> RunAsync(SharePartition share, CancellationToken cancellation)
@@ -34,6 +44,7 @@ internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
 
         await share.DeadLetters.DrainAsync();
         return share.DeadLetters.Error is { } error ? $"the dead letters of '{share.Group}' wait: {error}"
+            : share.Indexer.HasFailed ? $"the jobs of '{share.Group}' cannot be read"
             : share.IsClosed ? $"the leader of '{share.Topic}' is changing"
             : null;
     }

@@ -38,6 +38,9 @@ internal sealed class QueueCleaner(
         }
     }
 
+    /// <summary>An additional pass, which deletes no finished records.</summary>
+    public Task ExpireNowAsync() => Waiting.AllAsync(replicas.InUse().Select(replica => CleanAsync(replica, 0)));
+
     private async Task<Dictionary<ShareReplica, long>> FindDeletableAsync(ShareReplica[] led, CancellationToken token)
     {
         Dictionary<ShareReplica, long> earlier = _finished;

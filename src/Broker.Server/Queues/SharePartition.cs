@@ -28,7 +28,6 @@ internal sealed class SharePartition : Deadline
     private readonly QueueResources _resources;
     private readonly ShareBudget _budget;
     private readonly long _createdAt;
-    private readonly TimeSpan _skippedEarlier;
     private readonly List<PartitionWaiter> _waiters = [];
 
     // The members with a fetch in progress, by selector.
@@ -36,6 +35,7 @@ internal sealed class SharePartition : Deadline
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
     private long _timerDue = long.MaxValue;
+    private TimeSpan _skipped;
     private long _lastFetch;
     private long _lastUse;
     private int _charged;
@@ -57,7 +57,7 @@ internal sealed class SharePartition : Deadline
         QueueResources resources, long inheritedEnd = 0)
     {
         (Store, Group, Term, Counts, _resources) = (store, group, term, counts, resources);
-        (_budget, _createdAt, _skippedEarlier) = (store.Budget, resources.Deadlines.Now, resources.Skipped);
+        (_budget, _createdAt, _skipped) = (store.Budget, resources.Deadlines.Now, resources.Skipped);
         _machine = ledger is null ? null : new DeliveryMachine(ledger, Counts, resources.MaxEntries);
         _machine?.Succession.TakeOver(inheritedEnd);
         Consumers = new PartitionConsumers(this, ledger?.SoleConsumer, resources.Cluster);
@@ -208,9 +208,8 @@ internal sealed class SharePartition : Deadline
         }
     }
 
-    /// <summary>Monotonic milliseconds since this share-partition was created, including skipped time.</summary>
-    public long Uptime =>
-        (long)(_resources.Deadlines.Since(_createdAt) + _resources.Skipped - _skippedEarlier).TotalMilliseconds;
+    /// <summary>Monotonic milliseconds since this share-partition was created.</summary>
+    public long Uptime => (long)_resources.Deadlines.Since(_createdAt).TotalMilliseconds;
 
     private bool IsExtended => _resources.Cluster.Image.Level >= FeatureLevel.QueueSemantics;
 
@@ -634,6 +633,12 @@ internal sealed class SharePartition : Deadline
         machine.KeepsLetters = machine.Ledger.TakesDeadLetters && ReceivesDeadLetters;
         machine.Ledger.SelectForm(allowsDense: _configImage!.Level >= FeatureLevel.DenseShareState);
         LimitMemory(machine);
+        if (_resources.Skipped - _skipped is { Ticks: > 0 } skipped)
+        {
+            machine.Locks.Shorten((long)skipped.TotalMilliseconds);
+            _skipped += skipped;
+        }
+
         machine.Advance(_resources.Now, Uptime);
         if (machine.MoveLogStart(Store.LogStart) is > 0 and long removed)
             QueueLog.RecordsRemoved(_resources.Logger, Store.Id, removed, Group);

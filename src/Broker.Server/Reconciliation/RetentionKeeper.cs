@@ -57,14 +57,18 @@ internal sealed class RetentionKeeper(
     }
 
     /// <summary>An additional check. Returns once its deletions are committed, or names one that is not.</summary>
-    public async Task<PartitionId?> CheckNowAsync(CancellationToken cancellation)
+    /// <param name="isAlive">A deletion that waits for a broker that is down does not count.</param>
+    public async Task<PartitionId?> CheckNowAsync(Func<BrokerId, bool> isAlive, CancellationToken cancellation)
     {
         await StepAsync(isCheck: true, cancellation);
         foreach (Replica replica in host.Replicas.Where(each => each.Status.IsLeaderReady && HasExpiredRecords(each)))
         {
             // This deletes nothing, but commits after the check's own entry.
-            if ((await replica.DeleteRecordsAsync(Offset.Zero)).Outcome != DeletionOutcome.Done)
+            if ((await replica.DeleteRecordsAsync(Offset.Zero)).Outcome != DeletionOutcome.Done
+                || (replica.LogStartHolder is var holder && holder != BrokerId.None && isAlive(holder)))
+            {
                 return replica.Id;
+            }
         }
 
         return null;

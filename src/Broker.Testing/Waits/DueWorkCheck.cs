@@ -22,7 +22,7 @@ internal sealed class DueWorkCheck(TestCluster cluster)
         return leaders.SequenceEqual(FindLeaders(brokers)) ? null : "leaders are changing";
     }
 
-    // A partition without a majority can apply nothing. Its next leader does so by itself.
+    // A partition without a majority can apply nothing. Healing repeats this check.
     private (string, TestBroker?)[] FindLeaders(TestBroker[] brokers)
     {
         ClusterImage? image = brokers.Select(broker => broker.Node.Cluster?.Image).MaxBy(each => each?.Index);

@@ -7,7 +7,7 @@ namespace Broker.Testing.Waits;
 /// <summary>Finds the records of a topic that a consumer group has not committed.</summary>
 internal sealed class GroupCheck(TestCluster cluster, BrokerClient client, string group, string topic)
 {
-    // A record that is known to exist. The group is behind until it commits a higher offset.
+    // A record that is known to exist. The group lags until it commits a higher offset.
     private readonly Dictionary<TopicPartition, Offset> _records = [];
 
     public async Task<string?> FindObstacleAsync(CancellationToken token)
@@ -33,16 +33,16 @@ internal sealed class GroupCheck(TestCluster cluster, BrokerClient client, strin
             // It may not have joined yet.
         }
 
-        List<string> behind = [];
+        List<string> lagging = [];
         foreach (TopicPartition partition in partitions)
         {
             bool hasCommit = committed.TryGetValue(partition, out Offset offset);
             Offset from = Offset.Max(offset, starts[partition]), end = ends[partition];
             if (from < end && await HasRecordAsync(partition, from, end, token).ConfigureAwait(false))
-                behind.Add($"{partition} ends at {end}, and {(hasCommit ? offset : "nothing")} is committed");
+                lagging.Add($"{partition} ends at {end}, and {(hasCommit ? offset : "nothing")} is committed");
         }
 
-        return behind.Count == 0 ? null : string.Join("; ", [.. behind, members]);
+        return lagging.Count == 0 ? null : string.Join("; ", [.. lagging, members]);
     }
 
     // Transaction markers and aborted records have offsets too, which a consumer may never commit.

@@ -75,7 +75,7 @@ public sealed class TestingGuideTests
         await cluster.AdvanceAsync(TimeSpan.FromDays(1), token);
 
         ConsumedRecord expired = await cluster.WaitForRecordAsync("jobs.dlq", _ => true, token);
-        Assert.Equal("remind"u8, expired.Value);
+        Assert.Equal("remind"u8.ToArray(), expired.Value);
         // </snippet>
     }
 }

@@ -77,6 +77,27 @@ public sealed class AdvanceTests
         await cluster.KillLeaderAsync(Topic, token: Token);
         await cluster.AdvanceAsync(TimeSpan.FromDays(6), Token);
         Assert.Equal(["new"], await ReadAsync(cluster));
+
+        await cluster.AdvanceAsync(TimeSpan.FromDays(2), Token);
+        await cluster.HealAsync(Token);
+        Assert.Empty(await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task Retention_dead_letters_what_a_share_group_has_not_finished()
+    {
+        await using TestCluster cluster = await StartAsync(1);
+        await cluster.CreateTopicAsync("dead", token: Token);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        Dictionary<string, string?> configs = new() { ["errors.deadletterqueue.topic.name"] = "dead" };
+        await client.Queues.ConfigureAsync("billing", configs, Token);
+        await client.Queues.ResetAsync("billing", [new(new(Topic, 0), null, Offset.Zero)], Token);
+        await WriteAsync(cluster, "a");
+
+        await cluster.AdvanceAsync(TimeSpan.FromDays(8), Token);
+
+        Assert.Equal(["a"], await ReadAsync(cluster, "dead"));
+        Assert.Empty(await ReadAsync(cluster));
     }
 
     [Fact]

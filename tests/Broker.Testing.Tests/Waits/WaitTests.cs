@@ -61,7 +61,7 @@ public sealed class WaitTests
     }
 
     [Fact]
-    public async Task A_timeout_says_what_is_stuck_where()
+    public async Task A_timeout_reports_what_is_stuck_where()
     {
         var options = new TestClusterOptions { Brokers = 1, Timeout = TimeSpan.FromSeconds(20) };
         await using TestCluster cluster = await TestCluster.StartAsync(options, Token);

@@ -64,6 +64,23 @@ internal sealed class LockTable
         _unclaimed.Remove(run.Value.Member);
     }
 
+    /// <summary>Makes the timed locks expire earlier.</summary>
+    public void Shorten(long ms)
+    {
+        List<OffsetRun<RecordLock>> timed = [];
+        foreach (OffsetRun<RecordLock> run in Runs)
+        {
+            if (!run.Value.IsOfSession)
+                timed.Add(run);
+        }
+
+        foreach (OffsetRun<RecordLock> run in timed)
+        {
+            Runs.Set(run.First, run.End, run.Value with { Expiry = run.Value.Expiry - ms });
+            NextExpiry = Math.Min(NextExpiry, run.Value.Expiry - ms);
+        }
+    }
+
     public bool HoldsAll(string member, long first, long end)
     {
         long held = 0;
