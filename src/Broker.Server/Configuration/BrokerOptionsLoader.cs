@@ -175,7 +175,7 @@ public static class BrokerOptionsLoader
             TrimsPageCache = values.Get(Settings.PageCacheTrim),
             DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
             DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
-            DemotesSlowBroker = bool.TryParse(values.Get(Settings.DemotesSlowBroker), out bool isOn) ? isOn : null,
+            DemotesSlowBroker = SettingKind.FlagOrNull(values.Get(Settings.DemotesSlowBroker)),
             JournalBytes = values.Get(Settings.JournalBytes),
             Threads = ThreadSettings.Bind(values),
             Given = values.Given,
@@ -300,7 +300,7 @@ public static class BrokerOptionsLoader
         MaxMetadataLength = values.Get(Settings.OffsetMetadataLength),
         Retention = TimeSpan.FromMinutes(values.Get(Settings.OffsetsRetention)),
         ExpiresUnsubscribed =
-            bool.TryParse(values.Get(Settings.ExpireUnsubscribedOffsets), out bool expires) ? expires : null,
+            SettingKind.FlagOrNull(values.Get(Settings.ExpireUnsubscribedOffsets)),
         CommitTimeout = values.Get(Settings.OffsetCommitTimeout),
     };
 

@@ -22,6 +22,13 @@ internal static class SettingKind
         new(key, @default ? "true" : "false", "true, false", meaning,
             text => bool.TryParse(text, out bool value) ? value : null);
 
+    /// <summary>A flag whose default depends on the cluster's history. <see cref="FlagOrNull"/> reads it.</summary>
+    public static Setting<string> FlagOrAuto(string key, string meaning) =>
+        new(key, "auto", "true, false, auto", meaning,
+            text => text == "auto" || FlagOrNull(text) is not null ? text : null);
+
+    public static bool? FlagOrNull(string? text) => bool.TryParse(text, out bool value) ? value : null;
+
     public static Setting<string> Text(string key, string? @default, string allowed, string meaning) =>
         new(key, @default, allowed, meaning, text => @default is null && text.Length == 0 ? null : text);
 

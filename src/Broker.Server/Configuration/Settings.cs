@@ -223,11 +223,10 @@ public static class Settings
         "disk.stall.timeout.ms", 10_000, 1000, int.MaxValue,
         "A broker whose disk hangs, or stays far slower than its peers', gives up its leaderships within this time.");
 
-    public static readonly Setting<string> DemotesSlowBroker = new(
-        "slow.broker.demotion.enable", "auto", "true, false, auto",
+    public static readonly Setting<string> DemotesSlowBroker = SettingKind.FlagOrAuto(
+        "slow.broker.demotion.enable",
         "Whether this broker gives up its leaderships while its network or CPU makes it far slower than its peers. "
-        + "`auto`: unless the cluster was upgraded from a release before 1.2.0.",
-        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
+        + "`auto`: unless the cluster was upgraded from a release before 1.2.0.");
 
     public static readonly Setting<long> JournalBytes = SettingKind.Long(
         "log.journal.bytes", 67_108_864, 0, long.MaxValue,
@@ -282,11 +281,10 @@ public static class Settings
         "The maximum bytes per second that this broker reads from disk for new or lagging replicas, plus the rate "
         + "of writes if `replica.catch.up.add.write.rate` adds that.");
 
-    public static readonly Setting<string> CatchUpAddsWrites = new(
-        "replica.catch.up.add.write.rate", "auto", "true, false, auto",
+    public static readonly Setting<string> CatchUpAddsWrites = SettingKind.FlagOrAuto(
+        "replica.catch.up.add.write.rate",
         "Whether the rate of writes is added to `replica.catch.up.bytes.per.second`. `auto`: unless that is set, "
-        + "or the cluster was upgraded from a release before 1.2.0.",
-        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
+        + "or the cluster was upgraded from a release before 1.2.0.");
 
     public static readonly Setting<bool> RebalanceLeaders = SettingKind.Flag(
         "auto.leader.rebalance.enable", true,
@@ -330,11 +328,10 @@ public static class Settings
         "offsets.retention.minutes", 10_080, 1, int.MaxValue,
         "How long unused offsets are retained, in minutes; checked every `log.retention.check.interval.ms`.");
 
-    public static readonly Setting<string> ExpireUnsubscribedOffsets = new(
-        "offsets.expire.unsubscribed.enable", "auto", "true, false, auto",
+    public static readonly Setting<string> ExpireUnsubscribedOffsets = SettingKind.FlagOrAuto(
+        "offsets.expire.unsubscribed.enable",
         "Whether a running group's offsets for a topic that it does not subscribe to expire, once its members "
-        + "have not changed for an hour. `auto`: unless the cluster was upgraded from a release before 1.3.0.",
-        text => text == "auto" || bool.TryParse(text, out _) ? text : null);
+        + "have not changed for an hour. `auto`: unless the cluster was upgraded from a release before 1.3.0.");
 
     public static readonly Setting<TimeSpan> OffsetCommitTimeout = SettingKind.Milliseconds(
         "offsets.commit.timeout.ms", 5_000, 1, int.MaxValue,

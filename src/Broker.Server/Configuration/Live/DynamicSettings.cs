@@ -34,11 +34,11 @@ public static class DynamicSettings
             (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
             isOfCluster: true),
         DynamicSetting.Of(Settings.DemotesSlowBroker, (options, value) =>
-            options with { DemotesSlowBroker = bool.TryParse(value, out bool isOn) ? isOn : null })
+            options with { DemotesSlowBroker = SettingKind.FlagOrNull(value) })
             .From(FeatureLevel.SlowBrokers),
         DynamicSetting.Of(Settings.ExpireUnsubscribedOffsets, (options, value) => options with
         {
-            Offsets = options.Offsets with { ExpiresUnsubscribed = bool.TryParse(value, out bool isOn) ? isOn : null },
+            Offsets = options.Offsets with { ExpiresUnsubscribed = SettingKind.FlagOrNull(value) },
         }).From(FeatureLevel.UnsubscribedOffsets),
         .. BalancerSettings.Dynamic,
         .. BudgetSettings.Dynamic,
