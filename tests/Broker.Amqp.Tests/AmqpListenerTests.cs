@@ -325,7 +325,7 @@ public sealed class AmqpListenerTests : ILoggerProvider, ILogger
             ["amqp.security.protocol"] = protocol,
             ["auto.create.topics.enable"] = "false",
         },
-        ConfigureEnvironment = (broker, environment) => environment.WithAmqp() with
+        ConfigureEnvironment = (broker, environment) => environment with
         {
             Listen = options =>
             {

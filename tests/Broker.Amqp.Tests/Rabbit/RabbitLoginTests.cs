@@ -6,7 +6,6 @@ using System.Text;
 using Broker.Amqp.Rabbit;
 using Broker.Client;
 using Broker.Model.Acls;
-using Broker.Server.Network;
 using Broker.Testing;
 using static Broker.Amqp.Tests.Rabbit.RawClient;
 
@@ -21,7 +20,8 @@ public sealed class RabbitLoginTests : IAsyncDisposable
     private readonly List<RawClient> _clients = [];
     private readonly string _keysFile = Path.GetTempFileName();
     private TestCluster _cluster = null!;
-    private int _port;
+
+    private int Port => _cluster[1].AmqpUrl.Port;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -163,7 +163,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
     public async Task A_controlled_shutdown_closes_connections_and_requeues_their_messages()
     {
         await StartAsync();
-        using RawClient before = await ConnectAsync(_port);
+        using RawClient before = await ConnectAsync(Port);
         await before.DeclareAsync("jobs");
         await before.ConsumeAsync("jobs");
         await before.PublishAsync("", "jobs", [1]);
@@ -171,7 +171,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
 
         Task<Reply> closed = before.ReadAsync();
         await _cluster[1].RestartAsync(Token);
-        using RawClient after = await ConnectAsync(_port);
+        using RawClient after = await ConnectAsync(Port);
         await after.ConsumeAsync("jobs");
 
         Assert.Equal("ConnectionClose 320 None", $"{await closed}");
@@ -191,16 +191,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
         {
             Brokers = 1,
             Settings = { ["amqp.bind"] = "127.0.0.1:0" },
-            ConfigureEnvironment = (_, environment) => environment.WithAmqp() with
-            {
-                Limits = new(128 << 20, 4096),
-                Listen = named =>
-                {
-                    IClientListener listener = environment.Listen(named);
-                    _port = named.Name == "amqp" ? listener.BoundAddress.Port : _port;
-                    return listener;
-                },
-            },
+            ConfigureEnvironment = (_, environment) => environment with { Limits = new(128 << 20, 4096) },
         };
         Array.ForEach(settings, each => options.Settings[each.Key] = each.Value);
         _cluster = await (options.Settings.ContainsKey(Protocol)
@@ -210,7 +201,7 @@ public sealed class RabbitLoginTests : IAsyncDisposable
 
     private async Task<RawClient> DialAsync()
     {
-        _clients.Add(await RawClient.DialAsync(_port));
+        _clients.Add(await RawClient.DialAsync(Port));
         return _clients[^1];
     }
 

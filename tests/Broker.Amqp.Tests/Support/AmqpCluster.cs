@@ -1,8 +1,6 @@
-using System.Collections.Concurrent;
 using Amqp;
 using Broker.Client;
 using Broker.Server.Configuration;
-using Broker.Server.Network;
 using Broker.Testing;
 
 namespace Broker.Amqp.Tests.Support;
@@ -11,8 +9,6 @@ namespace Broker.Amqp.Tests.Support;
 public sealed class AmqpCluster : IAsyncLifetime
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-
-    private readonly ConcurrentDictionary<int, int> _ports = [];
 
     public int Size { get; init; } = 3;
 
@@ -42,22 +38,12 @@ public sealed class AmqpCluster : IAsyncLifetime
         {
             Brokers = Size,
             Settings = Settings,
-            ConfigureEnvironment = (broker, environment) => environment.WithAmqp() with
-            {
-                Limits = Limits ?? environment.Limits,
-                Listen = options =>
-                {
-                    IClientListener listener = environment.Listen(options);
-                    if (options.Name == "amqp")
-                        _ports[broker] = listener.BoundAddress.Port;
-                    return listener;
-                },
-            },
+            ConfigureEnvironment = (_, environment) => environment with { Limits = Limits ?? environment.Limits },
         });
         Client = await Brokers.ConnectAsync();
     }
 
-    public int PortOf(int broker) => _ports[broker];
+    public int PortOf(int broker) => Brokers[broker].AmqpUrl.Port;
 
     public async Task<Session> ConnectAsync(int broker = 1, string container = "app") => new(
         await Connection.Factory.CreateAsync(
