@@ -72,8 +72,9 @@ internal sealed class OperatorCalls(IOperatorTransport transport, int lane, Tall
         where TOut : class
     {
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request);
-        AdminResponse response = await SendAsync(
-            new AdminRequest { Operation = operation.Name, TimeoutMs = TimeoutMs, Body = body }, 0, broker);
+        AdminRequest message = new() { Operation = operation.Name, TimeoutMs = TimeoutMs, Body = body };
+        message.Payload = (request as IAdminPayload)?.Payload;
+        AdminResponse response = await SendAsync(message, 0, broker);
         Check(response.ErrorCode, response.ErrorMessage);
         tally.Add(operation.Name);
         return JsonSerializer.Deserialize(response.Body.Span, operation.Response)!;

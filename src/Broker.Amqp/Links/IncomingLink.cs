@@ -51,7 +51,7 @@ internal sealed class IncomingLink(Session session, Attach request)
         if (target.Dynamic == true)
             _destination = await CreateTemporaryAsync(target.Capabilities);
         else if (target.Address?.ToString() is { Length: > 0 } address)
-            _destination = await ResolveAsync(NodeAddress.Parse(address, wantsQueue), AclOperation.Write);
+            _destination = await ResolveAsync(DestinationName.Parse(address, wantsQueue), AclOperation.Write);
         return new Target
         {
             Address = _destination is null ? null : target.Dynamic == true ? _destination.Name : target.Address,
@@ -68,7 +68,7 @@ internal sealed class IncomingLink(Session session, Attach request)
                 arrival.State is TransactionalState state ? Connection.Transactions.Find(state.TxnId) : null;
             var record = new MessageRecord(
                 message, Connection.Origin, isRelayed: _destination is null, Services.Legacy.IgnoresSchedules);
-            DestinationName? address = record.Address is { } to ? NodeAddress.Parse(to, record.IsForQueue) : null;
+            DestinationName? address = record.Address is { } to ? DestinationName.Parse(to, record.IsForQueue) : null;
             Publication publication = new(this, record.Record, record.Size, arrival.Id, !arrival.IsSettled, address);
             Caller.Charge(ClientQuota.ProducerByteRate, message.Length);
             if (transaction is null)

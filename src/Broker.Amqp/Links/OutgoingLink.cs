@@ -155,7 +155,7 @@ internal sealed class OutgoingLink(Session session, Attach request) : Link(sessi
 
         _filter = new MessageFilter(source.FilterSet, Connection.Origin);
         string address = source.Address?.ToString() ?? "";
-        DestinationName node = NodeAddress.Parse(address, WantsQueue(source.Capabilities));
+        DestinationName node = DestinationName.Parse(address, WantsQueue(source.Capabilities));
         Destination destination = source.Dynamic == true ? await CreateTemporaryAsync(source.Capabilities)
             : address != "" ? await ResolveAsync(node, AclOperation.Read)
             : throw new AmqpFault(AmqpFault.InvalidField, "A receiver needs the address of a queue or topic.");

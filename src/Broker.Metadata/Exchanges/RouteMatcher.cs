@@ -67,6 +67,8 @@ public sealed class RouteMatcher
         {
             if (image.FindQueue(host, _keys[i]) is { } queue)
                 Add(image, queue.Id, isByName: true);
+            else if (GeneratedTopics.IsTemporary(_keys[i]) && image.FindTopic(_keys[i]) is { } replies)
+                Add(image, replies.Id, isByName: true); // Requesters of other protocols have no virtual host.
         }
 
         RouteTarget[] targets = [.. _targets];

@@ -18,7 +18,8 @@ public static class TopologyNames
     private const int Aliases = 8;
 
     /// <summary>Topics or groups with these prefixes are the broker's own.</summary>
-    private static readonly string[] BrokerPrefixes = ["__", "temp-queue.", SubscriptionConfigs.DurablePrefix];
+    private static readonly string[] BrokerPrefixes =
+        ["__", GeneratedTopics.TemporaryPrefix, SubscriptionConfigs.DurablePrefix];
 
     public static bool IsReserved(string name) => name.StartsWith("amq.", StringComparison.Ordinal);
 

@@ -5,9 +5,12 @@ namespace Broker.Metadata;
 /// <summary>Recognizes the topics that the broker, a library or a tool creates for itself.</summary>
 internal static partial class GeneratedTopics
 {
+    public const string TemporaryPrefix = "temp-queue.";
+
     /// <summary>Whether it is an internal topic or a temporary queue.</summary>
-    public static bool IsOfBroker(string topic) =>
-        InternalTopics.IsInternal(topic) || topic.StartsWith("temp-queue.", StringComparison.Ordinal);
+    public static bool IsOfBroker(string topic) => InternalTopics.IsInternal(topic) || IsTemporary(topic);
+
+    public static bool IsTemporary(string topic) => topic.StartsWith(TemporaryPrefix, StringComparison.Ordinal);
 
     /// <summary>The owner of a topic that is not part of a cluster's setup; null for any other.</summary>
     public static string? ReservedFor(string topic) => topic switch

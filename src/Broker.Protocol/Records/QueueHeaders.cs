@@ -30,6 +30,15 @@ public static class QueueHeaders
     /// <summary>With <c>share.deduplication.window.ms</c>, a record that repeats this id is dropped.</summary>
     public const string MessageId = "amqp.message-id";
 
+    /// <summary>The address to which a request's reply is sent.</summary>
+    public const string ReplyTo = "amqp.reply-to";
+
+    /// <summary>How long the requester waits for a reply, in milliseconds after the request's timestamp.</summary>
+    public const string ReplyTimeout = "broker-reply-timeout-ms";
+
+    /// <summary>In a reply: why the request's handler has failed.</summary>
+    public const string ReplyError = "broker-reply-error";
+
     /// <summary>Deduplication does not drop a record that has it. A redrive and a migration add it.</summary>
     public const string Redriven = "broker-redriven";
 

@@ -11,7 +11,12 @@ internal sealed class AdminHandler(AdminService admin) : MessageHandler<AdminReq
     /// <summary>Decoded JSON is much larger than its text, and is decoded before the caller is authorized.</summary>
     private const int MaxBodyBytes = 256 << 10;
 
-    protected override void TakeBytes(AdminRequest request) => request.Body = request.Body.ToArray();
+    protected override void TakeBytes(AdminRequest request)
+    {
+        request.Body = request.Body.ToArray();
+        if (request.Payload is { } payload)
+            request.Payload = payload.ToArray();
+    }
 
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<AdminRequest, AdminResponse> exchange, RequestContext context)
@@ -20,7 +25,8 @@ internal sealed class AdminHandler(AdminService admin) : MessageHandler<AdminReq
         try
         {
             response.Body = request.Body.Length <= MaxBodyBytes
-                ? await admin.RunAsync(context.CallWithin(request.TimeoutMs), request.Operation, request.Body)
+                ? await admin.RunAsync(
+                    context.CallWithin(request.TimeoutMs), request.Operation, request.Body, request.Payload)
                 : throw new AdminException(ErrorCode.InvalidRequest, $"The request exceeds {MaxBodyBytes} bytes.");
         }
         catch (AdminException failure)

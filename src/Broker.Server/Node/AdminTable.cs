@@ -3,6 +3,7 @@ using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
 using Broker.Server.Admin;
@@ -11,6 +12,7 @@ using Broker.Server.Admin.Protecting;
 using Broker.Server.Admin.Restoring;
 using Broker.Server.Controller;
 using Broker.Server.Exchanges.Admin;
+using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Monitoring;
 using Broker.Server.Queues;
@@ -141,6 +143,12 @@ internal static class AdminTable
         TopologyService topology = new(log, access, queues, cleanup);
         services.Admin.Add(ExchangeOperations.List, new DefinitionListing(log, services.Authorizer).ListAsync);
         new ExchangeAdmin(topology, log, access).AddTo(services.Admin);
+        ReplyQueues replies = new(services.Admin, log, services.Authorizer);
+        services.Admin.Add(ReplyOperations.Open, replies.OpenAsync);
+        services.Admin.Add(ReplyOperations.Close, replies.CloseAsync);
+        QueueDirectory directory =
+            new(router.Leaders, consumers, topology, services.ConfigAlteration, services.Admin, services.Audit);
+        services.Admin.Add(ReplyOperations.Send, new ReplySender(router, topology, directory, time).SendAsync);
         return topology;
     }
 

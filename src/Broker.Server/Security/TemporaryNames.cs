@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Metadata;
 using Broker.Model;
 
 namespace Broker.Server.Security;
@@ -11,7 +12,7 @@ namespace Broker.Server.Security;
 /// </summary>
 internal static class TemporaryNames
 {
-    public const string Prefix = "temp-queue.";
+    public const string Prefix = GeneratedTopics.TemporaryPrefix;
 
     /// <summary>Release 1.1.0 creates only lower-case names, which have no owner, but cleans up both kinds.</summary>
     private const char Marker = 'A';
@@ -20,11 +21,11 @@ internal static class TemporaryNames
 
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789abcdef");
 
-    public static string Create(BrokerId broker, Guid random, Principal creator)
-    {
-        string stem = $"{Prefix}{broker}.{Marker}{random.ToString("N")[^RandomDigits..]}";
-        return stem + HashOf(stem, creator);
-    }
+    /// <summary>For a queue or topic that ends with a session on this broker.</summary>
+    public static string Create(BrokerId broker, Guid random, Principal creator) => Name($"{broker}", random, creator);
+
+    /// <summary>For a queue that belongs to no broker, and expires when it is unused.</summary>
+    public static string ForReplies(Guid random, Principal creator) => Name("reply", random, creator);
 
     /// <summary>Whether the name is, or begins with, that of another user's temporary queue or topic.</summary>
     public static bool IsOfOther(string name, Principal user)
@@ -37,6 +38,12 @@ internal static class TemporaryNames
         return name.Length >= hash + HashDigits && name[marker] == Marker
             && !name.AsSpan(marker + 1, RandomDigits + HashDigits).ContainsAnyExcept(Digits)
             && !name.AsSpan(hash, HashDigits).SequenceEqual(HashOf(name.AsSpan(0, hash), user));
+    }
+
+    private static string Name(string owner, Guid random, Principal creator)
+    {
+        string stem = $"{Prefix}{owner}.{Marker}{random.ToString("N")[^RandomDigits..]}";
+        return stem + HashOf(stem, creator);
     }
 
     private static string HashOf(ReadOnlySpan<char> stem, Principal user) => Convert.ToHexStringLower(

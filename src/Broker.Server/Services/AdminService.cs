@@ -17,7 +17,7 @@ internal sealed class AdminService
 
     private interface IEntry
     {
-        Task<byte[]> RunAsync(CallContext call, ReadOnlyMemory<byte> request);
+        Task<byte[]> RunAsync(CallContext call, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload);
     }
 
     public IEnumerable<string> Names => _operations.Keys;
@@ -38,8 +38,10 @@ internal sealed class AdminService
         await ((Entry<TRequest, TResponse>)await FindAsync(call, operation.Name)).Run(call, request);
 
     /// <summary>Runs an operation whose request and response are JSON.</summary>
-    public async Task<byte[]> RunAsync(CallContext call, string operation, ReadOnlyMemory<byte> request) =>
-        await (await FindAsync(call, operation)).RunAsync(call, request);
+    /// <param name="payload">For a request that is an <see cref="IAdminPayload"/>.</param>
+    public async Task<byte[]> RunAsync(
+        CallContext call, string operation, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload = null) =>
+        await (await FindAsync(call, operation)).RunAsync(call, request, payload);
 
     private async ValueTask<IEntry> FindAsync(CallContext call, string operation)
     {
@@ -53,8 +55,13 @@ internal sealed class AdminService
         where TRequest : class
         where TResponse : class
     {
-        public async Task<byte[]> RunAsync(CallContext call, ReadOnlyMemory<byte> request) =>
-            JsonSerializer.SerializeToUtf8Bytes(await Run(call, Decode(request.Span)), Operation.Response);
+        public async Task<byte[]> RunAsync(
+            CallContext call, ReadOnlyMemory<byte> request, ReadOnlyMemory<byte>? payload)
+        {
+            TRequest decoded = Decode(request.Span);
+            (decoded as IAdminPayload)?.Payload = payload;
+            return JsonSerializer.SerializeToUtf8Bytes(await Run(call, decoded), Operation.Response);
+        }
 
         private TRequest Decode(ReadOnlySpan<byte> request)
         {

@@ -17,6 +17,7 @@ public sealed class AdminAuthorizationTests
 {
     private const string DeadLetters = $"{Name}.dlq";
     private const string Redrive = $"{Name}.redrive";
+    private const string ReplyQueue = "{'Id':'0b5d2a0e-6f0c-4a55-9d53-1f3f6f1f7c11'}";
 
     /// <summary>They run in this order on one broker. Each needs all of its ACLs, and no others.</summary>
     private static readonly Rule[] Rules =
@@ -89,6 +90,14 @@ public sealed class AdminAuthorizationTests
         new("DeleteExchange", "{'Name':'x','VirtualHost':'v'}", Audits: "DeleteExchange", Acls:
             [OnTopic(Delete, "exchange:v.x")]),
         new("DeleteVirtualHost", "{'Name':'v'}", [OnCluster(Alter)], Audits: "DeleteVirtualHost"),
+        new("OpenReplyQueue", ReplyQueue, Audits: "CreateQueue", Acls:
+        [
+            .. new[] { OnTopic(Create), OnTopic(Read), OnGroup(Read) }
+                .Select(each => each with { ResourceName = "temp-queue.", PatternType = AclPatternType.Prefixed }),
+        ]),
+        new("CloseReplyQueue", ReplyQueue, []),
+        new("SendReply", "{'ReplyTo':'orders.dlq'}", [OnTopic(Write, DeadLetters)]),
+        new("SendReply", "{'ReplyTo':'brief','RequestTopic':'orders'}", [OnTopic(Write, "brief")]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

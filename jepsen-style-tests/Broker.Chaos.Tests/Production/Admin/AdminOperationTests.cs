@@ -22,7 +22,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         TeamScenarios.TeamsAsync, SetupScenarios.SetupFilesAsync, ExchangeScenarios.ExchangesByCliAsync,
         ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
         ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
-        SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync,
+        SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync, ReplyScenarios.RepliesAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

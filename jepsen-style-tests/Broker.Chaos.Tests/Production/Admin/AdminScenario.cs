@@ -90,6 +90,11 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
     public async Task<TResponse> RunAsync<TRequest, TResponse>(
         AdminOperation<TRequest, TResponse> operation, TRequest request, params Grant[] grants)
         where TRequest : class
+        where TResponse : class => await RunAsAsync((await LogInAsync(grants)).User, operation, request);
+
+    public async Task<TResponse> RunAsAsync<TRequest, TResponse>(
+        ClientOptions user, AdminOperation<TRequest, TResponse> operation, TRequest request)
+        where TRequest : class
         where TResponse : class
     {
         AdminRequest message = new()
@@ -97,8 +102,8 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
             Operation = operation.Name,
             TimeoutMs = (int)Limit.TotalMilliseconds / 2,
             Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
+            Payload = (request as IAdminPayload)?.Payload,
         };
-        (_, ClientOptions user) = await LogInAsync(grants);
         await using BrokerClient client = BrokerClient.Create(user);
         AdminResponse response = await SendAsync(client, message);
         Assert.True(response.ErrorCode == ErrorCode.None, $"{operation.Name}: {response.ErrorMessage}");
@@ -144,18 +149,18 @@ internal sealed record AdminScenario(string Name, ProductionCluster Profile, Bro
             node => node.IsRunning && node.Id != leader.Value && node.Id != found!.Coordinators[0].NodeId.Value);
     }
 
+    // Once every broker knows the new user, it has also applied all earlier metadata changes.
+    public async Task<(Node Entry, ClientOptions User)> LogInAsync(params Grant[] grants)
+    {
+        ClientOptions user = await Profile.AddUserAsync($"{Name}-{Guid.NewGuid():N}", grants, Token);
+        Node entry = await FindEntryAsync();
+        return (entry, user with { BootstrapServers = [entry.Addresses.ClientAdvertised] });
+    }
+
     private static async Task<TResponse> SendAsync<TResponse>(BrokerClient client, IRequestFor<TResponse> request)
         where TResponse : class, IResponse, new()
     {
         BrokerConnection connection = await client.Connections.GetAsync(client.Options.BootstrapServers[0], Token);
         return await connection.SendAsync(request, Limit, Token);
-    }
-
-    // Once every broker knows the new user, it has also applied all earlier metadata changes.
-    private async Task<(Node Entry, ClientOptions User)> LogInAsync(Grant[] grants)
-    {
-        ClientOptions user = await Profile.AddUserAsync($"{Name}-{Guid.NewGuid():N}", grants, Token);
-        Node entry = await FindEntryAsync();
-        return (entry, user with { BootstrapServers = [entry.Addresses.ClientAdvertised] });
     }
 }

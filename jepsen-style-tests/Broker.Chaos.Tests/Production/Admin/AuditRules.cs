@@ -13,7 +13,7 @@ internal static class AuditRules
         "broker (debug bundle|queue peek|export|migrate plan|migrate verify|policy explain)",
 
         // These are the traffic of producers and consumers.
-        "API ConsumerGroupHeartbeat", @"POST \S+/(records|receive|acknowledge)",
+        "API ConsumerGroupHeartbeat", "operation SendReply", @"POST \S+/(records|receive|acknowledge)",
 
         // Each admin operation is checked by itself.
         "API Admin",

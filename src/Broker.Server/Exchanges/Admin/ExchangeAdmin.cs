@@ -45,9 +45,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
                 call, request.Definition ?? throw Invalid("the definition is null"), request.ValidateOnly));
     }
 
-    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change) => new(await TranslateAsync(change));
-
-    private static async Task<T> TranslateAsync<T>(Task<T> change)
+    /// <summary>Turns the errors of a <see cref="TopologySession"/> into those of an admin operation.</summary>
+    public static async Task<T> TranslateAsync<T>(Task<T> change)
     {
         try
         {
@@ -62,6 +61,8 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             throw Invalid(arguments.Message);
         }
     }
+
+    private static async Task<DeclarationResponse> RespondAsync(Task<bool> change) => new(await TranslateAsync(change));
 
     private static AdminException Invalid(string message) => new(ErrorCode.InvalidRequest, message);
 

@@ -93,7 +93,11 @@ internal sealed class TopologyAccess(Authorizer authorizer)
         }
 
         QueueDeclaration Native(TopicImage topic) =>
-            new(host, topic.Name[TopologyNames.PrefixOf(host).Length..]) { Id = topic.Id, Topic = topic.Name };
+            new(host, topic.Name[(GeneratedTopics.IsTemporary(topic.Name) ? 0 : TopologyNames.PrefixOf(host).Length)..])
+            {
+                Id = topic.Id,
+                Topic = topic.Name,
+            };
     }
 
     private static ReplyException Refuse(

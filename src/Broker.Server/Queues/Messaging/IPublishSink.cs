@@ -12,7 +12,19 @@ internal readonly record struct Publication(
 
 /// <summary>The queue or topic that a client names.</summary>
 /// <param name="IsQueue">Null if the client did not declare the kind.</param>
-internal readonly record struct DestinationName(string Name, bool? IsQueue);
+internal readonly record struct DestinationName(string Name, bool? IsQueue)
+{
+    /// <summary>Parses an address, also in the forms of ActiveMQ and RabbitMQ.</summary>
+    /// <param name="isQueue">The kind that a capability or an annotation declares. A prefix overrides it.</param>
+    public static DestinationName Parse(string address, bool? isQueue) =>
+        After("queue://", address) is { } queue ? new(queue, true)
+        : After("topic://", address) is { } topic ? new(topic, false)
+        : After("/queues/", address) is { } escaped ? new(Uri.UnescapeDataString(escaped), true)
+        : new(address, isQueue);
+
+    private static string? After(string prefix, string address) =>
+        address.StartsWith(prefix, StringComparison.Ordinal) ? address[prefix.Length..] : null;
+}
 
 /// <summary>The protocol's side of a <see cref="Publisher"/>. It is called in the connection's serial.</summary>
 internal interface IPublishSink

@@ -18,7 +18,7 @@ namespace Broker.Server.Queues.Routing;
 /// </summary>
 internal sealed class TemporaryQueues(IClusterView cluster, AdminService admin, TopicService topics, RandomIds ids)
 {
-    private const long MaxBytes = 256 << 20;
+    public const long MaxBytes = 256 << 20;
 
     private static readonly ImmutableArray<KeyValuePair<string, string?>> TopicRetention =
         [new(TopicConfigTable.RetentionBytes, $"{MaxBytes}"), new(TopicConfigTable.SegmentBytes, $"{MaxBytes / 4}")];

@@ -32,7 +32,8 @@ internal static class BasicRecord
     private static readonly (BasicField Field, string Header)[] Texts =
     [
         (BasicField.MessageId, QueueHeaders.MessageId), (BasicField.CorrelationId, QueueHeaders.CorrelationId),
-        (BasicField.ReplyTo, "amqp.reply-to"), (BasicField.Type, "amqp.subject"), (BasicField.AppId, "amqp.app-id"),
+        (BasicField.ReplyTo, QueueHeaders.ReplyTo), (BasicField.Type, "amqp.subject"),
+        (BasicField.AppId, "amqp.app-id"),
         (BasicField.ContentType, "amqp.content-type"), (BasicField.ContentEncoding, "amqp.content-encoding"),
     ];
 

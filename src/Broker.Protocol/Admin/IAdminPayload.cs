@@ -1,0 +1,8 @@
+namespace Broker.Protocol.Admin;
+
+/// <summary>The request of an admin operation that carries a record's value beside its JSON.</summary>
+public interface IAdminPayload
+{
+    /// <summary>Null is a tombstone.</summary>
+    ReadOnlyMemory<byte>? Payload { get; set; }
+}
