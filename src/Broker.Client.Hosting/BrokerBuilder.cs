@@ -1,12 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
+using Broker.Client.Hosting.Declarations;
 using Broker.Client.Hosting.Processing;
+using Broker.Client.Metadata;
+using Broker.Client.Queues;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace Broker.Client.Hosting;
 
-/// <summary>Adds serdes, producers and handlers to a registered client, in any order.</summary>
+/// <summary>Adds serdes, producers, handlers and declarations to a registered client, in any order.</summary>
 public sealed class BrokerBuilder
 {
     internal const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
@@ -15,6 +18,8 @@ public sealed class BrokerBuilder
     private readonly HandlerClaims _claims = new();
     private readonly List<Type> _handlerMiddleware = [];
     private readonly List<Type> _sendMiddleware = [];
+    private readonly List<Declaration> _declarations = [];
+    private Func<DeclarationOptions, DeclarationOptions>? _configureDeclarations;
 
     internal BrokerBuilder(IServiceCollection services, OptionSource source, string? name = null) =>
         (Services, _source, Name) = (services, source, name);
@@ -33,18 +38,14 @@ public sealed class BrokerBuilder
     }
 
     /// <summary>Adds a singleton <see cref="IBrokerProducer{TKey, TValue}"/>. Stopping the host flushes it.</summary>
-    public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null)
-    {
-        Services.Add(Name, provider =>
+    public BrokerBuilder AddProducer<TKey, TValue>(Func<ProducerOptions, ProducerOptions>? configure = null) =>
+        AddEager(provider =>
         {
             ISendMiddleware[] all = [.. _sendMiddleware.Select(provider.GetRequiredService).Cast<ISendMiddleware>()];
             IBrokerProducer<TKey, TValue> producer = provider.Get<IBrokerClient>(Name).CreateProducer(
                 Apply(configure, _source.Producer()), Serde<TKey>(provider), Serde<TValue>(provider));
             return all.Length == 0 ? producer : new MiddlewareProducer<TKey, TValue>(producer, all);
         });
-        Services.AddSingleton<IHostedService>(provider => new ProducerStart<TKey, TValue>(provider, Name));
-        return this;
-    }
 
     /// <summary>Wraps the sends of this cluster's <c>AddProducer</c> producers. The first added runs first.</summary>
     public BrokerBuilder AddSendMiddleware<[DynamicallyAccessedMembers(Constructors)] TMiddleware>()
@@ -129,27 +130,44 @@ public sealed class BrokerBuilder
     /// <summary>Adds one queue handler for several topics. It is scoped unless it is already registered.</summary>
     public BrokerBuilder AddQueueHandler<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
         IEnumerable<string> topics, string group, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
-        where THandler : class, IQueueHandler<TKey, TValue>
+        where THandler : class, IQueueHandler<TKey, TValue> =>
+        AddQueueService<TKey, TValue, THandler>(topics, group, configure);
+
+    /// <summary>Adds a hosted service that passes a queue's requests to a handler, and sends its replies.</summary>
+    public BrokerBuilder AddReplyHandler<TRequest, TReply, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        string queue, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
+        where THandler : class, IReplyHandler<TRequest, TReply> => AddQueueService<string, TRequest, THandler>(
+            [queue], queue, configure,
+            provider => new Replier<TRequest, TReply>(provider.Get<ClientOptions>(Name), Serde<TReply>(provider)));
+
+    /// <summary>
+    /// Adds a singleton <see cref="IBrokerRequester{TRequest, TReply}"/>. Its requests pass no send middleware.
+    /// </summary>
+    public BrokerBuilder AddRequester<TRequest, TReply>(Func<ProducerOptions, ProducerOptions>? configure = null) =>
+        AddEager(provider => provider.Get<IBrokerClient>(Name).CreateRequester(
+            Apply(configure, _source.Producer()), Serde<TRequest>(provider), Serde<TReply>(provider)));
+
+    /// <summary>
+    /// Creates a topic when the host starts, or verifies that it exists, as <see cref="ConfigureDeclarations"/> or the
+    /// configuration chooses. An existing topic keeps its settings.
+    /// </summary>
+    /// <exception cref="ArgumentException">The name is already declared.</exception>
+    /// <exception cref="RequestException">The name is invalid.</exception>
+    public BrokerBuilder DeclareTopic(string name, TopicSettings? settings = null) =>
+        Declare(new TopicDeclaration(name, settings ?? new()));
+
+    /// <summary>Like <see cref="DeclareTopic"/>, for a queue and its dead-letter topic.</summary>
+    /// <exception cref="ArgumentException">The name is already declared.</exception>
+    /// <exception cref="RequestException">The name is invalid.</exception>
+    public BrokerBuilder DeclareQueue(string name, QueueSettings? settings = null) =>
+        Declare(new QueueDeclaration(name, settings ?? new()));
+
+    /// <summary>Changes the options of the declarations, after they are bound from <c>Declarations</c>.</summary>
+    public BrokerBuilder ConfigureDeclarations(Func<DeclarationOptions, DeclarationOptions> configure)
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(group);
-        HandlerStatus status = new(group, [.. topics]) { Cluster = Name };
-        Services.TryAddScoped<THandler>();
-        Services.AddSingleton(status);
-        _source.QueueGroups.Add(group);
-        Services.AddSingleton<IHostedService>(provider =>
-        {
-            QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
-            _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
-            return new QueueHandlerService<TKey, TValue, THandler>(
-                provider.Get<BrokerClient>(Name).Queues,
-                provider.Get<BrokerClient>(Name)
-                    .CreateQueueConsumer(options.Consumer, Serde<TKey>(provider), Serde<TValue>(provider)),
-                provider.Get<ClientOptions>(Name),
-                options,
-                new(group, [.. _handlerMiddleware]),
-                provider.GetRequiredService<IServiceScopeFactory>(),
-                status);
-        });
+        ArgumentNullException.ThrowIfNull(configure);
+        Func<DeclarationOptions, DeclarationOptions>? earlier = _configureDeclarations;
+        _configureDeclarations = options => configure(Apply(earlier, options));
         return this;
     }
 
@@ -205,6 +223,63 @@ public sealed class BrokerBuilder
         return this;
     }
 
+    private BrokerBuilder AddQueueService<TKey, TValue, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        IEnumerable<string> topics,
+        string group,
+        Func<QueueHandlerOptions, QueueHandlerOptions>? configure,
+        Func<IServiceProvider, IReplier<TKey, TValue>>? replier = null)
+        where THandler : class
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        HandlerStatus status = new(group, [.. topics]) { Cluster = Name };
+        Services.TryAddScoped<THandler>();
+        Services.AddSingleton(status);
+        _source.QueueGroups.Add(group);
+        Services.AddSingleton<IHostedService>(provider =>
+        {
+            QueueHandlerOptions options = Apply(configure, _source.Queue(group)).Validated(group);
+            _claims.Add($"{typeof(THandler)}", options.Consumer.GroupId!, status.Topics, options.Consumer.Selector);
+            return new QueueHandlerService<TKey, TValue, THandler>(
+                provider.Get<BrokerClient>(Name).Queues,
+                provider.Get<BrokerClient>(Name)
+                    .CreateQueueConsumer(options.Consumer, Serde<TKey>(provider), Serde<TValue>(provider)),
+                provider.Get<ClientOptions>(Name),
+                options,
+                new(group, [.. _handlerMiddleware]),
+                provider.GetRequiredService<IServiceScopeFactory>(),
+                status)
+            {
+                Replier = replier?.Invoke(provider),
+            };
+        });
+        return this;
+    }
+
+    private BrokerBuilder AddEager<T>(Func<IServiceProvider, T> create)
+        where T : class
+    {
+        Services.Add(Name, create);
+        Services.AddSingleton<IHostedService>(provider => new EagerStart<T>(provider, Name));
+        return this;
+    }
+
+    private BrokerBuilder Declare(Declaration declaration)
+    {
+        TopicNames.Validate(declaration.Name);
+        if (_declarations.Exists(each => each.Name == declaration.Name))
+            throw new ArgumentException($"a topic or queue '{declaration.Name}' is already declared; declare it once");
+        _declarations.Add(declaration);
+        if (_declarations.Count > 1)
+            return this;
+
+        Services.Add(Name, provider => new DeclarationService(
+            provider.Get<BrokerClient>(Name), _declarations,
+            Options("Declarations", _configureDeclarations).Validated()));
+        Services.AddSingleton<IHostedService>(provider => provider.Get<DeclarationService>(Name));
+        Services.Add<IProblemSource>(Name, provider => provider.Get<DeclarationService>(Name));
+        return this;
+    }
+
     // A named cluster does not use the default one's serdes, which may belong to another schema registry.
     private ISerde<T> Serde<T>(IServiceProvider provider) =>
         Name is null ? SerdeOf<T>(provider) : OrBuiltIn(provider.GetKeyedService<ISerde<T>>(Name));
@@ -219,14 +294,12 @@ public sealed class BrokerBuilder
         registered ?? Serdes.Find<T>() ?? throw new InvalidOperationException(
             $"{typeof(T).Name} has no serde; register one, such as AddSerde(Serdes.StrictJson<{typeof(T).Name}>())");
 
-    /// <summary>Creates a producer early, so that invalid options fail the start and not the first request.</summary>
-    private sealed class ProducerStart<TKey, TValue>(IServiceProvider provider, string? name) : IHostedService
+    /// <summary>Creates a service early, so that invalid options fail the start and not the first request.</summary>
+    private sealed class EagerStart<T>(IServiceProvider provider, string? name) : IHostedService
     {
         public Task StartAsync(CancellationToken token)
         {
-            _ = name is null
-                ? provider.GetService<IBrokerProducer<TKey, TValue>>()
-                : provider.GetKeyedService<IBrokerProducer<TKey, TValue>>(name);
+            _ = name is null ? provider.GetService<T>() : provider.GetKeyedService<T>(name);
             return Task.CompletedTask;
         }
 

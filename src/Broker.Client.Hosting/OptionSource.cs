@@ -19,7 +19,8 @@ internal sealed record OptionSource(
     private const string Servers = nameof(ClientOptions.BootstrapServers);
     private const string Breaker = nameof(HandlerOptions.CircuitBreaker);
 
-    private static readonly string[] Subsections = ["Producer", "Consumer", "Handlers", "Queues", "Outbox", "Inbox"];
+    private static readonly string[] Subsections =
+        ["Producer", "Consumer", "Handlers", "Queues", "Declarations", "Outbox", "Inbox"];
 
     public Func<string, QueueHandlerOptions> Queue { get; init; } = _ => new();
 

@@ -9,7 +9,10 @@ public sealed record QueueHandlerOptions
     /// <summary>The maximum concurrent handler calls. From 1 to 10,000; default 16.</summary>
     public int MaxConcurrency { get; init; } = 16;
 
-    /// <summary>Return false to reject the record after an exception. Default: every exception releases it.</summary>
+    /// <summary>
+    /// Return false to reject the record after an exception. Default: every exception releases it, except that of a
+    /// reply handler, which is sent to the requester.
+    /// </summary>
     public Func<Exception, bool>? ShouldRetry { get; init; }
 
     /// <summary>Pauses the handler while all of its calls fail, instead of failing records. Default: none.</summary>

@@ -11,6 +11,7 @@ using Broker.Client.Moving;
 using Broker.Client.Queues;
 using Broker.Client.Queues.Consuming;
 using Broker.Client.Replicas;
+using Broker.Client.Replies;
 using Broker.Client.Restoring;
 using Broker.Client.Typed;
 using Broker.Client.Voters;
@@ -203,6 +204,21 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
     public IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options) =>
         CreateQueueConsumer<byte[], byte[]>(options);
+
+    /// <summary>Creates a client for request and reply. An omitted serde is <see cref="Serdes.For{T}"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// An option is invalid or makes the producer transactional, or an omitted serde has no built-in default.
+    /// </exception>
+    public IBrokerRequester<TRequest, TReply> CreateRequester<TRequest, TReply>(
+        ProducerOptions? options = null, ISerde<TRequest>? requests = null, ISerde<TReply>? replies = null)
+    {
+        if (options?.TransactionalId is not null)
+            throw new ArgumentException("a request cannot be part of a transaction; omit TransactionalId");
+        (requests, replies) = (requests ?? Serdes.For<TRequest>(), replies ?? Serdes.For<TReply>());
+        Producer producer = CreateProducer(options);
+        TypedProducer<string, TRequest> typed = new(Serdes.For<string>(), requests, producer, ownsProducer: false);
+        return new Requester<TRequest, TReply>(producer, typed, new(this, replies), _options.Clock);
+    }
 
     /// <summary>Creates a producer of raw bytes.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>

@@ -102,4 +102,9 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
 
     /// <summary>Creates a member of a share group that returns keys and values as bytes.</summary>
     IQueueConsumer<byte[], byte[]> CreateQueueConsumer(QueueConsumerOptions options);
+
+    /// <inheritdoc cref="BrokerClient.CreateRequester"/>
+    IBrokerRequester<TRequest, TReply> CreateRequester<TRequest, TReply>(
+        ProducerOptions? options = null, ISerde<TRequest>? requests = null, ISerde<TReply>? replies = null) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(CreateRequester)}.");
 }

@@ -81,6 +81,23 @@ internal static partial class HandlerTelemetry
     [LoggerMessage(42, LogLevel.Warning, "Group {Group}: skipping type '{Type}', which has no handler, from {Record}")]
     public static partial void TypeSkipped(this ILogger log, string group, string type, string record);
 
+    [LoggerMessage(50, LogLevel.Error, "Group {Group}: {Partition} offset {Offset} failed; its reply is the error")]
+    public static partial void RequestFailed(
+        this ILogger log, Exception error, string group, TopicPartition partition, Offset offset);
+
+    [LoggerMessage(51, LogLevel.Warning,
+        "Group {Group}: skipping {Partition} offset {Offset}, whose request has timed out by this host's clock")]
+    public static partial void RequestOverdue(this ILogger log, string group, TopicPartition partition, Offset offset);
+
+    [LoggerMessage(52, LogLevel.Information, "Created {Subject}")]
+    public static partial void Created(this ILogger log, string subject);
+
+    [LoggerMessage(53, LogLevel.Warning, "The existing {Subject} differs from its declaration: {Differences}")]
+    public static partial void DeclarationDiffers(this ILogger log, string subject, string differences);
+
+    [LoggerMessage(54, LogLevel.Warning, "The declared topics and queues are not ready; retrying: {Reason}")]
+    public static partial void DeclarationsPending(this ILogger log, string reason);
+
     [LoggerMessage(7, LogLevel.Error, "Group {Group}: rejecting {Partition} offset {Offset}")]
     public static partial void Rejected(
         this ILogger log, Exception error, string group, TopicPartition partition, Offset offset);

@@ -18,7 +18,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     HandlerPipeline<THandler> pipeline,
     IServiceScopeFactory scopes,
     HandlerStatus status) : BackgroundService, IAsyncDisposable
-    where THandler : IQueueHandler<TKey, TValue>
+    where THandler : notnull
 {
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
@@ -37,6 +37,9 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private bool _hasDeadLetterTopic;
     private bool _isStopOverdue;
     private long _lastCall;
+
+    /// <summary>Null if the handler is an <see cref="IQueueHandler{TKey, TValue}"/>. The service owns it.</summary>
+    public IReplier<TKey, TValue>? Replier { get; init; }
 
     private string Group => options.Consumer.GroupId!;
 
@@ -78,6 +81,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         await _abort.CancelAsync().ConfigureAwait(Quietly);
         TimeSpan limit = _isStopOverdue ? OverdueCloseTimeout : Timeout.InfiniteTimeSpan;
         await consumer.DisposeAsync().AsTask().WaitAsync(limit, _clock).ConfigureAwait(Quietly);
+        if (Replier is not null)
+            await Replier.DisposeAsync().ConfigureAwait(false);
     }
 
     public override void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
@@ -245,6 +250,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     private async Task<(Exception Error, bool IsExcused)?> AttemptAsync(
         QueueRecord<TKey, TValue> record, CallPermit permit, CancellationToken token)
     {
+        if (Replier?.IsOverdue(record) == true)
+        {
+            _log.RequestOverdue(Group, record.Partition, record.Offset);
+            record.Accept();
+            return null;
+        }
+
         long started = _clock.GetTimestamp();
         Exception? error = record.Error ?? await CallAsync(record, token).ConfigureAwait(false);
         HandlerTelemetry.Duration.Record(
@@ -267,6 +279,14 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                     && _gate?.Failed(permit, IdOf(record), (RecordLock)record.Lock, error) == true;
                 if (isExcused && !record.Lock.IsAcknowledged)
                     return (error, true);
+            }
+
+            if (!retries && Replier is not null
+                && await Replier.TryReportAsync(record, error, token).ConfigureAwait(false))
+            {
+                _log.RequestFailed(error, Group, record.Partition, record.Offset);
+                record.Accept();
+                return null;
             }
 
             bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)
@@ -308,10 +328,13 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
     {
         // Outside the try block: a disposed container is not the record's fault.
         AsyncServiceScope scope = scopes.CreateAsyncScope();
+        Task? reply = null;
         try
         {
             Volatile.Write(ref _lastCall, _clock.GetTimestamp());
             await _calls.RunAsync(scope, HandleAsync, token).ConfigureAwait(false);
+            if (reply is not null)
+                await Replier!.ReplyAsync(record, reply, token).ConfigureAwait(false);
             return null;
         }
         catch (Exception e)
@@ -320,14 +343,18 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
         }
 
         Task HandleAsync(IServiceProvider services, CancellationToken cancel) =>
-            pipeline.RunAsync(services, [record.Record], handler => handler.HandleAsync(record, cancel), cancel);
+            pipeline.RunAsync(services, [record.Record], handler => Call(handler, cancel), cancel);
+
+        Task Call(THandler handler, CancellationToken cancel) => Replier is null
+            ? ((IQueueHandler<TKey, TValue>)handler).HandleAsync(record, cancel)
+            : reply = Replier.CallAsync(handler, record, cancel);
     }
 
     private bool ShouldRetry(ref Exception error)
     {
         try
         {
-            return options.ShouldRetry?.Invoke(error) ?? true;
+            return error is ReplyNotSentException || (options.ShouldRetry?.Invoke(error) ?? Replier is null);
         }
         catch (Exception e)
         {

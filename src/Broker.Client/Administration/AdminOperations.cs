@@ -90,6 +90,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
             Operation = operation.Name,
             TimeoutMs = admin.TimeoutMs,
             Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
+            Payload = (request as IAdminPayload)?.Payload,
         };
         try
         {
@@ -103,7 +104,7 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         }
     }
 
-    private static bool IsTransient(Exception error) => error is UnreachableException or RequestException
+    public static bool IsTransient(Exception error) => error is UnreachableException or RequestException
     {
         Code: ErrorCode.RequestTimedOut or ErrorCode.NotController or ErrorCode.BrokerNotAvailable
             or ErrorCode.LeaderNotAvailable or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable

@@ -13,9 +13,16 @@ public sealed class GuideTests
     [InlineData("sdk-testing.md", "TestingGuideTests.cs", typeof(FaultScheduleOptions))]
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueConsumerOptions))]
     [InlineData("queues.md", "QueueGuideTests.cs", typeof(QueueHandlerOptions))]
-    public void A_page_shows_its_compiled_snippets_and_names_every_option(string page, string source, Type options)
+    [InlineData("sdk-hosting.md", "HostingGuideTests.cs", typeof(DeclarationOptions))]
+    [InlineData("sdk-requests.md", "RequestGuideTests.cs", typeof(object))]
+    [InlineData("container.md", "TestcontainersRecipe.cs", typeof(object))]
+    [InlineData(
+        "sdk-frameworks.md", "MassTransitTests.cs WolverineTests.cs EasyNetQTests.cs ConfluentKafkaTests.cs",
+        typeof(object))]
+    public void A_page_shows_its_compiled_snippets_and_names_every_option(string page, string sources, Type options)
     {
-        IEnumerable<string> compiled = Find(source, "( *)// <snippet>\n(.*?) *// </snippet>")
+        IEnumerable<string> compiled = sources.Split(' ')
+            .SelectMany(source => Find(source, "( *)// <snippet>\n(.*?) *// </snippet>"))
             .Select(match => Regex.Replace(match.Groups[2].Value, $"(?m)^{match.Groups[1].Value}", ""));
         IEnumerable<string> named = Find(page, @"`(\w+)`").Select(match => match.Groups[1].Value);
 

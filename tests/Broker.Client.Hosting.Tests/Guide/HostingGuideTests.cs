@@ -26,7 +26,7 @@ public sealed class HostingGuideTests
         string json = GuideTests.Blocks("sdk-hosting.md", "json").Single()
             .Replace("localhost:9092", test.Cluster.BootstrapServers, StringComparison.Ordinal);
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
-        foreach (string topic in (string[])["orders", "renewals", "ledger", "renewals-dead", "events"])
+        foreach (string topic in (string[])["renewals", "renewals-dead", "events"])
             await test.Cluster.CreateTopicAsync(topic, 1, Token);
         using IHost host = builder.Build();
         await host.StartAsync(Token);
@@ -57,6 +57,11 @@ public sealed class HostingGuideTests
 
     private static void AddInCode(BrokerBuilder broker)
     {
+        // <snippet>
+        broker.DeclareTopic("orders", new() { Partitions = 6 })
+            .DeclareTopic("ledger")
+            .DeclareQueue("emails");
+        // </snippet>
         // <snippet>
         broker.AddHandler<string, Order, PaymentHandler>(topic: "renewals", group: "billing", options => options with
         {

@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using Broker.Client.Administration;
+using Broker.Client.Replies;
+using Broker.Protocol.Admin.Replies;
+using Broker.Protocol.Records;
+
+namespace Broker.Client.Hosting.Processing;
+
+/// <summary>What a queue handler service does in addition if its jobs are requests. Thread-safe.</summary>
+internal interface IReplier<TKey, TValue> : IAsyncDisposable
+{
+    /// <summary>Whether the requester has stopped waiting.</summary>
+    bool IsOverdue(QueueRecord<TKey, TValue> request);
+
+    Task CallAsync(object handler, QueueRecord<TKey, TValue> request, CancellationToken token);
+
+    /// <param name="call">A completed result of <see cref="CallAsync"/>.</param>
+    /// <exception cref="ReplyNotSentException">The cluster is unavailable.</exception>
+    Task ReplyAsync(QueueRecord<TKey, TValue> request, Task call, CancellationToken token);
+
+    /// <summary>False if the request has no reply address, or the reply cannot be sent.</summary>
+    Task<bool> TryReportAsync(QueueRecord<TKey, TValue> request, Exception error, CancellationToken token);
+}
+
+/// <summary>The request must be delivered again.</summary>
+internal sealed class ReplyNotSentException(Exception cause) : Exception(cause.Message, cause);
+
+internal sealed class Replier<TRequest, TReply>(ClientOptions options, ISerde<TReply> serde)
+    : IReplier<string, TRequest>
+{
+    private const int MaxErrorLength = 1000;
+
+    /// <summary>The broker adds this header to every message of an AMQP 0-9-1 client.</summary>
+    private const string RabbitEnvelope = "amqp.basic";
+
+    // Responses arrive in order, so a reply that waits for a leader would delay the writes on a shared connection.
+    private readonly BrokerClient _client = BrokerClient.Create(options);
+
+    public bool IsOverdue(QueueRecord<string, TRequest> request) =>
+        long.TryParse(request.Headers.Find(QueueHeaders.ReplyTimeout), CultureInfo.InvariantCulture, out long timeout)
+        && ((options.HandlerClock ?? options.Clock).GetUtcNow() - request.Timestamp).TotalMilliseconds > timeout;
+
+    public Task CallAsync(object handler, QueueRecord<string, TRequest> request, CancellationToken token) =>
+        ((IReplyHandler<TRequest, TReply>)handler).HandleAsync(request.Record, token);
+
+    public async Task ReplyAsync(QueueRecord<string, TRequest> request, Task call, CancellationToken token)
+    {
+        TReply value = await ((Task<TReply>)call).ConfigureAwait(false);
+        if (ReplyTo(request) is not { } reply)
+            return;
+        if (value is not null && !serde.IsNull(value))
+        {
+            // A schema registry's subject must not be named after a temporary queue.
+            SerdeContext context = new($"{request.Partition.Topic}.reply", IsKey: false);
+            ArrayBufferWriter<byte> bytes = new();
+            if (serde is IAsyncSerde<TReply> waiting)
+                await waiting.SerializeAsync(value, bytes, context, token).ConfigureAwait(false);
+            else
+                serde.Serialize(value, bytes);
+            reply.Payload = bytes.WrittenMemory;
+        }
+
+        await SendAsync(reply, token).ConfigureAwait(false);
+    }
+
+    public async Task<bool> TryReportAsync(
+        QueueRecord<string, TRequest> request, Exception error, CancellationToken token)
+    {
+        if (ReplyTo(request) is not { } reply)
+            return false;
+        string text = $"{error.GetType().FullName}: {error.Message}";
+        Task sent = SendAsync(reply with { Error = text[..Math.Min(text.Length, MaxErrorLength)] }, token);
+        await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return sent.IsCompletedSuccessfully;
+    }
+
+    public ValueTask DisposeAsync() => _client.DisposeAsync();
+
+    private static SendReplyRequest? ReplyTo(QueueRecord<string, TRequest> request)
+    {
+        if (request.Headers.Find(QueueHeaders.ReplyTo) is not [_, ..] address)
+            return null;
+        byte[]? id = request.Headers.Find(QueueHeaders.CorrelationId) ?? request.Headers.Find(QueueHeaders.MessageId);
+        string? topic = request.Headers.Find(RabbitEnvelope) is null ? null : request.Partition.Topic;
+        return new(Encoding.UTF8.GetString(address), id, RequestTopic: topic);
+    }
+
+    private async Task SendAsync(SendReplyRequest reply, CancellationToken token)
+    {
+        string failed = $"the reply to '{reply.ReplyTo}' can't be sent";
+        try
+        {
+            _ = await _client.Admin.Operations.TryRunAsync(ReplyOperations.Send, reply, failed, token)
+                    .ConfigureAwait(false)
+                ?? throw ApacheKafka.OrOlder(failed, "replies need brokers of release 1.3.0; upgrade them");
+        }
+        catch (Exception e) when (AdminOperations.IsTransient(e))
+        {
+            throw new ReplyNotSentException(e);
+        }
+    }
+}

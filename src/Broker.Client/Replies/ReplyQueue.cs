@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Broker.Client.Administration;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Replies;
+using Broker.Protocol.Records;
+
+namespace Broker.Client.Replies;
+
+/// <summary>Reads one requester's temporary queue, and passes each reply to its request. Thread-safe.</summary>
+internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> serde) : IAsyncDisposable
+{
+    private const string NotCreated = "the reply queue can't be created";
+
+    /// <summary>Half of the queue's expiry, so a queue that was used within this time still exists.</summary>
+    private static readonly TimeSpan TrustedFor = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<TReply>> _waiting = [];
+    private readonly ReplyQueueRequest _queue = new(Guid.NewGuid());
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Lock _gate = new();
+    private Task<string>? _opening;
+    private long _usedAt;
+
+    // Only the one opening in progress, and then the disposal, use these.
+    private IQueueConsumer<byte[], TReply>? _consumer;
+    private Task _reading = Task.CompletedTask;
+
+    private TimeProvider Clock => client.Options.Clock;
+
+    /// <summary>Returns the queue's name. It creates the queue at first, and again if it has expired.</summary>
+    public Task<string> OpenAsync()
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_closed.IsCancellationRequested, typeof(IBrokerRequester<,>));
+            bool isUsable = _opening is { IsCompleted: false } || (_opening is { IsCompletedSuccessfully: true }
+                && Clock.GetElapsedTime(Volatile.Read(ref _usedAt)) < TrustedFor);
+            return isUsable ? _opening! : _opening = Task.Run(CreateAsync).Observed();
+        }
+    }
+
+    /// <summary>Call it before <see cref="OpenAsync"/>, and call <see cref="Forget"/> afterwards.</summary>
+    public Task<TReply> Expect(string id) =>
+        (_waiting[id] = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+    public void Forget(string id)
+    {
+        if (_waiting.TryRemove(id, out TaskCompletionSource<TReply>? request))
+            _ = request.Task.Exception;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Task? opening;
+        lock (_gate)
+        {
+            if (_closed.IsCancellationRequested)
+                return;
+            _ = _closed.CancelAsync();
+            opening = _opening;
+        }
+
+        FailAll(new ObjectDisposedException(typeof(IBrokerRequester<,>).FullName));
+        if (opening is null)
+            return;
+
+        // If the cluster is unavailable, the queue expires.
+        using CancellationTokenSource limit = new(CloseTimeout, Clock);
+        await DeleteAsync(opening, limit.Token).Observed().WaitAsync(limit.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // The disposal does not cancel it, because the creation could then overtake the deletion.
+    private async Task<string> CreateAsync()
+    {
+        ReplyQueueResponse queue =
+            await client.Admin.Operations.TryRunAsync(ReplyOperations.Open, _queue, NotCreated, default)
+                .ConfigureAwait(false)
+            ?? throw ApacheKafka.OrOlder(NotCreated, "requests need brokers of release 1.3.0; upgrade them");
+        Volatile.Write(ref _usedAt, Clock.GetTimestamp());
+        if (_consumer is null || queue.Changed)
+        {
+            await StopReadingAsync().ConfigureAwait(false);
+            _consumer = client.CreateQueueConsumer<byte[], TReply>(new() { GroupId = queue.Name }, values: serde);
+            _consumer.Subscribe(queue.Name);
+            _reading = ReadAsync(_consumer);
+        }
+
+        return queue.Name;
+    }
+
+    private async Task DeleteAsync(Task opening, CancellationToken token)
+    {
+        await opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await StopReadingAsync().ConfigureAwait(false);
+        await client.Admin.Operations.TryRunAsync(ReplyOperations.Close, _queue, "the reply queue stays", token)
+            .ConfigureAwait(false);
+    }
+
+    private async Task StopReadingAsync()
+    {
+        if (_consumer is not null)
+            await _consumer.DisposeAsync().ConfigureAwait(false);
+        await _reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Ends when the consumer is disposed.</summary>
+    private async Task ReadAsync(IQueueConsumer<byte[], TReply> consumer)
+    {
+        while (true)
+        {
+            try
+            {
+                await foreach (var replies in consumer.ReadBatchesAsync(maxRecords: 500).ConfigureAwait(false))
+                {
+                    Volatile.Write(ref _usedAt, Clock.GetTimestamp());
+                    foreach (QueueRecord<byte[], TReply> reply in replies)
+                        Complete(reply);
+                }
+
+                return;
+            }
+            catch (Exception e) when (e is RequestException or ProtocolException or IOException)
+            {
+                FailAll(e);
+                await Task.Delay(ReadRetryPause, Clock, _closed.Token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>A reply that is late or repeated has no request, and is dropped.</summary>
+    private void Complete(QueueRecord<byte[], TReply> reply)
+    {
+        if (reply.Headers.Find(QueueHeaders.CorrelationId) is { } id
+            && _waiting.TryGetValue(Encoding.UTF8.GetString(id), out TaskCompletionSource<TReply>? request))
+        {
+            Exception? error = reply.Headers.Find(QueueHeaders.ReplyError) is { } cause
+                ? new RemoteHandlerException(Encoding.UTF8.GetString(cause))
+                : reply.Error;
+            _ = error is null ? request.TrySetResult(reply.Value) : request.TrySetException(error);
+        }
+
+        reply.Accept();
+    }
+
+    private void FailAll(Exception error)
+    {
+        foreach (TaskCompletionSource<TReply> request in _waiting.Values)
+            request.TrySetException(error);
+    }
+}
