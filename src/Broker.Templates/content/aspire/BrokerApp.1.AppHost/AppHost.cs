@@ -3,10 +3,7 @@ using Broker.Aspire.Hosting;
 
 IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(args);
 
-var events = builder.AddBroker("events")
-    .WithTopic("orders", new() { Partitions = 6 })
-    .WithTopic("invoices", new() { Partitions = 6 })
-    .WithTopic("orders-dead");
+var events = builder.AddBroker("events");
 
 builder.AddProject<Projects.Worker>("worker", launchProfileName: null)
     .WithReference(events)

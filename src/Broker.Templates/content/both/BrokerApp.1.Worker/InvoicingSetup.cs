@@ -9,6 +9,10 @@ public static class InvoicingSetup
     public const string Group = "BrokerApp.1";
 
     public static BrokerBuilder AddInvoicing(this BrokerBuilder broker) => broker
+        // Created at startup. Where an operator creates them, set Declarations:VerifyOnly in the broker's section.
+        .DeclareTopic(TopicNames.Orders, new() { Partitions = 6 })
+        .DeclareTopic(TopicNames.Invoices, new() { Partitions = 6 })
+        .DeclareTopic(TopicNames.DeadLetters, new() { Partitions = 1 })
         .AddSerde(Serdes.StrictJson(MessageJson.Default.OrderPlaced))
         .AddSerde(Serdes.StrictJson(MessageJson.Default.InvoiceIssued))
         .AddProducer<string, InvoiceIssued>()

@@ -15,9 +15,9 @@ public sealed class WorkerTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync(brokers: 3);
-        foreach (string topic in new[] { TopicNames.Orders, TopicNames.Invoices, TopicNames.DeadLetters })
-            await _cluster.CreateTopicAsync(topic);
+        // As in production, a topic exists only if the worker has declared it.
+        _cluster = await TestCluster.StartAsync(
+            new TestClusterOptions { Settings = { ["auto.create.topics.enable"] = "false" } });
         _client = await _cluster.ConnectAsync();
         _worker = WorkerHost.Create(
             "--Broker:BootstrapServers", _cluster.BootstrapServers, "--urls", "http://127.0.0.1:0");
