@@ -71,6 +71,43 @@ public static class BrokerClusterExtensions
         int Free() => ports.Next() is var free && free - port is >= 0 and < BrokerCount ? Free() : free;
     }
 
+    /// <summary>
+    /// Adds an AMQP URL of the cluster, for clients such as Aspire's RabbitMQ integration. It leads to any running
+    /// broker. A published application gets the secret parameter <c>NAME-url</c> instead.
+    /// </summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="name">The name of the resource and of its connection string.</param>
+    public static IResourceBuilder<BrokerAmqpResource> AddAmqp(
+        this IResourceBuilder<BrokerClusterResource> cluster, [ResourceName] string name)
+    {
+        ArgumentNullException.ThrowIfNull(cluster);
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        IDistributedApplicationBuilder builder = cluster.ApplicationBuilder;
+        if (builder.ExecutionContext.IsPublishMode)
+        {
+            ParameterResource url = builder.AddParameter($"{name}-url", secret: true).Resource;
+            return builder.AddResource(
+                new BrokerAmqpResource(name, cluster.Resource, ReferenceExpression.Create($"{url}")));
+        }
+
+        AmqpBalancer balancer = new(cluster.Resource.Brokers);
+        BrokerAmqpResource amqp = new(name, cluster.Resource, ReferenceExpression.Create($"{balancer.Url}"));
+        cluster.Resource.Children.Add(amqp);
+        return builder.AddResource(amqp)
+            .WithInitialState(new()
+            {
+                ResourceType = "AMQP",
+                State = KnownResourceStates.Starting,
+                Properties = [new(CustomResourceKnownProperties.Source, balancer.Url)],
+            })
+            .OnInitializeResource(async (_, start, _) =>
+            {
+                var lifetime = start.Services.GetRequiredService<IHostApplicationLifetime>();
+                using (balancer)
+                    await balancer.RunAsync(lifetime.ApplicationStopping);
+            });
+    }
+
     /// <summary>Creates a topic before the cluster becomes healthy. An existing topic keeps its settings.</summary>
     /// <exception cref="ArgumentException">The name is empty or already declared.</exception>
     public static IResourceBuilder<BrokerClusterResource> WithTopic(

@@ -23,6 +23,9 @@ public sealed class BrokerClusterResource : Resource, IResourceWithConnectionStr
     /// <summary>The bootstrap servers, as a comma-separated list of <c>host:port</c>.</summary>
     public ReferenceExpression ConnectionStringExpression { get; }
 
+    /// <summary>The resources that share its state.</summary>
+    internal List<IResource> Children { get; } = [];
+
     internal Dictionary<string, TopicSettings> Topics { get; } = [];
 
     internal Dictionary<string, QueueSettings> Queues { get; } = [];

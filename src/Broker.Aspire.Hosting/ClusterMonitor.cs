@@ -13,6 +13,12 @@ internal sealed partial class ClusterMonitor(
 {
     private const string Unavailable = "Unavailable";
 
+    /// <summary>The health checks of Aspire's Kafka integration write to it, and rely on auto-creation.</summary>
+    private const string HealthCheckTopic = "healthchecks-topic";
+
+    private static readonly Dictionary<string, string?> HealthCheckRetention =
+        new() { ["retention.ms"] = "3600000", ["segment.ms"] = "3600000" };
+
     private readonly HashSet<BrokerResource> _ready = [], _stopped = [];
     private bool _hasStarted;
 
@@ -56,6 +62,8 @@ internal sealed partial class ClusterMonitor(
             StartTimeStamp = last.StartTimeStamp ?? snapshot.StartTimeStamp,
             Urls = [.. cluster.Brokers.Where(_ready.Contains).Take(1).Select(ConsoleOf)],
         });
+        foreach (IResource child in cluster.Children)
+            await notifications.PublishUpdateAsync(child, last => last with { State = new(state, style) });
     }
 
     private async Task<string> NextStateAsync(CancellationToken token)
@@ -80,7 +88,11 @@ internal sealed partial class ClusterMonitor(
     private async Task CreateDeclaredAsync(CancellationToken token)
     {
         await using BrokerClient client = BrokerClient.Create(ClientOptions.For(servers));
-        foreach ((string name, TopicSettings settings) in cluster.Topics)
+        Dictionary<string, TopicSettings> topics = new(cluster.Topics);
+        bool isNew = (await client.Admin.ListTopicsAsync(token)).All(topic => topic.IsInternal);
+        if (isNew && !cluster.Queues.ContainsKey(HealthCheckTopic))
+            topics.TryAdd(HealthCheckTopic, new() { Partitions = 1, Configs = HealthCheckRetention });
+        foreach ((string name, TopicSettings settings) in topics)
         {
             try
             {

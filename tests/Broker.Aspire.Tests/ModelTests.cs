@@ -24,6 +24,7 @@ public sealed class ModelTests
         var cluster = builder.AddBroker("events").WithTopic("orders").WithSetting("num.partitions", "2");
 
         Assert.Empty(builder.Resources.OfType<ExecutableResource>());
+        Assert.Equal("{mq-url.value}", cluster.AddAmqp("mq").Resource.ConnectionStringExpression.ValueExpression);
         Assert.Equal("{events-bootstrap-servers.value}", cluster.Resource.ConnectionStringExpression.ValueExpression);
     }
 

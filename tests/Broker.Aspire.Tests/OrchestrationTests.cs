@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
+using Kafka = Confluent.Kafka;
 
 namespace Broker.Aspire.Tests;
 
@@ -61,6 +62,43 @@ public sealed class OrchestrationTests : IDisposable
         }
 
         Assert.Empty(Directory.GetFileSystemEntries(runs));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Aspires_own_client_integrations_are_healthy_while_any_broker_is_down()
+    {
+        await using DistributedApplication app = await StartAsync(cluster => cluster.AddAmqp("messaging"));
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("messaging", Token);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ConnectionStrings:messaging"] = await app.GetConnectionStringAsync("messaging", Token);
+        builder.AddRabbitMQClient(
+            "messaging", configureConnectionFactory: factory => factory.NetworkRecoveryInterval /= 10);
+
+        // What the health checks of Aspire.Confluent.Kafka do.
+        using var kafka = new Kafka.ProducerBuilder<string, string>(new Kafka.ProducerConfig
+        {
+            BootstrapServers = await app.GetConnectionStringAsync("events", Token),
+            SocketTimeoutMs = 1000,
+            MessageTimeoutMs = 1000,
+        }).Build();
+        builder.Services.AddHealthChecks().AddAsyncCheck("kafka", async token =>
+        {
+            await kafka.ProduceAsync("healthchecks-topic", new() { Key = "key", Value = "value" }, token);
+            return HealthCheckResult.Healthy();
+        });
+        using IHost service = builder.Build();
+        HealthCheckService health = service.Services.GetRequiredService<HealthCheckService>();
+        Assert.Equal(2, (await health.CheckHealthAsync(Token)).Entries.Count);
+
+        foreach (string broker in new[] { "events-1", "events-2", "events-3" })
+        {
+            Assert.True(await RunAsync(app, broker, BrokerResource.KillCommand));
+            while ((await health.CheckHealthAsync(Token)).Status != HealthStatus.Healthy)
+                await Task.Delay(100, Token);
+            Assert.True(await RunAsync(app, broker, KnownResourceCommands.StartCommand));
+            await app.ResourceNotifications.WaitForResourceHealthyAsync(broker, Token);
+        }
     }
 
     [Fact]
