@@ -69,6 +69,9 @@ public sealed partial class TestCluster : IAsyncDisposable
 
     internal LostResponses LostResponses { get; } = new();
 
+    internal Metadata.ClusterImage? NewestImage =>
+        _brokers.Select(broker => broker.Node.Cluster?.Image).MaxBy(image => image?.Index);
+
     // A broker with a hung disk cannot follow the metadata log, so its view is as outdated as a paused one's.
     internal IEnumerable<TestBroker> Connected => _brokers.Where(broker => broker.IsRunning && (_brokers.Count == 1
         || !(broker.IsIsolated || broker.Faults.HasAny(FaultKinds.Pause | FaultKinds.HungDisk))));

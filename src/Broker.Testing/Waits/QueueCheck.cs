@@ -1,6 +1,5 @@
 using Broker.Client;
 using Broker.Client.Queues;
-using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Model;
 
@@ -11,8 +10,7 @@ internal sealed class QueueCheck(TestCluster cluster, BrokerClient client, strin
 {
     public async Task<string?> FindObstacleAsync(CancellationToken token)
     {
-        ClusterImage? image = cluster.Brokers.Select(broker => broker.Node.Cluster?.Image).MaxBy(each => each?.Index);
-        QueueDeclaration? declared = image?.FindQueue(virtualHost, name);
+        QueueDeclaration? declared = cluster.NewestImage?.FindQueue(virtualHost, name);
         if (declared is not null && declared.Owner != BrokerId.None)
             throw new ArgumentException($"Queue '{name}' is transient, and has no job count. Make it durable.");
         if (declared is null && virtualHost != "/")

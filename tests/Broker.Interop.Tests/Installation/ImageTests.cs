@@ -18,6 +18,9 @@ public sealed class ImageTests : IDisposable
     public Task The_development_cluster_serves_published_ports_and_keeps_its_volume() => CheckAsync("development");
 
     [Fact]
+    public Task The_Testcontainers_script_serves_ports_that_are_mapped_after_the_start() => CheckAsync("mapped_ports");
+
+    [Fact]
     public Task The_default_command_serves_TLS_and_clients_use_the_CA_bundle() => CheckAsync("tls");
 
     private async Task CheckAsync(string check)

@@ -76,6 +76,41 @@ public sealed class PackageTests : IDisposable
     }
 
     [Fact]
+    public async Task The_manuals_MassTransit_test_passes_on_the_packages_with_precompiled_code()
+    {
+        string page = File.ReadAllText(Path.Combine(Tree.Root, "docs", "develop", "sdk-frameworks.md"));
+        string project = Directory.CreateDirectory(Path.Combine(_folder, "app")).FullName;
+        File.WriteAllText(Path.Combine(project, "Program.cs"), $$"""
+            using Broker.Testing;
+            using MassTransit;
+            using Shop;
+            using Xunit;
+            CancellationToken token = default;
+            {{page.Split("```csharp")[1].Split("```")[0]}}
+            Console.WriteLine(typeof(Broker.Server.BrokerNode).Assembly.Location);
+            namespace Shop { public sealed record OrderPlaced(int Number); }
+            """);
+        File.WriteAllText(Path.Combine(project, "app.csproj"), """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Broker.Testing" Version="*" />
+                <PackageReference Include="MassTransit.RabbitMQ" Version="8.*" />
+                <PackageReference Include="xunit.v3.assert" Version="*" />
+              </ItemGroup>
+            </Project>
+            """);
+
+        await WriteNuGetConfigAsync();
+        await RunAsync("dotnet", "build", "app", "--packages", "packages", "-o", "out", "--disable-build-servers");
+        Assert.Matches(@"/runtimes/linux-\w+/lib/net10.0/Broker.Server.dll", await RunAsync("out/app"));
+    }
+
+    [Fact]
     public async Task An_aspire_app_host_pays_each_order_once_while_a_broker_is_killed()
     {
         // Puts the sample's dependencies into the NuGet cache.

@@ -37,12 +37,15 @@ create_network() {
     mount --bind hosts /etc/hosts
 }
 
-# publish PORTS: like `docker run -p`.
+# publish PORTS [MAPPING]: like `docker run -p`.
 publish() {
     echo 1 >/proc/sys/net/ipv4/conf/host/route_localnet
     nft -f - <<RULES
 table ip ports {
-    chain out { type nat hook output priority -100; ip daddr 127.0.0.1 tcp dport { $1 } dnat to 10.253.0.2; }
+    chain out {
+        type nat hook output priority -100
+        ip daddr 127.0.0.1 tcp dport { $1 } dnat to 10.253.0.2 ${2:-}
+    }
     chain source { type nat hook postrouting priority 100; oifname host masquerade; }
 }
 RULES
@@ -158,6 +161,31 @@ check_development() {
     done
     browse outside.test /api/v1/dev/load/start --fail --json '{}'
     await prints '"acknowledged":[1-9]' browse outside.test /api/v1/dev
+    stop
+}
+
+# Takes the script from the manual's Testcontainers recipe. The ports are chosen after the container has started.
+check_mapped_ports() {
+    local script first=$((20000 + RANDOM % 10000)) partition
+    script=$(sed -n '/^const string Script/,/""";/{/"""/!p}' "$ROOT/docs/start/container.md" | paste -s -d ';')
+    start sh -c "$script"
+    await runc exec "$name" id
+    local ports=($((first + 7)) "$first" $((first + 3)) $((first + 5)))
+    publish "$(IFS=,; echo "${ports[*]}")" \
+        ": tcp dport map { ${ports[0]} : 9092, ${ports[1]} : 9093, ${ports[2]} : 9094, ${ports[3]} : 5672 }"
+
+    # A file that is still being written does not start the brokers.
+    printf 'localhost:%s' "${ports[0]}" >volume/address
+    sleep 1
+    echo ",${ports[1]},${ports[2]}" >>volume/address
+    await grep Ctrl-C container.log
+    runc exec "$name" curl -fsS localhost:9292/api/v1/topics --json '{"name": "greetings", "partitions": 3}'
+    for partition in 0 1 2; do
+        await sh -c "echo hello-$partition | kcat -P -b localhost:${ports[0]} -t greetings -p $partition"
+        await prints "hello-$partition" timeout 60 kcat -Ceq -b "localhost:${ports[0]}" -t greetings -p $partition
+    done
+    await /usr/bin/python3 -c \
+        "import pika; pika.BlockingConnection(pika.URLParameters('amqp://127.0.0.1:${ports[3]}')).close()"
     stop
 }
 

@@ -1,0 +1,3 @@
+namespace Broker.Testing.Tests.Frameworks;
+
+public sealed record OrderPlaced(int Number);
