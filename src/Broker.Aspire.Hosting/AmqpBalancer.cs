@@ -9,6 +9,8 @@ namespace Broker.Aspire.Hosting;
 /// </summary>
 internal sealed class AmqpBalancer : IDisposable
 {
+    private static readonly TimeSpan AcceptRetryPause = TimeSpan.FromMilliseconds(100);
+
     private readonly TcpListener _listener = new(IPAddress.Parse(BrokerResource.Host), 0);
     private readonly int[] _ports;
 
@@ -25,14 +27,17 @@ internal sealed class AmqpBalancer : IDisposable
 
     public async Task RunAsync(CancellationToken stop)
     {
-        try
+        for (int first = 0; !stop.IsCancellationRequested; first = (first + 1) % _ports.Length)
         {
-            for (int first = 0; ; first = (first + 1) % _ports.Length)
+            try
+            {
                 _ = ForwardAsync(await _listener.AcceptTcpClientAsync(stop), first, stop);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // The app host is stopping.
+            }
+            catch (Exception e) when (e is SocketException or OperationCanceledException)
+            {
+                // A client has reset its connection, or the process has run out of sockets.
+                await Task.Delay(AcceptRetryPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 

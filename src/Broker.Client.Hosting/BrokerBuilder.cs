@@ -138,7 +138,7 @@ public sealed class BrokerBuilder
         string queue, Func<QueueHandlerOptions, QueueHandlerOptions>? configure = null)
         where THandler : class, IReplyHandler<TRequest, TReply> => AddQueueService<string, TRequest, THandler>(
             [queue], queue, configure,
-            provider => new Replier<TRequest, TReply>(provider.Get<ClientOptions>(Name), Serde<TReply>(provider)));
+            provider => new Replier<TRequest, TReply>(provider.Get<BrokerClient>(Name), Serde<TReply>(provider)));
 
     /// <summary>
     /// Adds a singleton <see cref="IBrokerRequester{TRequest, TReply}"/>. Its requests pass no send middleware.
@@ -156,7 +156,7 @@ public sealed class BrokerBuilder
     public BrokerBuilder DeclareTopic(string name, TopicSettings? settings = null) =>
         Declare(new TopicDeclaration(name, settings ?? new()));
 
-    /// <summary>Like <see cref="DeclareTopic"/>, for a queue and its dead-letter topic.</summary>
+    /// <summary>Like <see cref="DeclareTopic"/>, for a queue. A new one gets a dead-letter topic.</summary>
     /// <exception cref="ArgumentException">The name is already declared.</exception>
     /// <exception cref="RequestException">The name is invalid.</exception>
     public BrokerBuilder DeclareQueue(string name, QueueSettings? settings = null) =>

@@ -35,7 +35,7 @@ public sealed partial class TestCluster
         }
     }
 
-    // An exception here would hide the test's own, and no other test can meet what is left.
+    // An exception here would hide the test's own, and no other test uses the scope's names.
     internal async Task CleanUpAsync(TestScope scope)
     {
         if (_disposed || Connected.Count() <= _brokers.Count / 2)

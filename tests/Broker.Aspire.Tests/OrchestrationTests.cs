@@ -91,6 +91,9 @@ public sealed class OrchestrationTests : IDisposable
         HealthCheckService health = service.Services.GetRequiredService<HealthCheckService>();
         Assert.Equal(2, (await health.CheckHealthAsync(Token)).Entries.Count);
 
+        var connection = service.Services.GetRequiredService<RabbitMQ.Client.IConnection>();
+        int recoveries = 0;
+        connection.RecoverySucceededAsync += (_, _) => Task.FromResult(Interlocked.Increment(ref recoveries));
         foreach (string broker in new[] { "events-1", "events-2", "events-3" })
         {
             Assert.True(await RunAsync(app, broker, BrokerResource.KillCommand));
@@ -99,6 +102,8 @@ public sealed class OrchestrationTests : IDisposable
             Assert.True(await RunAsync(app, broker, KnownResourceCommands.StartCommand));
             await app.ResourceNotifications.WaitForResourceHealthyAsync(broker, Token);
         }
+
+        Assert.NotEqual(0, recoveries);
     }
 
     [Fact]

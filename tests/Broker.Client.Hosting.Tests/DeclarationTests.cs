@@ -21,7 +21,7 @@ public sealed class DeclarationTests
     public async Task Instances_that_start_together_create_everything_before_other_services_start()
     {
         await using TestCluster cluster = await StartAsync(brokers: 3);
-        IHost[] hosts = [.. Enumerable.Range(0, 4).Select(_ => Build(cluster.ClientOptions, readsAtStart: true))];
+        IHost[] hosts = [.. Enumerable.Range(0, 4).Select(_ => Build(cluster.ClientOptions, usesAtStart: true))];
 
         await Task.WhenAll(hosts.Select(host => host.StartAsync(Token)));
 
@@ -100,6 +100,7 @@ public sealed class DeclarationTests
         await Replies.Echo.UntilAsync(async () =>
             (await CheckAsync(host)).Description?.StartsWith("declarations: queue 'jobs' does not") == true);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
+        Assert.NotEmpty(_log.Containing("topic 'orders' does not exist"));
         await cluster.CreateTopicAsync("orders", token: Token);
         await client.Queues.CreateAsync("jobs", token: Token);
         await Replies.Echo.UntilAsync(async () => (await CheckAsync(host)).Status == HealthStatus.Healthy);
@@ -128,11 +129,11 @@ public sealed class DeclarationTests
         return (await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Token))).Message;
     }
 
-    private IHost Build(ClientOptions options, bool readsAtStart = false, params string[] settings)
+    private IHost Build(ClientOptions options, bool usesAtStart = false, params string[] settings)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(
             new() { Args = ["Broker:BootstrapServers=unused:1", .. settings.Select(each => $"Broker:{each}")] });
-        if (readsAtStart)
+        if (usesAtStart)
             builder.Services.AddHostedService<EarlyService>();
         builder.Services
             .AddBroker(builder.Configuration.GetSection("Broker"), _ => options with { LoggerFactory = _log })
@@ -148,7 +149,9 @@ public sealed class DeclarationTests
 
     private sealed class EarlyService(BrokerClient client) : IHostedService
     {
-        public Task StartAsync(CancellationToken token) => client.Admin.DescribeTopicAsync("orders", token);
+        // The metadata leader responds, and knows every topic that has been created.
+        public Task StartAsync(CancellationToken token) => client.Admin.AlterTopicConfigsAsync(
+            "orders", new Dictionary<string, string?> { ["segment.ms"] = "86400000" }, [], token);
 
         public Task StopAsync(CancellationToken token) => Task.CompletedTask;
     }

@@ -82,7 +82,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         List<Declaration> pending = [.. declared];
         while (await TryAllAsync(pending, stop).ConfigureAwait(false) is { } problem)
         {
-            if (Interlocked.Exchange(ref _problem, problem) != problem && !_outcome.Task.IsFaulted)
+            if (Interlocked.Exchange(ref _problem, problem) != problem)
                 _log.DeclarationsPending(problem);
             await Task.Delay(RetryPause, client.Options.Clock, stop).ConfigureAwait(false);
         }
@@ -91,7 +91,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         _outcome.TrySetResult();
     }
 
-    /// <summary>Removes the declarations that hold, and returns why the others do not.</summary>
+    /// <summary>Removes the topics and queues that exist, and returns the problems of the others.</summary>
     private async Task<string?> TryAllAsync(List<Declaration> pending, CancellationToken stop)
     {
         List<string> problems = [];
@@ -115,7 +115,7 @@ internal sealed class DeclarationService(BrokerClient client, List<Declaration> 
         if (problems.Count == 0)
             return null;
         string all = string.Join("; ", problems);
-        _outcome.TrySetException(new InvalidOperationException($"the declarations do not hold: {all}"));
+        _outcome.TrySetException(new InvalidOperationException($"declared topics or queues are not ready: {all}"));
         return all;
     }
 

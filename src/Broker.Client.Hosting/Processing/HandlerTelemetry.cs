@@ -86,7 +86,7 @@ internal static partial class HandlerTelemetry
         this ILogger log, Exception error, string group, TopicPartition partition, Offset offset);
 
     [LoggerMessage(51, LogLevel.Warning,
-        "Group {Group}: skipping {Partition} offset {Offset}, whose request has timed out by this host's clock")]
+        "Group {Group}: skipping {Partition} offset {Offset}, which has timed out; add handlers, or check the clocks")]
     public static partial void RequestOverdue(this ILogger log, string group, TopicPartition partition, Offset offset);
 
     [LoggerMessage(52, LogLevel.Information, "Created {Subject}")]
@@ -95,7 +95,7 @@ internal static partial class HandlerTelemetry
     [LoggerMessage(53, LogLevel.Warning, "The existing {Subject} differs from its declaration: {Differences}")]
     public static partial void DeclarationDiffers(this ILogger log, string subject, string differences);
 
-    [LoggerMessage(54, LogLevel.Warning, "The declared topics and queues are not ready; retrying: {Reason}")]
+    [LoggerMessage(54, LogLevel.Warning, "Declared topics or queues are not ready: {Reason}")]
     public static partial void DeclarationsPending(this ILogger log, string reason);
 
     [LoggerMessage(7, LogLevel.Error, "Group {Group}: rejecting {Partition} offset {Offset}")]

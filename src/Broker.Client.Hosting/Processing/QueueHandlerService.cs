@@ -270,8 +270,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             if (_abort.IsCancellationRequested)
                 return null; // closing the consumer releases the record without a backoff
             bool isOutage = SerdeUnavailableException.IsCauseOf(error);
-            bool retries =
-                isOutage || (record.Error is null && (token.IsCancellationRequested || ShouldRetry(ref error)));
+            bool retries = isOutage
+                || (record.Error is null && (token.IsCancellationRequested || ShouldRetry(record, ref error)));
             if (!isOutage && !token.IsCancellationRequested)
             {
                 _recent.Add(IdOf(record), error);
@@ -281,12 +281,16 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                     return (error, true);
             }
 
-            if (!retries && Replier is not null
-                && await Replier.TryReportAsync(record, error, token).ConfigureAwait(false))
+            if (!retries && Replier?.HasReplyAddress(record) == true)
             {
                 _log.RequestFailed(error, Group, record.Partition, record.Offset);
-                record.Accept();
-                return null;
+                if (await ReportAsync(record, error, token).ConfigureAwait(false) is not { } unsent)
+                {
+                    record.Accept();
+                    return null;
+                }
+
+                (error, retries) = (unsent, unsent is ReplyNotSentException || token.IsCancellationRequested);
             }
 
             bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)
@@ -350,11 +354,27 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
             : reply = Replier.CallAsync(handler, record, cancel);
     }
 
-    private bool ShouldRetry(ref Exception error)
+    /// <summary>Returns why the error could not be sent to the requester, or null.</summary>
+    private async Task<Exception?> ReportAsync(
+        QueueRecord<TKey, TValue> record, Exception error, CancellationToken token)
     {
         try
         {
-            return error is ReplyNotSentException || (options.ShouldRetry?.Invoke(error) ?? Replier is null);
+            await Replier!.ReportAsync(record, error, token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return e;
+        }
+    }
+
+    private bool ShouldRetry(QueueRecord<TKey, TValue> record, ref Exception error)
+    {
+        try
+        {
+            return error is ReplyNotSentException
+                || (options.ShouldRetry?.Invoke(error) ?? Replier?.HasReplyAddress(record) != true);
         }
         catch (Exception e)
         {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Broker.Client.Administration;
 using Broker.Client.Replies;
 using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Records;
@@ -11,6 +10,8 @@ namespace Broker.Client.Hosting.Processing;
 /// <summary>What a queue handler service does in addition if its jobs are requests. Thread-safe.</summary>
 internal interface IReplier<TKey, TValue> : IAsyncDisposable
 {
+    bool HasReplyAddress(QueueRecord<TKey, TValue> request);
+
     /// <summary>Whether the requester has stopped waiting.</summary>
     bool IsOverdue(QueueRecord<TKey, TValue> request);
 
@@ -20,27 +21,29 @@ internal interface IReplier<TKey, TValue> : IAsyncDisposable
     /// <exception cref="ReplyNotSentException">The cluster is unavailable.</exception>
     Task ReplyAsync(QueueRecord<TKey, TValue> request, Task call, CancellationToken token);
 
-    /// <summary>False if the request has no reply address, or the reply cannot be sent.</summary>
-    Task<bool> TryReportAsync(QueueRecord<TKey, TValue> request, Exception error, CancellationToken token);
+    /// <summary>Sends an error as the reply to a request that has a reply address.</summary>
+    /// <exception cref="ReplyNotSentException">The cluster is unavailable.</exception>
+    Task ReportAsync(QueueRecord<TKey, TValue> request, Exception error, CancellationToken token);
 }
 
 /// <summary>The request must be delivered again.</summary>
 internal sealed class ReplyNotSentException(Exception cause) : Exception(cause.Message, cause);
 
-internal sealed class Replier<TRequest, TReply>(ClientOptions options, ISerde<TReply> serde)
-    : IReplier<string, TRequest>
+internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TReply> serde) : IReplier<string, TRequest>
 {
     private const int MaxErrorLength = 1000;
 
     /// <summary>The broker adds this header to every message of an AMQP 0-9-1 client.</summary>
     private const string RabbitEnvelope = "amqp.basic";
 
-    // Responses arrive in order, so a reply that waits for a leader would delay the writes on a shared connection.
-    private readonly BrokerClient _client = BrokerClient.Create(options);
+    private readonly ReplyConnections _connections = new(client);
+    private readonly TimeProvider _clock = client.Options.HandlerClock ?? client.Options.Clock;
+
+    public bool HasReplyAddress(QueueRecord<string, TRequest> request) => ReplyTo(request) is not null;
 
     public bool IsOverdue(QueueRecord<string, TRequest> request) =>
         long.TryParse(request.Headers.Find(QueueHeaders.ReplyTimeout), CultureInfo.InvariantCulture, out long timeout)
-        && ((options.HandlerClock ?? options.Clock).GetUtcNow() - request.Timestamp).TotalMilliseconds > timeout;
+        && (_clock.GetUtcNow() - request.Timestamp).TotalMilliseconds > timeout;
 
     public Task CallAsync(object handler, QueueRecord<string, TRequest> request, CancellationToken token) =>
         ((IReplyHandler<TRequest, TReply>)handler).HandleAsync(request.Record, token);
@@ -65,18 +68,13 @@ internal sealed class Replier<TRequest, TReply>(ClientOptions options, ISerde<TR
         await SendAsync(reply, token).ConfigureAwait(false);
     }
 
-    public async Task<bool> TryReportAsync(
-        QueueRecord<string, TRequest> request, Exception error, CancellationToken token)
+    public Task ReportAsync(QueueRecord<string, TRequest> request, Exception error, CancellationToken token)
     {
-        if (ReplyTo(request) is not { } reply)
-            return false;
         string text = $"{error.GetType().FullName}: {error.Message}";
-        Task sent = SendAsync(reply with { Error = text[..Math.Min(text.Length, MaxErrorLength)] }, token);
-        await sent.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return sent.IsCompletedSuccessfully;
+        return SendAsync(ReplyTo(request)! with { Error = text[..Math.Min(text.Length, MaxErrorLength)] }, token);
     }
 
-    public ValueTask DisposeAsync() => _client.DisposeAsync();
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
 
     private static SendReplyRequest? ReplyTo(QueueRecord<string, TRequest> request)
     {
@@ -89,14 +87,11 @@ internal sealed class Replier<TRequest, TReply>(ClientOptions options, ISerde<TR
 
     private async Task SendAsync(SendReplyRequest reply, CancellationToken token)
     {
-        string failed = $"the reply to '{reply.ReplyTo}' can't be sent";
         try
         {
-            _ = await _client.Admin.Operations.TryRunAsync(ReplyOperations.Send, reply, failed, token)
-                    .ConfigureAwait(false)
-                ?? throw ApacheKafka.OrOlder(failed, "replies need brokers of release 1.3.0; upgrade them");
+            await _connections.SendAsync(reply, token).ConfigureAwait(false);
         }
-        catch (Exception e) when (AdminOperations.IsTransient(e))
+        catch (Exception e) when (ReplyConnections.IsTransient(e))
         {
             throw new ReplyNotSentException(e);
         }

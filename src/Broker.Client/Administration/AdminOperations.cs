@@ -75,7 +75,8 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         }
     }
 
-    private async Task<TResponse?> SendAsync<TRequest, TResponse>(
+    /// <summary>Makes one attempt. Returns null if the broker is too old for the operation.</summary>
+    public async Task<TResponse?> SendAsync<TRequest, TResponse>(
         BrokerConnection connection,
         AdminOperation<TRequest, TResponse> operation,
         TRequest request,

@@ -15,6 +15,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     /// <summary>Half of the queue's expiry, so a queue that was used within this time still exists.</summary>
     private static readonly TimeSpan TrustedFor = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan RecheckWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(1);
 
@@ -25,22 +26,34 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     private Task<string>? _opening;
     private long _usedAt;
 
-    // Only the one opening in progress, and then the disposal, use these.
+    // Only the one opening in progress, and then the disposal, change these.
     private IQueueConsumer<byte[], TReply>? _consumer;
+    private string? _name;
     private Task _reading = Task.CompletedTask;
 
     private TimeProvider Clock => client.Options.Clock;
 
     /// <summary>Returns the queue's name. It creates the queue at first, and again if it has expired.</summary>
-    public Task<string> OpenAsync()
+    public async Task<string> OpenAsync()
     {
+        Task<string> opening;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_closed.IsCancellationRequested, typeof(IBrokerRequester<,>));
             bool isUsable = _opening is { IsCompleted: false } || (_opening is { IsCompletedSuccessfully: true }
                 && Clock.GetElapsedTime(Volatile.Read(ref _usedAt)) < TrustedFor);
-            return isUsable ? _opening! : _opening = Task.Run(CreateAsync).Observed();
+            opening = isUsable ? _opening! : _opening = Task.Run(CreateAsync).Observed();
         }
+
+        // A queue that has been read almost always still exists, so a slow metadata leader must not delay requests.
+        if (!opening.IsCompleted && _name is { } known && _consumer is { IsMember: true })
+        {
+            await ((Task)opening.WaitAsync(RecheckWait, Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!opening.IsCompleted)
+                return known;
+        }
+
+        return await opening.ConfigureAwait(false);
     }
 
     /// <summary>Call it before <see cref="OpenAsync"/>, and call <see cref="Forget"/> afterwards.</summary>
@@ -90,7 +103,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
             _reading = ReadAsync(_consumer);
         }
 
-        return queue.Name;
+        return _name = queue.Name;
     }
 
     private async Task DeleteAsync(Task opening, CancellationToken token)

@@ -23,10 +23,10 @@ internal sealed class Requester<TRequest, TReply>(
         try
         {
             Task<TReply> reply = replies.Expect(id);
-            string address = await replies.OpenAsync().WaitAsync(limit.Token).ConfigureAwait(false);
+            string address = await replies.OpenAsync().Observed().WaitAsync(limit.Token).ConfigureAwait(false);
             progress = "was not acknowledged; check that the queue exists and has a leader";
             await requests.SendAsync(Address(request, id, address, timeout), limit.Token).ConfigureAwait(false);
-            progress = "got no reply; check that a handler reads the queue and keeps up";
+            progress = "got no reply; check that a handler reads the queue, and check its log";
             return await reply.WaitAsync(limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (timer.IsCancellationRequested && !token.IsCancellationRequested)

@@ -56,7 +56,7 @@ public sealed class AmqpRequestTests : IAsyncLifetime
     [Fact]
     public async Task A_request_without_a_reachable_address_is_finished_and_a_failed_one_is_a_dead_letter()
     {
-        using IHost host = await _echo.StartAsync(_cluster.ClientOptions);
+        using IHost host = await _echo.StartAsync(_cluster.ClientOptions, retries: _ => false);
         await using IConnection connection = await ConnectAsync(_cluster[1].AmqpUrl);
         IChannel channel = await connection.CreateChannelAsync(new(true, true), Token);
         foreach (string? address in new[] { null, "amq.gen-gone", $"{DirectReplyTo}.2.gone", $"{DirectReplyTo}.9.a" })

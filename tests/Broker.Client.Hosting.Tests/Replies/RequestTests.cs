@@ -50,6 +50,35 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public async Task A_reply_without_a_leader_delays_no_other_and_is_sent_after_the_outage()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(brokers: 3, Token);
+        using IHost host = await _echo.StartAsync(cluster.ClientOptions);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var requester = client.CreateRequester<string, string>();
+        Assert.Equal("A", await requester.RequestAsync(Queue, "a", Limit, Token));
+        await cluster.CreateTopicAsync("single", new TopicSettings { Partitions = 1, ReplicationFactor = 1 }, Token);
+        await cluster.KillLeaderAsync("single", token: Token);
+
+        await using var producer = client.CreateProducer<string, string>();
+        foreach (string stalled in new[] { "stalled", "fail" })
+        {
+            await producer.SendAsync(
+                new(Queue, null, stalled) { Headers = [new("amqp.reply-to", "single"u8.ToArray())] }, Token);
+            await UntilAsync(() => Task.FromResult(_echo.Seen.Contains(stalled)));
+        }
+
+        for (int i = 0; i < 100; i++)
+            Assert.Equal($"R{i}", await requester.RequestAsync(Queue, $"r{i}", Limit, Token));
+
+        await cluster.HealAsync(Token);
+        await cluster.WaitForRecordAsync("single", reply => reply.Value is [(byte)'S', ..], Token);
+        await cluster.WaitForRecordAsync("single", reply => reply.Value is null, Token);
+        await cluster.WaitForEmptyQueueAsync(Queue, Token);
+        Assert.Equal(0, (await client.Queues.DescribeUsageAsync(Queue, Token))!.DeadLetters);
+    }
+
+    [Fact]
     public async Task Failures_reach_the_requester_and_are_no_dead_letters()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(brokers: 1, Token);
