@@ -63,6 +63,7 @@ internal static class CommandTree
         MigrateCommand.Group(),
         new ProduceCommand(),
         new ConsumeCommand(),
+        new TraceCommand(),
         new Command("group", "List, describe and delete consumer groups, show their lag, and reset offsets")
         {
             new ListGroupsCommand(),

@@ -6,6 +6,7 @@ using Broker.Client.Consuming;
 using Broker.Client.Metadata;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Tracing;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client;
@@ -178,6 +179,17 @@ public sealed class AdminClient : IAdminClient
         MetadataResponse.MetadataResponseTopic topic = response.Topics.Single();
         ThrowIfFailed(topic.ErrorCode, $"topic '{name}' can't be described", null);
         return Describe(topic);
+    }
+
+    /// <summary>
+    /// Scans the topics and queues that the caller may read for a message, and returns a page about every second, with
+    /// what became of each match. It waits while the caller is over its quota. Stop iterating to cancel the scan.
+    /// </summary>
+    /// <exception cref="RequestException">The request is invalid, or names a topic that cannot be read.</exception>
+    public IAsyncEnumerable<TracePage> TraceAsync(TraceRequest request, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return MessageTrace.RunAsync(() => new(_options, _metadata, Operations), request, token);
     }
 
     /// <summary>Returns a partition's leader and replicas.</summary>

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol.Admin.Tracing;
 
 namespace Broker.Client;
 
@@ -32,6 +33,10 @@ public interface IAdminClient
 
     /// <inheritdoc cref="AdminClient.DescribePartitionAsync"/>
     Task<PartitionDescription> DescribePartitionAsync(TopicPartition asked, CancellationToken token = default);
+
+    /// <inheritdoc cref="AdminClient.TraceAsync"/>
+    IAsyncEnumerable<TracePage> TraceAsync(TraceRequest request, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(TraceAsync)}.");
 
     /// <inheritdoc cref="AdminClient.DescribeClusterAsync"/>
     Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default);

@@ -85,6 +85,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(QueueInfo))]
 [JsonSerializable(typeof(QueueChange))]
 [JsonSerializable(typeof(JobPage))]
+[JsonSerializable(typeof(Protocol.Admin.Tracing.TracePage))]
 [JsonSerializable(typeof(QueuePurge))]
 [JsonSerializable(typeof(PurgeJobsResponse))]
 [JsonSerializable(typeof(QueueRelease))]

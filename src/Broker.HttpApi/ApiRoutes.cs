@@ -38,6 +38,7 @@ internal static class ApiRoutes
         TopicEndpoints.Map(api);
         ProduceEndpoint.Map(api);
         ReadEndpoints.Map(api);
+        TraceEndpoint.Map(api);
         PurgeEndpoint.Map(api);
         ConfigEndpoints.Map(api);
         GroupEndpoints.Map(api);

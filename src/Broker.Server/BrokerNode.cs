@@ -527,6 +527,7 @@ public sealed class BrokerNode
         NodeAccess.Start(services, control.Watch, router, work);
         AdminTable.AddDiagnostics(services, _failures.Reports, _snapshots);
         AdminTable.AddProtections(services, control, router, consumers, replicas.Queues.Readers);
+        AdminTable.AddTracing(services, router, replicas.Queues.Readers);
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Broker.Cli.Commands.Cluster;
+using Broker.Protocol.Admin.Tracing;
 using Broker.Storage.Inspection;
 
 namespace Broker.Cli.Output;
@@ -14,5 +15,7 @@ namespace Broker.Cli.Output;
 [JsonSerializable(typeof(IReadOnlyDictionary<string, JsonElement>))]
 [JsonSerializable(typeof(DumpedEntry))]
 [JsonSerializable(typeof(Leaver))]
+[JsonSerializable(typeof(TracedRecord))]
+[JsonSerializable(typeof(TraceGap))]
 [JsonSerializable(typeof(VerifyReport))]
 internal sealed partial class JsonTypes : JsonSerializerContext;

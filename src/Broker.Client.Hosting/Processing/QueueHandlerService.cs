@@ -290,7 +290,8 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                     return null;
                 }
 
-                (error, retries) = (unsent, unsent is ReplyNotSentException || token.IsCancellationRequested);
+                retries = unsent is ReplyNotSentException || token.IsCancellationRequested;
+                error = new AggregateException("the handler failed, and so did its reply", error, unsent);
             }
 
             bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Broker.Client.Administration;
 using Broker.Client.Replies;
+using Broker.Protocol;
 using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Records;
 
@@ -36,7 +38,10 @@ internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TRep
     /// <summary>The broker adds this header to every message of an AMQP 0-9-1 client.</summary>
     private const string RabbitEnvelope = "amqp.basic";
 
-    private readonly ReplyConnections _connections = new(client);
+    // A broker that hangs must not use up the requester's timeout.
+    private readonly SeparateConnections _connections =
+        new(client.Options, client.MetadataCache, client.Admin.Operations) { FirstTimeout = TimeSpan.FromSeconds(4) };
+
     private readonly TimeProvider _clock = client.Options.HandlerClock ?? client.Options.Clock;
 
     public bool HasReplyAddress(QueueRecord<string, TRequest> request) => ReplyTo(request) is not null;
@@ -87,11 +92,14 @@ internal sealed class Replier<TRequest, TReply>(BrokerClient client, ISerde<TRep
 
     private async Task SendAsync(SendReplyRequest reply, CancellationToken token)
     {
+        string failed = $"the reply to '{reply.ReplyTo}' can't be sent";
         try
         {
-            await _connections.SendAsync(reply, token).ConfigureAwait(false);
+            _ = await _connections.TryRunAsync(ReplyOperations.Send, reply, failed, token).ConfigureAwait(false)
+                ?? throw ApacheKafka.OrOlder(failed, "replies need brokers of release 1.3.0; upgrade them");
         }
-        catch (Exception e) when (ReplyConnections.IsTransient(e))
+        catch (Exception e) when (SeparateConnections.IsTransient(e)
+            || e is RequestException { Code: ErrorCode.UnsupportedVersion or ErrorCode.UnknownTopicOrPartition })
         {
             throw new ReplyNotSentException(e);
         }

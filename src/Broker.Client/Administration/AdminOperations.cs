@@ -82,14 +82,15 @@ internal sealed class AdminOperations(ClientOptions options, MetadataCache metad
         TRequest request,
         string failed,
         TimeSpan timeout,
-        CancellationToken token)
+        CancellationToken token,
+        TimeSpan? brokerTimeout = null)
         where TRequest : class
         where TResponse : class
     {
         AdminRequest message = new()
         {
             Operation = operation.Name,
-            TimeoutMs = admin.TimeoutMs,
+            TimeoutMs = (int?)brokerTimeout?.TotalMilliseconds ?? admin.TimeoutMs,
             Body = JsonSerializer.SerializeToUtf8Bytes(request, operation.Request),
             Payload = (request as IAdminPayload)?.Payload,
         };

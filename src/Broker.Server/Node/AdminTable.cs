@@ -6,10 +6,12 @@ using Broker.Protocol.Admin.Protecting;
 using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
+using Broker.Protocol.Admin.Tracing;
 using Broker.Server.Admin;
 using Broker.Server.Admin.Checks;
 using Broker.Server.Admin.Protecting;
 using Broker.Server.Admin.Restoring;
+using Broker.Server.Admin.Tracing;
 using Broker.Server.Controller;
 using Broker.Server.Exchanges.Admin;
 using Broker.Server.Exchanges.Messaging;
@@ -67,6 +69,15 @@ internal static class AdminTable
             services.Cluster, new(readers, router.Subscriptions, consumers, services.Authorizer),
             services.LiveOptions.Own, services.Authorizer);
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
+    }
+
+    /// <summary>Call before <see cref="Start"/>.</summary>
+    public static void AddTracing(NodeServices services, Router router, ITopicReaders readers)
+    {
+        RecordFates fates = new(
+            services.Cluster, readers, services.ShareStates!, new(router.Requests), services.Authorizer, services.Time);
+        MessageTracer tracer = new(services.Cluster, router, fates, services.Authorizer, services.Time);
+        services.Admin.Add(TraceOperations.Trace, tracer.TraceAsync);
     }
 
     private static QueueDeleter AddQueues(

@@ -36,6 +36,10 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long[]? Jobs { get; init; }
 
+    /// <summary>More about each of <see cref="Jobs"/>. Null from a leader before release 1.3.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobDetail[]? Details { get; init; }
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LetterReport? Letters { get; init; }
 
@@ -47,3 +51,8 @@ internal sealed record ShareStateResult(ErrorCode Error, long StartOffset = -1, 
     /// <summary>Why the pending dead letters could not be written, if the last attempt failed.</summary>
     public string? DeadLetterError { get; init; }
 }
+
+/// <param name="State">The bits of its <see cref="Queues.State.RecordState"/>.</param>
+/// <param name="Delivery">The number of the delivery that holds its lock; 0 without a lock.</param>
+/// <param name="ClientId">Of the lock's holder, unless an earlier leader granted the lock.</param>
+internal sealed record JobDetail(long State, int Delivery, string? ClientId = null, string? Host = null);

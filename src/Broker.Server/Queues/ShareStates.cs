@@ -91,11 +91,20 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     {
         using (share.Enter(out DeliveryMachine? machine))
         {
-            return machine is null ? new(ErrorCode.None) : new(ErrorCode.None)
+            if (machine is null)
+                return share.IsClosed || !share.Store.IsAttached ? NotLeader : new(ErrorCode.None);
+
+            (long[] jobs, JobDetail[] details) = (new long[offsets.Length], new JobDetail[offsets.Length]);
+            foreach ((int i, long at) in offsets.Index())
             {
-                Jobs = Array.ConvertAll(
-                    offsets, at => machine.Locks.HolderOf(at) is null ? machine.Ledger.At(at).Value.NotBefore : -1),
-            };
+                RecordState state = at < machine.Ledger.Start ? RecordState.Finished : machine.Ledger.At(at).Value;
+                RecordLock held = machine.Locks.At(at);
+                jobs[i] = held.Member is null ? state.NotBefore : -1;
+                details[i] = new(state.Bits, held.Deliveries, held.Consumer?.ClientId, held.Consumer?.Host);
+            }
+
+            bool takesLetters = machine.Ledger.TakesDeadLetters;
+            return new(ErrorCode.None) { Jobs = jobs, Details = details, TakesDeadLetters = takesLetters };
         }
     }
 

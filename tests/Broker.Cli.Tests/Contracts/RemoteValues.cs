@@ -9,6 +9,11 @@ internal static class RemoteValues
 {
     private static readonly (string Field, string[] Values)[] Table =
     [
+        (@"trace .*\.groups\[]\.state",
+            ["passed", "not-reached", "waiting", "delayed", "locked", "in-transaction", "dead-lettering", "finished",
+                "unknown"]),
+        (@"trace .*\.deadLetter\.state", ["waiting", "handled", "redriven", "skipped", "routed", "unknown"]),
+        (@"trace .*\.deadLetter\.reason", ["rejected", "delivery-limit", "expired", "overflow", "handler-failed"]),
         (@"cluster raft \.replicas\[]\.role", CamelCase("Broker.Raft", "RaftRole")),
         (@"cluster raft \.replicas\[]\.state", CamelCase("Broker.Raft", "ProgressState")),
         (@"cluster raft \.elections\[]\.reason", [.. CamelCase("Broker.Raft", "CampaignReason").Except(["none"])]),

@@ -98,6 +98,7 @@ public sealed class AdminAuthorizationTests
         new("CloseReplyQueue", ReplyQueue, []),
         new("SendReply", "{'ReplyTo':'orders.dlq'}", [OnTopic(Write, DeadLetters)]),
         new("SendReply", "{'ReplyTo':'brief','RequestTopic':'orders'}", [OnTopic(Write, "brief")]),
+        new("TraceMessage", "{'Value':'a','From':0,'Topics':['brief']}", [OnTopic(Read, "brief")]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

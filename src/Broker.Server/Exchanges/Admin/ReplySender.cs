@@ -8,6 +8,7 @@ using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Records;
 using Broker.Server.Exchanges.Messaging;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues.Admin;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
 using Broker.Server.Security;
@@ -35,14 +36,17 @@ internal sealed class ReplySender(Router router, TopologyService topology, Queue
         if (reply.Error is { } failure)
             headers.Add(new(QueueHeaders.ReplyError, Encoding.UTF8.GetBytes(failure)));
         using ICallerSession session = router.Open(call with { IsAuthorized = true });
+
+        // Before the write, because a client that times out during the pause sends the reply again.
+        CallContext brief = call with { Timeout = call.Timeout / 4 };
+        await ByteRates.AwaitAsync(brief, session, ClientQuota.ProducerByteRate, time);
         OutgoingRecord record = new(null, reply.Payload) { Headers = headers };
         RouteError? error = (await session.ProduceAsync(target, [record]))[0].Error;
         if (error is not null && !queues.IsGone(target, error))
             throw new AdminException(error.Code, error.Message);
 
         long bytes = (reply.Payload?.Length ?? 0) + headers.Sum(each => each.Value!.Length);
-        if (session.Charge(ClientQuota.ProducerByteRate, bytes) is { Ticks: > 0 } pause)
-            await Task.Delay(pause < call.Timeout / 2 ? pause : call.Timeout / 2, time, call.Cancellation);
+        session.Charge(ClientQuota.ProducerByteRate, bytes);
         return new(Delivered: error is null);
     }
 

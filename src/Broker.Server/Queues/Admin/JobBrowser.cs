@@ -1,12 +1,10 @@
 using System.Globalization;
-using System.Text;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
-using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Queues.Messaging.Sources;
@@ -41,7 +39,7 @@ internal sealed class JobBrowser(
         // Each wait below has a third of the time, so that a slow page still reaches the caller.
         call = call with { IsAuthorized = true, Timeout = call.Timeout / 3 };
         using ICallerSession session = router.Open(call);
-        await ThrottleAsync(call, session);
+        await ByteRates.AwaitAsync(call, session, ClientQuota.ConsumerByteRate, time);
         Destination destination = QueueContents.DestinationOf(topic);
         bool readsCommitted = options.For(group, cluster.Image).ReadCommitted;
         List<IncomingRecord> records = [];
@@ -91,31 +89,14 @@ internal sealed class JobBrowser(
     /// <param name="state">-1 for a locked job, and otherwise the end of its backoff.</param>
     private static PeekedJob JobOf(IncomingRecord record, long state, long now)
     {
-        List<KeyValuePair<string, byte[]?>> headers = [];
-        foreach (RecordHeaderView header in record.Headers)
-            headers.Add(new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null));
         long due = Math.Max(Schedule.Of(record).DeliverAt, state);
         return new(
-            record.Partition, record.Offset, record.Timestamp, record.Key?.ToArray(), record.Value?.ToArray(), headers,
-            record.DeliveryCount)
+            record.Partition, record.Offset, record.Timestamp, record.Key?.ToArray(), record.Value?.ToArray(),
+            RedriveBatch.HeadersOf(record), record.DeliveryCount)
         {
             DelayedUntil = due > now ? due : null,
             IsLocked = state < 0,
         };
-    }
-
-    private async Task ThrottleAsync(CallContext call, ICallerSession session)
-    {
-        TimeSpan pause = session.Charge(ClientQuota.ConsumerByteRate, 0);
-        if (pause > call.Timeout)
-        {
-            throw new AdminException(
-                ErrorCode.ThrottlingQuotaExceeded,
-                $"{call.Principal} exceeded its {ClientQuota.ConsumerByteRate} quota; retry in "
-                + $"{Math.Ceiling(pause.TotalSeconds)} s.");
-        }
-
-        await Task.Delay(pause, time, call.Cancellation);
     }
 
     private async Task<PeekedJob[]> DescribeAsync(

@@ -48,7 +48,10 @@ internal sealed class SoleConsumers(IClusterView cluster, ConsumerLeaders leader
         if (round.Consumer is not { } identity || !IsSupported)
             return;
         foreach (SharePart part in parts)
+        {
             part.Presence = part.Share!.Consumers.Enter(round.ConsumerId, identity, call);
+            part.Delivery.Acquisition.Consumer = part.Presence;
+        }
     }
 
     /// <summary>Sets each part's admission, or its error. Returns whether the member stands by in any.</summary>

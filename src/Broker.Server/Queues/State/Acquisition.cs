@@ -1,4 +1,5 @@
 using Broker.Protocol.Records;
+using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
 
 namespace Broker.Server.Queues.State;
@@ -9,6 +10,9 @@ internal sealed class Acquisition(string member)
     private bool? _isSequential;
 
     public string Member => member;
+
+    /// <summary>Null below feature level 11.</summary>
+    public PartitionConsumers.Presence? Consumer { get; set; }
 
     /// <summary>In ascending order.</summary>
     public List<AcquiredRange> Ranges { get; } = [];

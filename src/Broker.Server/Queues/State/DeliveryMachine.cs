@@ -578,7 +578,7 @@ internal sealed class DeliveryMachine
         end = Math.Min(end, first + into.Target - into.Count);
         bool mayRepeat = deliveries == 0 && MarksRepeats(into) && StartsIn(Repeats.Possible, first, ref end);
         long expiry = into.NeverExpires ? long.MaxValue : LockExpiry;
-        _locks.Add(first, end, new RecordLock(into.Member, deliveries + 1, expiry, into.Kind));
+        _locks.Add(first, end, new(into.Member, deliveries + 1, expiry, into.Kind) { Consumer = into.Consumer });
         into.Add(first, end, mayRepeat ? 2 : deliveries + 1);
         into.IsIsolated = isSuspect;
         into.Picker?.Took(first, end);

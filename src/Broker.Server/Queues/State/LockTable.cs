@@ -1,3 +1,5 @@
+using Broker.Server.Queues.Consumers;
+
 namespace Broker.Server.Queues.State;
 
 /// <summary>The numbers are stored.</summary>
@@ -19,6 +21,9 @@ internal enum LockKind : byte
 /// <param name="Expiry">In milliseconds of the monotonic clock.</param>
 internal readonly record struct RecordLock(string Member, int Deliveries, long Expiry, LockKind Kind)
 {
+    /// <summary>For operators. It is not stored, so it is null for a lock from an earlier leader.</summary>
+    public PartitionConsumers.Presence? Consumer { get; init; }
+
     public bool IsOfSession => Kind is LockKind.Session or LockKind.Unclaimed;
 }
 
@@ -37,8 +42,11 @@ internal sealed class LockTable
 
     public long HeldBy(string member) => _held.GetValueOrDefault(member);
 
-    public string? HolderOf(long offset) =>
-        Runs.TryFind(offset, out OffsetRun<RecordLock> run) && run.First == offset ? run.Value.Member : null;
+    public string? HolderOf(long offset) => At(offset).Member;
+
+    /// <summary>The default, whose member is null, if the offset is not locked.</summary>
+    public RecordLock At(long offset) =>
+        Runs.TryFind(offset, out OffsetRun<RecordLock> run) && run.First == offset ? run.Value : default;
 
     /// <summary>Such a member has no other locks.</summary>
     public bool HasUnclaimed(string member) => _unclaimed.Contains(member);

@@ -17,6 +17,7 @@ import { schemaPage } from "../schemas/schema.js";
 import { subjectPage } from "../schemas/subject.js";
 import { topicListPage } from "../topics/list.js";
 import { topicPage } from "../topics/topic.js";
+import { tracePage } from "../trace/trace.js";
 import { empty } from "../ui/states.js";
 import { link } from "../ui/widgets.js";
 import { clusterOperations, session } from "./session.js";
@@ -45,6 +46,7 @@ function open(lifetime, [section, name, part]) {
         case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
         case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
         case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "trace": return tracePage(lifetime);
         case "exchanges": return exchangesPage(lifetime, name, part);
         case "schemas": return name ? subjectPage(lifetime, name, part) : subjectListPage(lifetime);
         case "schema": return name ? schemaPage(lifetime, name) : subjectListPage(lifetime);

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Tracing;
+
+namespace Broker.Cli.Commands.Records;
+
+/// <summary><c>broker trace VALUE</c></summary>
+internal sealed class TraceCommand : ClientCommand
+{
+    private const int Incomplete = 3;
+
+    private readonly Argument<string> _value = new("value")
+    {
+        Description = "The exact key, message id or correlation id, or the value of --field",
+    };
+
+    private readonly Option<string?> _field = new("--field")
+    {
+        Description = "Search only key, message-id, correlation-id or header:NAME",
+    };
+
+    private readonly Option<string> _from = new("--from")
+    {
+        Description = $"The start of the range: {PositionText.TimeForms}",
+        DefaultValueFactory = _ => "1h",
+    };
+
+    private readonly Option<string?> _to = new("--to") { Description = "The end of the range; default: none" };
+    private readonly Option<string[]> _topics = new("--topic", "-t")
+    {
+        Description = "Search only this topic; may be repeated. Default: all that you may read",
+    };
+
+    private readonly Option<long?> _count = new("--count", "-n")
+    {
+        Description = "Stop once this many copies are found; default: 1000",
+    };
+
+    private readonly Option<long?> _maxRecords = new("--max-records")
+    {
+        Description = "Stop once this many records are scanned; default: 10000000",
+    };
+
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+
+    public TraceCommand()
+        : base("trace", "Find a message, and show what each group and queue has done with it")
+    {
+        Arguments.Add(_value);
+        Options.AddAll(_field, _from, _to, _topics, _count, _maxRecords, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        long maxMatches = parsed.GetAtLeast(_count, 1L) ?? 1000;
+        long maxRecords = parsed.GetAtLeast(_maxRecords, 1L) ?? 10_000_000;
+        TraceRequest request = new(
+            parsed.GetRequiredValue(_value),
+            Math.Max(0, PositionText.ParseTime("--from", parsed.GetRequiredValue(_from)).ToUnixTimeMilliseconds()),
+            parsed.GetValue(_to) is { } to ? PositionText.ParseTime("--to", to).ToUnixTimeMilliseconds() : null,
+            parsed.GetValue(_field),
+            parsed.GetValue(_topics));
+        if (request.To < request.From)
+            throw new UsageException("--to is before --from, which defaults to one hour ago; pass an earlier --from");
+
+        List<TracedRecord> matches = [];
+        List<TraceGap> gaps = [];
+        TracePage total = new(matches, gaps, 0, 0, 0, 0, "");
+        try
+        {
+            await foreach (TracePage page in client.Admin.TraceAsync(request, token))
+            {
+                matches.AddRange(page.Matches);
+                gaps.AddRange(page.Gaps);
+                total = page with
+                {
+                    Matches = matches,
+                    Gaps = gaps,
+                    Records = total.Records + page.Records,
+                    Bytes = total.Bytes + page.Bytes,
+                };
+                if (page.Next is null || matches.Count >= maxMatches || total.Records >= maxRecords)
+                    break;
+                if (!Console.IsErrorRedirected)
+                    Console.Error.WriteLine($"{TraceReport.ProgressOf(total)}; Ctrl-C stops");
+            }
+        }
+        finally
+        {
+            // Also after Ctrl-C or an error, once the scan has begun.
+            total = total with { Matches = [.. matches.OrderBy(each => each.Timestamp)] };
+            if (total.Next != "" && parsed.GetValue(_format) == OutputFormat.Json)
+                Json.Print(TraceReport.JsonOf(total));
+            else if (total.Next != "")
+                TraceReport.Print(total);
+        }
+
+        ExitCode = TraceReport.IsComplete(total) ? 0 : Incomplete;
+    }
+}

@@ -1,0 +1,106 @@
+/** @import { Values } from "../ui/forms.js" */
+/** @import { Gap } from "./search.js" */
+import { h, redraw } from "../core/dom.js";
+import { count, plural } from "../core/format.js";
+import { input, select, valuesOf } from "../ui/forms.js";
+import { empty, failure } from "../ui/states.js";
+import { button, heading, meter, muted } from "../ui/widgets.js";
+import { matchCard } from "./match.js";
+import { TraceSearch } from "./search.js";
+
+const FIELDS = {
+    "": "Key, message id or correlation id",
+    "key": "Key",
+    "message-id": "Message id",
+    "correlation-id": "Correlation id",
+    "header": "A header",
+};
+
+const RANGES = {
+    "15m": "Last 15 minutes", "1h": "Last hour", "24h": "Last 24 hours", "7d": "Last 7 days", "custom": "Custom",
+};
+
+/** @type {Record<string, number>} */
+const RANGE_MINUTES = { "15m": 15, "1h": 60, "24h": 1440, "7d": 10_080 };
+
+const MAX_NAMES = 10;
+
+/** @param {Values} values */
+const queryOf = values => ({
+    value: values.value,
+    field: values.field === "header" ? `header:${values.header}` : values.field,
+    from: values.range === "custom" ? Date.parse(values.from) : Date.now() - RANGE_MINUTES[values.range] * 60_000,
+    to: values.to ? Date.parse(values.to) + 999 : null,
+    topics: values.topics,
+});
+
+/** @param {Gap[]} gaps */
+function gapNotices(gaps) {
+    const deleted = [...new Set(gaps.filter(gap => gap.cause === "deleted").map(gap => gap.topic))];
+    const failed = gaps.filter(gap => gap.cause !== "deleted");
+    const more = deleted.length > MAX_NAMES ? ` and ${count(deleted.length - MAX_NAMES)} more` : "";
+    return [
+        deleted.length > 0 && h("p.muted", { key: "deleted" },
+            `Records of this range may have been deleted from ${deleted.slice(0, MAX_NAMES).join(", ")}${more}. `,
+            "A queue deletes its finished jobs within about a minute."),
+        failed.length > 0 && h("div.notice.warn", { key: "failed", role: "alert" }, h("div", {},
+            h("strong", {}, `${plural(failed.length, "part")} of the range could not be searched`),
+            failed.slice(0, MAX_NAMES).map(gap => h("p", {}, `${gap.topic}-${gap.partition}: ${gap.detail}`)))),
+    ];
+}
+
+/** @param {TraceSearch} search */
+function results(search) {
+    const { matches, isRunning, isComplete } = search;
+    const status = isRunning ? "Searching" : isComplete ? "Finished" : search.isFull ? "Too many matches" : "Stopped";
+    return h("div.stack", {},
+        h("div.row", { role: "status" },
+            h("strong", {}, status),
+            muted(`${plural(search.records, "record")} scanned in ${count(search.partitionsDone)} of `
+                + `${plural(search.partitions, "partition")}, ${count(matches.length)} found`),
+            !isComplete && meter(search.partitionsDone / search.partitions, "Progress"),
+            isRunning && button("Cancel", () => search.cancel()),
+            !isRunning && !isComplete && !search.isFull && button("Continue", () => search.resume())),
+        failure(search.error),
+        gapNotices(search.gaps),
+        h("div.stack", { key: "matches" }, matches.map(match => matchCard(match, matches))),
+        isComplete && matches.length === 0 && empty("No copy was found",
+            "Transient queues, open transactions and topics that you may not read are not searched."));
+}
+
+/** @param {AbortSignal} lifetime */
+export function tracePage(lifetime) {
+    /** @type {Values} */
+    let values = {};
+    /** @type {TraceSearch | undefined} */
+    let search;
+
+    /** @param {Event} event */
+    function oninput(event) {
+        values = valuesOf(event);
+        redraw();
+    }
+
+    /** @param {Event} event */
+    function onsubmit(event) {
+        event.preventDefault();
+        search?.cancel();
+        search = new TraceSearch(lifetime, queryOf(valuesOf(event)));
+    }
+
+    const time = { type: "datetime-local", step: 1 };
+    return () => [
+        heading("Find a message"),
+        h("form.card.trace", { oninput, onsubmit },
+            input("Value", "value", { type: "search", required: true, placeholder: "The exact text" }),
+            select("Search in", "field", FIELDS),
+            values.field === "header" && input("Header name", "header", { required: true }),
+            select("Time range", "range", RANGES, "1h"),
+            values.range === "custom" && input("From", "from", { ...time, required: true }),
+            values.range === "custom" && input("To", "to", time),
+            input("Topics", "topics", { placeholder: "All" }),
+            h("button.primary", {}, "Search")),
+        search ? results(search) : empty("Where is my message?",
+            "A search shows each stored copy, the groups that have passed it, and its state in each queue."),
+    ];
+}
