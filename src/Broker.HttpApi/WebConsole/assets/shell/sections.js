@@ -8,7 +8,7 @@ export const SECTIONS = [
     { name: "groups", label: "Groups", key: "g", icon: "M3 3h5v5H3zM12 3h5v5h-5zM3 12h5v5H3zM12 12h5v5h-5z" },
     { name: "queues", label: "Queues", key: "q", icon: "M3 5v10M7 5v10M11 10h7M15 7l3 3-3 3" },
     { name: "exchanges", label: "Exchanges", key: "e", icon: "M2 10h16M7 10l5-6h6M7 10l5 6h6" },
-    { name: "trace", label: "Find a message", key: "f", icon: "M13 8A5 5 0 1 1 3 8a5 5 0 0 1 10 0M12 12l5 5" },
+    { name: "trace", label: "Trace", key: "f", icon: "M13 8A5 5 0 1 1 3 8a5 5 0 0 1 10 0M12 12l5 5" },
     {
         name: "schemas", label: "Schemas", key: "s",
         icon: "M7 3C3 3 7 10 3 10c4 0 0 7 4 7M13 3c4 0 0 7 4 7-4 0 0 7-4 7",
