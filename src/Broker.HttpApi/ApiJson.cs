@@ -56,6 +56,7 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(GroupPage))]
 [JsonSerializable(typeof(GroupInfo))]
 [JsonSerializable(typeof(Page<GroupOffset>))]
+[JsonSerializable(typeof(DeletedOffsets))]
 [JsonSerializable(typeof(ResetRequest))]
 [JsonSerializable(typeof(ResetResult))]
 [JsonSerializable(typeof(Page<ReassignmentInfo>))]

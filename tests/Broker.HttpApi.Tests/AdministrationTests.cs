@@ -107,6 +107,39 @@ public sealed class AdministrationTests(ApiCluster cluster)
         Assert.Equal(Column(members, "id"), Column((await Api.OkAsync("GET groups/busy/offsets"))["items"], "member"));
         (await Api.SendAsync("DELETE groups/busy")).Problem(409, "has members");
         (await Api.SendAsync("POST groups/busy/offsets/reset", "{'topic':'busy','offset':0}")).Problem(409);
+        (await Api.SendAsync("DELETE groups/busy/offsets/busy")).Problem(409, "subscribed");
+    }
+
+    [Fact]
+    public async Task Offsets_are_sorted_by_lag_and_deleted_by_topic()
+    {
+        const string Path = "groups/forgetful/offsets";
+        foreach ((string topic, int records) in new[] { ("reset", 10), ("remembered", 9) })
+        {
+            await Api.CreateAsync(topic);
+            await Api.ProduceAsync(topic, Enumerable.Repeat("{'value':1}", records));
+            await cluster.Sdk.Groups.ResetAsync("forgetful", [new(new(topic, 0), null, new(0))], Token);
+        }
+
+        Assert.Equal(["10", "9"], Column((await Api.OkAsync($"GET {Path}?sort=lag&descending=true"))["items"], "lag"));
+        (await Api.SendAsync($"GET {Path}?sort=weight")).Problem(400, "end_offset");
+        Assert.False((bool)(await Api.OkAsync($"DELETE {Path}/reset?dryRun=true"))["applied"]!);
+        Assert.Equal(["10"], Column((await Api.OkAsync($"DELETE {Path}/reset"))["offsets"], "lag"));
+        Assert.Equal(["remembered"], Column((await Api.OkAsync($"GET {Path}"))["items"], "topic"));
+        (await Api.SendAsync($"DELETE {Path}/reset")).Problem(404, "no offsets");
+    }
+
+    [Fact]
+    public async Task A_share_group_of_an_ordinary_topic_is_listed_with_its_counts()
+    {
+        await Api.CreateAsync("counted");
+        await Api.ProduceAsync("counted", Enumerable.Repeat("{'value':1}", 3));
+        await cluster.Sdk.Queues.ResetAsync("counters", [new(new("counted", 0), null, new(0))], Token);
+        await Api.OkAsync("POST queues/counters/receive", "{'topic':'counted','limit':1,'waitMs':30000}");
+
+        await Api.UntilAsync("GET queues?search=counters&usage=true&sort=ready", reply =>
+            reply.Json["items"]![0]!["queueUsage"] is { } usage
+            && $"{usage["ready"]} {usage["inFlight"]} {usage["consumers"]}" == "2 1 1");
     }
 
     [Fact]

@@ -37,14 +37,19 @@ internal static class AclEndpoints
 
     internal static async Task<Page<Acl>> ListAsync(
         ApiCall call, string? principal, string? operation, string? resourceType, string? resourceName,
-        string? patternType, string? host, string? permission, string? search, string? after, int? limit)
+        string? patternType, string? host, string? permission, string? search, string? after, int? limit,
+        string? sort, bool? descending)
     {
         AclFilter filter = FilterOf(principal, operation, resourceType, resourceName, patternType, host, permission);
         AclMatches found = (await call.RunAsync(caller => call.Services.AclService.DescribeAsync(caller, [filter])))[0];
         AdminException.ThrowIfFailed(found.Error);
         IEnumerable<AclBinding> acls = found.Acls
             .Where(acl => Paging.Matches(acl.Principal, search) || Paging.Matches(acl.ResourceName, search));
-        return Paging.Of(acls, acl => acl.ToString(), after, limit).Select(Acl.Of);
+        return new Sorting<AclBinding>(sort, descending)
+            .Text("principal", acl => acl.Principal).Text("permission", acl => Acl.Of(acl).Permission)
+            .Text("operation", acl => Acl.Of(acl).Operation).Text("resource_type", acl => Acl.Of(acl).ResourceType)
+            .Text("resource_name", acl => acl.ResourceName).Text("host", acl => acl.Host)
+            .PageOf(acls, acl => acl.ToString(), after, limit).Select(Acl.Of);
     }
 
     internal static async Task<NoContent> CreateAsync(ApiCall call)

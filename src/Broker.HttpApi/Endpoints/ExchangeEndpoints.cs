@@ -3,11 +3,14 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Security;
 using Broker.Server.Services;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -52,32 +55,72 @@ internal static class ExchangeEndpoints
     }
 
     internal static async Task<Page<VirtualHostDefinition>> ListHostsAsync(
-        ApiCall call, string? search, string? after, int? limit) => Paging.Of(
-        (await ListAsync(call, null)).VirtualHosts.Where(each => Paging.Matches(each.Name, search)),
-        each => each.Name, after, limit);
+        ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending) =>
+        new Sorting<VirtualHostDefinition>(sort, descending)
+            .Text("name", each => each.Name).Text("prefix", each => each.Prefix)
+            .PageOf(
+                (await ListAsync(call, null)).VirtualHosts.Where(each => Paging.Matches(each.Name, search)),
+                each => each.Name, after, limit);
 
     internal static async Task<Page<ExchangeDefinition>> ListExchangesAsync(
-        ApiCall call, string? virtualHost, bool? builtIn, string? search, string? after, int? limit) => Paging.Of(
-        (await ListAsync(call, virtualHost)).Exchanges
-            .Where(each => (builtIn == true || !each.IsBuiltIn) && Paging.Matches(each.Name, search)),
-        each => KeyOf(each.VirtualHost, each.Name), after, limit);
+        ApiCall call, string? virtualHost, bool? builtIn, string? search, string? after, int? limit, string? sort,
+        bool? descending) =>
+        new Sorting<ExchangeDefinition>(sort, descending)
+            .Text("name", each => each.Name).Text("virtual_host", each => each.VirtualHost)
+            .Text("type", each => each.Type)
+            .PageOf(
+                (await ListAsync(call, virtualHost)).Exchanges
+                    .Where(each => (builtIn == true || !each.IsBuiltIn) && Paging.Matches(each.Name, search)),
+                each => KeyOf(each.VirtualHost, each.Name), after, limit);
 
     internal static async Task<Page<QueueDefinition>> ListQueuesAsync(
-        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
-        (await ListAsync(call, virtualHost)).Queues.Where(each => Paging.Matches(each.Name, search)),
-        each => KeyOf(each.VirtualHost, each.Name), after, limit);
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit, string? sort, bool? descending) =>
+        new Sorting<QueueDefinition>(sort, descending)
+            .Text("name", each => each.Name).Text("virtual_host", each => each.VirtualHost)
+            .Text("topic", each => each.Topic)
+            .PageOf(
+                (await ListAsync(call, virtualHost)).Queues.Where(each => Paging.Matches(each.Name, search)),
+                each => KeyOf(each.VirtualHost, each.Name), after, limit);
 
     internal static async Task<Page<BindingDefinition>> ListBindingsAsync(
-        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
-        (await ListAsync(call, virtualHost)).Bindings
-            .Where(each => Paging.Matches(each.Source, search) || Paging.Matches(each.Destination, search)),
-        each => KeyOf(each.VirtualHost, each.Source, each.Destination, each.DestinationType, MatchOf(each)),
-        after, limit);
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit, string? sort, bool? descending) =>
+        PageOf(
+            (await ListAsync(call, virtualHost)).Bindings
+                .Where(each => Paging.Matches(each.Source, search) || Paging.Matches(each.Destination, search)),
+            new(sort, descending), after, limit);
+
+    /// <summary>A binding can name a queue as a queue of its virtual host, or by its topic.</summary>
+    internal static async Task<Page<BindingDefinition>> ListBindingsToAsync(
+        ApiCall call, string group, string? after, int? limit, string? sort, bool? descending)
+    {
+        call.Require(AclOperation.Describe, Resource.Group(group));
+        ClusterImage image = call.Services.Cluster.Image;
+        List<BindingDefinition> bindings = [];
+        if (image.FindTopic(group) is { Settings.IsQueue: true } topic)
+        {
+            foreach (string host in image.Topology.BindingsTo(topic.Id).Select(each => each.VirtualHost).Distinct())
+            {
+                bindings.AddRange((await ListAsync(call, host)).Bindings.Where(each => each.DestinationType switch
+                {
+                    BindingDefinition.Queue => image.FindQueue(host, each.Destination)?.Id == topic.Id,
+                    BindingDefinition.Topic => each.Destination == group,
+                    _ => false,
+                }));
+            }
+        }
+
+        return PageOf(bindings, new(sort, descending), after, limit);
+    }
 
     internal static async Task<Page<PolicyDefinition>> ListPoliciesAsync(
-        ApiCall call, string? virtualHost, string? search, string? after, int? limit) => Paging.Of(
-        ((await ListAsync(call, virtualHost)).Policies ?? []).Where(each => Paging.Matches(each.Name, search)),
-        each => KeyOf(each.VirtualHost, each.Name, $"{each.IsOperator}"), after, limit);
+        ApiCall call, string? virtualHost, string? search, string? after, int? limit, string? sort, bool? descending) =>
+        new Sorting<PolicyDefinition>(sort, descending)
+            .Text("name", each => each.Name).Text("virtual_host", each => each.VirtualHost)
+            .Text("pattern", each => each.Pattern).Text("apply_to", each => each.ApplyTo)
+            .Number("priority", each => (double)each.Priority - int.MinValue)
+            .PageOf(
+                ((await ListAsync(call, virtualHost)).Policies ?? []).Where(each => Paging.Matches(each.Name, search)),
+                each => KeyOf(each.VirtualHost, each.Name, $"{each.IsOperator}"), after, limit);
 
     internal static async Task<PolicyEffect> SetPolicyAsync(ApiCall call, bool? dryRun) => await ChangeAsync(
         call, new([await JsonBody.ReadAsync(call, ApiJson.Default.PolicyDefinition)], [], dryRun == true));
@@ -124,6 +167,15 @@ internal static class ExchangeEndpoints
     internal static async Task<NoContent> UnbindAsync(ApiCall call) => await DeleteAsync(
         call, ExchangeOperations.Unbind, await JsonBody.ReadAsync(call, ApiJson.Default.BindingDefinition),
         "binding with this source, destination, routing key and arguments");
+
+    private static Page<BindingDefinition> PageOf(
+        IEnumerable<BindingDefinition> bindings, Sorting<BindingDefinition> sorting, string? after, int? limit) =>
+        sorting.Text("source", each => each.Source).Text("virtual_host", each => each.VirtualHost)
+            .Text("destination", each => each.Destination).Text("routing_key", each => each.RoutingKey)
+            .PageOf(
+                bindings,
+                each => KeyOf(each.VirtualHost, each.Source, each.Destination, each.DestinationType, MatchOf(each)),
+                after, limit);
 
     private static string KeyOf(params string[] parts) => string.Join(',', parts.Select(Uri.EscapeDataString));
 

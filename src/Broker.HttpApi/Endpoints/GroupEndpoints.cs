@@ -1,6 +1,8 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.HttpApi.Queues;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Model.Acls;
@@ -21,25 +23,15 @@ internal static class GroupEndpoints
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder groups = api.MapGroup("").WithTags("Groups");
-        groups.MapGet("/groups", (ApiCall call, string? search, string? after, int? limit) =>
-            ListAsync(call, isShare: false, search, after, limit)).WithName("listGroups").WithSummary("List groups");
+        groups.MapGet("/groups", GroupListing.ListAsync).WithName("listGroups").WithSummary("List groups");
         groups.MapGet("/groups/{group}", DescribeAsync).WithName("getGroup").WithSummary("Describe members and lag");
         groups.MapDelete("/groups/{group}", DeleteAsync).WithName("deleteGroup").WithSummary("Delete an empty group");
         groups.MapGet("/groups/{group}/offsets", ListOffsetsAsync)
             .WithName("listGroupOffsets").WithSummary("List committed offsets and lag by partition");
         groups.MapPost("/groups/{group}/offsets/reset", ResetAsync).Accepts<ResetRequest>(JsonBody.MediaType)
             .WithName("resetGroupOffsets").WithSummary("Reset an empty group's offsets in one topic");
-    }
-
-    public static async Task<GroupPage> ListAsync(ApiCall call, bool isShare, string? search, string? after, int? limit)
-    {
-        var (all, unavailable) = await call.RunAsync(caller => call.Admin.Groups.ListAsync(caller));
-        IEnumerable<GroupSummary> groups = all
-            .Where(group => (group.Type == "share") == isShare && Paging.Matches(group.Id, search))
-            .Select(each => new GroupSummary(
-                each.Id, each.Type, each.State, each.ProtocolType, each.Coordinator.Value));
-        Page<GroupSummary> page = Paging.Of(groups, group => group.Id, after, limit);
-        return new GroupPage(page.Items, page.Total, page.Next, ClusterEndpoints.IdsOf(unavailable));
+        groups.MapDelete("/groups/{group}/offsets/{topic}", DeleteOffsetsAsync).WithName("deleteGroupOffsets")
+            .WithSummary("Delete the offsets of a topic that no member is subscribed to; dryRun only lists them");
     }
 
     internal static async Task<GroupInfo> DescribeAsync(ApiCall call, string group)
@@ -59,12 +51,25 @@ internal static class GroupEndpoints
         call.RunAsync(caller => call.Admin.Groups.DeleteAsync(caller, group));
 
     internal static async Task<Page<GroupOffset>> ListOffsetsAsync(
-        ApiCall call, string group, string? after, int? limit)
+        ApiCall call, string group, string? after, int? limit, string? sort, bool? descending)
     {
         var (_, partitions) = await call.RunAsync(caller => call.Admin.Groups.DescribeAsync(caller, group));
-        IEnumerable<GroupOffset> offsets = partitions.Select(each => new GroupOffset(
-            each.Partition.Topic, each.Partition.Partition, each.Committed, each.End, each.Lag, each.Member));
-        return Paging.Of(offsets, each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
+        return new Sorting<GroupOffset>(sort, descending)
+            .Text("topic", each => each.Topic).Number("partition", each => each.Partition)
+            .Number("committed", each => each.Committed).Number("end_offset", each => each.EndOffset)
+            .Number("lag", each => each.Lag)
+            .PageOf(partitions.Select(GroupOffset.Of), each => Paging.KeyOf(each.Topic, each.Partition), after, limit);
+    }
+
+    internal static async Task<DeletedOffsets> DeleteOffsetsAsync(
+        ApiCall call, string group, string topic, bool? dryRun)
+    {
+        bool isDryRun = dryRun == true;
+        call.Require(isDryRun ? AclOperation.Describe : AclOperation.Delete, Resource.Group(group));
+        await call.RequireTopicAsync(topic, isDryRun ? AclOperation.Describe : AclOperation.Read);
+        var partitions = await call.RunAsync(
+            caller => call.Admin.Groups.DeleteOffsetsAsync(caller, group, topic, isDryRun));
+        return new(!isDryRun, [.. partitions.Select(GroupOffset.Of)]);
     }
 
     internal static Task<ResetResult> ResetAsync(ApiCall call, string group) =>
@@ -90,9 +95,29 @@ internal static class GroupEndpoints
 
 internal sealed record GroupPage(
     IReadOnlyList<GroupSummary> Items, int Total, string? Next,
-    [property: Description("Brokers that did not respond. Their groups are missing.")] int[] Unavailable);
+    [property: Description("Brokers that did not respond. Their groups are missing.")] int[] Unavailable)
+{
+    public static GroupPage Of(Page<GroupSummary> page, BrokerId[] unavailable) =>
+        new(page.Items, page.Total, page.Next, ClusterEndpoints.IdsOf(unavailable));
+}
 
-internal sealed record GroupSummary(string Id, string Type, string State, string ProtocolType, int Coordinator);
+internal sealed record GroupSummary(string Id, string Type, string State, string ProtocolType, int Coordinator)
+{
+    [Description("For a consumer group, with usage=true.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GroupUsageInfo? Usage { get; init; }
+
+    [Description("For a queue, with usage=true.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public QueueUsageInfo? QueueUsage { get; init; }
+
+    [Description("For a queue that was declared in a virtual host.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DeclaredName? DeclaredAs { get; init; }
+
+    public static GroupSummary Of(CoordinatedGroup group) =>
+        new(group.Id, group.Type, group.State, group.ProtocolType, group.Coordinator.Value);
+}
 
 internal sealed record GroupInfo(
     string Id, string State, string ProtocolType, string Protocol, int Coordinator, long? Lag,
@@ -112,7 +137,13 @@ internal sealed record GroupMemberInfo(
 }
 
 internal sealed record GroupOffset(
-    string Topic, int Partition, long? Committed, long? EndOffset, long? Lag, string? Member);
+    string Topic, int Partition, long? Committed, long? EndOffset, long? Lag, string? Member)
+{
+    public static GroupOffset Of(ConsumedPartition each) =>
+        new(each.Partition.Topic, each.Partition.Partition, each.Committed, each.End, each.Lag, each.Member);
+}
+
+internal sealed record DeletedOffsets(bool Applied, IReadOnlyList<GroupOffset> Offsets);
 
 internal sealed record ResetRequest(
     string Topic, [property: Description("earliest or latest. Pass one of to, offset and time.")] string? To = null,

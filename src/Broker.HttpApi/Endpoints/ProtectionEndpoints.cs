@@ -51,13 +51,17 @@ internal static class ProtectionEndpoints
         }
     }
 
-    internal static async Task<Page<ProtectionInfo>> ListAsync(ApiCall call, string? search, string? after, int? limit)
+    internal static async Task<Page<ProtectionInfo>> ListAsync(
+        ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending)
     {
         IEnumerable<ProtectionInfo> all =
             from each in (await call.RunAsync(ProtectionOperations.List, new())).Protections
             where Paging.Matches(each.Protection.Name, search)
             select new ProtectionInfo(each.Protection.Name, each.Protection.IsPrefix, each.Topics);
-        return Paging.Of(all, each => each.Prefixed ? $"{each.Name}*" : each.Name, after, limit);
+        return new Sorting<ProtectionInfo>(sort, descending)
+            .Text("name", each => each.Name).Number("prefixed", each => each.Prefixed ? 1 : 0)
+            .Number("topics", each => each.Topics)
+            .PageOf(all, each => each.Prefixed ? $"{each.Name}*" : each.Name, after, limit);
     }
 
     internal static async Task<ProtectionInfo> AddAsync(ApiCall call, string name, bool? prefixed)

@@ -14,6 +14,12 @@ namespace Broker.HttpApi.Endpoints;
 /// <summary>Client quotas.</summary>
 internal static class QuotaEndpoints
 {
+    private static readonly string[] Limits =
+    [
+        ClientQuota.ProducerByteRate, ClientQuota.ConsumerByteRate, ClientQuota.RequestPercentage,
+        ClientQuota.ConnectionCreationRate,
+    ];
+
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder quotas = api.MapGroup("").WithTags("Quotas");
@@ -22,13 +28,19 @@ internal static class QuotaEndpoints
             .WithName("alterQuotas").WithSummary("Set or remove quotas of one entity");
     }
 
-    internal static async Task<Page<EntityQuotas>> ListAsync(ApiCall call, string? search, string? after, int? limit)
+    internal static async Task<Page<EntityQuotas>> ListAsync(
+        ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending)
     {
         var (error, quotas) = await call.RunAsync(caller => call.Services.QuotaService.ListAsync(caller));
         AdminException.ThrowIfFailed(error);
         IEnumerable<IGrouping<QuotaEntity, ClientQuota>> entities = quotas
             .Where(each => Paging.Matches(each.Entity.ToString(), search)).GroupBy(each => each.Entity);
-        return Paging.Of(entities, each => $"{each.Key.User}\n{each.Key.ClientId}\n{each.Key.Ip}", after, limit)
+        var sorting = new Sorting<IGrouping<QuotaEntity, ClientQuota>>(sort, descending)
+            .Text("user", each => each.Key.User).Text("client_id", each => each.Key.ClientId)
+            .Text("ip", each => each.Key.Ip);
+        foreach (string key in Limits)
+            sorting.Number(key, each => each.FirstOrDefault(quota => quota.Key == key)?.Value);
+        return sorting.PageOf(entities, each => $"{each.Key.User}\n{each.Key.ClientId}\n{each.Key.Ip}", after, limit)
             .Select(each => new EntityQuotas(
                 each.ToDictionary(quota => quota.Key, double? (quota) => quota.Value),
                 each.Key.User, each.Key.ClientId, each.Key.Ip));

@@ -25,10 +25,16 @@ internal static class TeamEndpoints
             .WithName("removeTeam").WithSummary("Remove the limits of a name prefix, and keep its topics");
     }
 
-    internal static async Task<Page<TeamInfo>> ListAsync(ApiCall call, string? search, string? after, int? limit)
+    internal static async Task<Page<TeamInfo>> ListAsync(
+        ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending)
     {
         IEnumerable<TeamInfo> teams = (await call.RunAsync(TeamOperations.List, new())).Teams.Select(InfoOf);
-        return Paging.Of(teams.Where(team => Paging.Matches(team.Prefix, search)), team => team.Prefix, after, limit);
+        return new Sorting<TeamInfo>(sort, descending)
+            .Text("prefix", team => team.Prefix).Number("topics", team => team.Topics)
+            .Number("partitions", team => team.Partitions).Number("bytes", team => team.Bytes)
+            .Number("min_replication_factor", team => team.MinReplicationFactor)
+            .Number("allow_restore", team => team.AllowRestore ? 1 : 0)
+            .PageOf(teams.Where(team => Paging.Matches(team.Prefix, search)), team => team.Prefix, after, limit);
     }
 
     internal static async Task<TeamInfo> SetAsync(ApiCall call, string prefix)

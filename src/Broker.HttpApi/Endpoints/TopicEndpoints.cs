@@ -72,13 +72,22 @@ internal static class TopicEndpoints
         call.ChangeAsync(caller => call.Admin.Topics.DeleteAsync(caller, topic));
 
     internal static async Task<Page<PartitionInfo>> ListPartitionsAsync(
-        ApiCall call, string topic, string? after, int? limit)
+        ApiCall call, string topic, string? after, int? limit, string? sort, bool? descending)
     {
         await call.RequireTopicAsync(topic, AclOperation.Describe);
         TopicAdmin topics = call.Admin.Topics;
         TopicImage found = await call.RunAsync(caller => topics.DescribeAsync(caller, topic));
-        var page = Paging.Of(topics.PartitionsOf(found), each => Paging.KeyOf(topic, each.Index), after, limit);
-        var bounds = await call.RunAsync(caller => topics.FindBoundsAsync(caller, topic, page.Items));
+        PartitionReplicas[] all = topics.PartitionsOf(found);
+        var bounds = sort is "start_offset" or "end_offset"
+            ? await call.RunAsync(caller => topics.FindBoundsAsync(caller, topic, all))
+            : null;
+        var page = new Sorting<PartitionReplicas>(sort, descending)
+            .Number("partition", each => each.Index).Number("leader", each => ClusterEndpoints.IdOf(each.Leader))
+            .Number("in_sync", each => each.InSync.Count)
+            .Number("start_offset", each => bounds!.GetValueOrDefault(each.Index).Start)
+            .Number("end_offset", each => bounds!.GetValueOrDefault(each.Index).End)
+            .PageOf(all, each => Paging.KeyOf(topic, each.Index), after, limit);
+        bounds ??= await call.RunAsync(caller => topics.FindBoundsAsync(caller, topic, page.Items));
         return page.Select(each => new PartitionInfo(
             each.Index, ClusterEndpoints.IdOf(each.Leader), each.Epoch.Value,
             ClusterEndpoints.IdsOf(each.Replicas), ClusterEndpoints.IdsOf(each.InSync),

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Broker.HttpApi.Statistics;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Server.Monitoring;
 
 namespace Broker.HttpApi.Endpoints;
@@ -17,13 +18,15 @@ internal static class TopicListing
         BytesIn,
         BytesOut,
         Consumers,
+        Replicas,
+        Status,
     }
 
     public static async Task<Page<(TopicImage Topic, TopicUsageInfo? Usage)>> PageAsync(
         ApiCall call, IEnumerable<TopicImage> topics, Sort sort, bool descending, bool withUsage, string? after,
         int? limit)
     {
-        if (!withUsage && sort is (Sort.Name or Sort.Partitions))
+        if (!withUsage && sort is (Sort.Name or Sort.Partitions or Sort.Replicas or Sort.Status))
             return PageOf(_ => null);
 
         ClusterActivity activity = call.Resolve<ClusterActivity>();
@@ -35,7 +38,7 @@ internal static class TopicListing
         Page<(TopicImage Topic, TopicUsageInfo? Usage)> PageOf(Func<TopicImage, TopicUsageInfo?> usageOf) =>
             Paging.Of(
                 topics.Select(topic => (Topic: topic, Usage: usageOf(topic))),
-                each => KeyOf(sort, each.Topic, each.Usage), after, limit, descending);
+                each => KeyOf(call, sort, each.Topic, each.Usage), after, limit, descending);
 
         TopicUsageInfo UsageOf(TopicImage topic)
         {
@@ -47,11 +50,14 @@ internal static class TopicListing
     }
 
     // An unknown value sorts below 0.
-    private static string KeyOf(Sort sort, TopicImage topic, TopicUsageInfo? usage)
+    private static string KeyOf(ApiCall call, Sort sort, TopicImage topic, TopicUsageInfo? usage)
     {
         double? value = sort switch
         {
             Sort.Partitions => topic.Partitions.Count,
+            Sort.Replicas => call.Admin.Topics.PartitionsOf(topic).Min(each => each.Replicas.Count),
+            Sort.Status => call.Admin.Topics.PartitionsOf(topic)
+                .Max(each => each.Leader == BrokerId.None ? 2 : each.InSync.Count < each.Replicas.Count ? 1 : 0),
             Sort.Bytes => usage?.Bytes,
             Sort.RecordsIn => usage?.RecordsInPerSecond,
             Sort.BytesIn => usage?.BytesInPerSecond,

@@ -22,13 +22,16 @@ internal static class UserEndpoints
         users.MapDelete("/users/{user}", DeleteAsync).WithName("deleteUser").WithSummary("Delete a user");
     }
 
-    internal static async Task<Page<UserInfo>> ListAsync(ApiCall call, string? search, string? after, int? limit)
+    internal static async Task<Page<UserInfo>> ListAsync(
+        ApiCall call, string? search, string? after, int? limit, string? sort, bool? descending)
     {
         var (error, stored) = await call.RunAsync(caller => call.Services.UserService.ListAsync(caller));
         AdminException.ThrowIfFailed(error);
         IEnumerable<UserInfo> users = stored!.Where(user => Paging.Matches(user.Key, search))
             .Select(user => new UserInfo(user.Key, [.. user.Select(each => $"{ScramMechanism.Find(each.Mechanism)}")]));
-        return Paging.Of(users, user => user.Name, after, limit);
+        return new Sorting<UserInfo>(sort, descending)
+            .Text("name", user => user.Name).Text("mechanisms", user => string.Join(' ', user.Mechanisms))
+            .PageOf(users, user => user.Name, after, limit);
     }
 
     internal static async Task<NoContent> SetAsync(ApiCall call, string user)

@@ -32,6 +32,7 @@ internal static class KafkaErrors
         ErrorCode.NoReassignmentInProgress => (404, "GET /api/v1/reassignments lists those in progress."),
         ErrorCode.TopicAlreadyExists => (409, "Use the existing topic, or choose another name."),
         ErrorCode.NonEmptyGroup => (409, "Stop the group's consumers first."),
+        ErrorCode.GroupSubscribedToTopic => (409, "Unsubscribe or stop the group's consumers of the topic first."),
         ErrorCode.GroupMaxSizeReached => (409, "An exclusive consumer must be the only one. Stop the other, or retry."),
         ErrorCode.ReassignmentInProgress => (409, "Wait for the reassignment to finish, or cancel it."),
         ErrorCode.SecurityDisabled => (409, "Set authorizer.class.name=StandardAuthorizer on every broker."),

@@ -20,12 +20,19 @@ internal sealed class QueueSurvey(IClusterView cluster)
     private readonly ClusterImage _image = cluster.Image;
     private readonly Dictionary<QueuePart, QueueDepth> _depths = [];
 
-    public static async Task<QueueSurvey> RunAsync(ApiCall call, IReadOnlyCollection<QueueDefinition> queues)
+    public static Task<QueueSurvey> RunAsync(ApiCall call, IReadOnlyCollection<QueueDefinition> queues) =>
+        RunAsync(call, survey => queues.SelectMany(survey.PartsOf), queues.Count == 1 ? QueueTimeoutMs : ListTimeoutMs);
+
+    public static Task<QueueSurvey> RunAsync(ApiCall call, IEnumerable<TopicId> queues) =>
+        RunAsync(call, survey => queues.SelectMany(survey.PartsOf), ListTimeoutMs);
+
+    private static async Task<QueueSurvey> RunAsync(
+        ApiCall call, Func<QueueSurvey, IEnumerable<QueuePart>> wanted, int timeoutMs)
     {
         QueueSurvey survey = new(call.Services.Cluster);
-        QueuePart[] missing = [.. queues.SelectMany(survey.PartsOf)];
+        QueuePart[] missing = [.. wanted(survey)];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Token);
-        timeout.CancelAfter(queues.Count == 1 ? QueueTimeoutMs : ListTimeoutMs);
+        timeout.CancelAfter(timeoutMs);
         for (int attempt = 0; missing is not [] && !timeout.IsCancellationRequested; attempt++)
         {
             await Task.Delay(attempt == 0 ? 0 : PauseMs, call.Token);
@@ -64,20 +71,26 @@ internal sealed class QueueSurvey(IClusterView cluster)
             new(sum.Ready + each.Ready, sum.Unacknowledged + each.Unacknowledged, sum.Consumers + each.Consumers));
 
     /// <summary>Null unless all its partitions have reported.</summary>
-    public QueueDepth? DepthOf(QueueDefinition queue) =>
-        PartsOf(queue).Select(_depths.GetValueOrDefault).ToArray() is [_, ..] parts && !parts.Contains(null)
-            ? Sum(parts!) with { Consumers = parts.Max(each => each!.Consumers) }
-            : null;
+    public QueueDepth? DepthOf(QueueDefinition queue) => DepthOf(PartsOf(queue));
+
+    /// <inheritdoc cref="DepthOf(QueueDefinition)"/>
+    public QueueDepth? DepthOf(TopicId queue) => DepthOf(PartsOf(queue));
 
     public BrokerId LeaderOf(QueueDefinition queue) =>
         PartsOf(queue).Select(LeaderOf).FirstOrDefault(BrokerId.None);
 
+    private QueueDepth? DepthOf(IEnumerable<QueuePart> queue) =>
+        queue.Select(_depths.GetValueOrDefault).ToArray() is [_, ..] parts && !parts.Contains(null)
+            ? Sum(parts!) with { Consumers = parts.Max(each => each!.Consumers) }
+            : null;
+
     private bool Exists(QueuePart part) => cluster.Image.Topology.FindQueue(new TopicId(part.Queue)) is not null;
 
     private IEnumerable<QueuePart> PartsOf(QueueDefinition queue) =>
-        _image.FindQueue(queue.VirtualHost, queue.Name) is { Id: var id }
-            ? Enumerable.Range(0, _image.FindTopic(id)?.Partitions.Count ?? 1).Select(at => new QueuePart(id.Value, at))
-            : [];
+        _image.FindQueue(queue.VirtualHost, queue.Name) is { Id: var id } ? PartsOf(id) : [];
+
+    private IEnumerable<QueuePart> PartsOf(TopicId id) =>
+        Enumerable.Range(0, _image.FindTopic(id)?.Partitions.Count ?? 1).Select(at => new QueuePart(id.Value, at));
 
     private BrokerId LeaderOf(QueuePart part) => cluster.Image.FindTopic(new TopicId(part.Queue)) is { } topic
         ? cluster.LeaderOf(topic, part.Partition).Leader

@@ -22,10 +22,12 @@ internal static class QueueEndpoints
     public static void Map(IEndpointRouteBuilder api)
     {
         RouteGroupBuilder queues = api.MapGroup("").WithTags("Queues");
-        queues.MapGet("/queues", ListAsync).WithName("listQueues").WithSummary("List share groups");
+        queues.MapGet("/queues", QueueListing.ListAsync).WithName("listQueues").WithSummary("List share groups");
         queues.MapPost("/queues", CreateAsync).Accepts<NewQueue>(JsonBody.MediaType)
             .WithName("createQueue").WithSummary("Create a queue with its dead-letter topic, unless it exists");
         queues.MapGet("/queues/{group}", DescribeAsync).WithName("getQueue").WithSummary("Describe the backlog");
+        queues.MapGet("/queues/{group}/bindings", ExchangeEndpoints.ListBindingsToAsync)
+            .WithName("listQueueBindings").WithSummary("List the bindings that lead to a queue");
         queues.MapPatch("/queues/{group}", ConfigureAsync).Accepts<QueueChange>(JsonBody.MediaType)
             .WithName("configureQueue").WithSummary("Change a queue's policies and configs");
         queues.MapDelete("/queues/{group}", DeleteAsync)
@@ -49,9 +51,6 @@ internal static class QueueEndpoints
         queues.MapPost("/queues/{group}/redrive", RedriveAsync).Accepts<RedriveRequest>(JsonBody.MediaType)
             .WithName("redrive").WithSummary("Send dead letters back to their topics");
     }
-
-    internal static Task<GroupPage> ListAsync(ApiCall call, string? search, string? after, int? limit) =>
-        GroupEndpoints.ListAsync(call, isShare: true, search, after, limit);
 
     internal static async Task<Results<Created<CreatedQueue>, Ok<CreatedQueue>>> CreateAsync(ApiCall call)
     {
@@ -85,6 +84,7 @@ internal static class QueueEndpoints
             [.. queue.Members.Select(GroupMemberInfo.Of)], [.. partitions.Select(QueuePartition.Of)])
         {
             OwnsTopic = IsQueue(call, group),
+            DeclaredAs = DeclaredName.Of(call, group),
             Consumers = usage.Consumers,
             DeadLetters = usage.DeadLetters,
             Policies = usage.Policies,
@@ -207,6 +207,9 @@ internal sealed record QueueInfo(
 {
     [Description("Whether the topic of this name is a queue, which is deleted with the group.")]
     public required bool OwnsTopic { get; init; }
+
+    [Description("Null unless it was declared in a virtual host.")]
+    public DeclaredName? DeclaredAs { get; init; }
 
     [Description("The AMQP and HTTP consumers, which are not members.")]
     public required IReadOnlyList<QueueReceiver> Consumers { get; init; }

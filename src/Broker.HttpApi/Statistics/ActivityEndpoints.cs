@@ -37,17 +37,18 @@ internal static class ActivityEndpoints
             each => call.Services.Authorizer.Allows(call.Context, AclOperation.Describe, Resource.Group(each.Group)));
 
     internal static async Task<Page<ConsumerInfo>> ListConsumersAsync(
-        ApiCall call, string topic, string? search, string? after, int? limit)
+        ApiCall call, string topic, string? search, string? after, int? limit, string? sort, bool? descending)
     {
         await call.RequireTopicAsync(topic, AclOperation.Describe);
         LagSurvey lags = await call.Resolve<ClusterActivity>().LagsAsync(call.Services, call.Token);
         IEnumerable<ConsumerInfo> groups = ConsumersOf(call, lags, topic)
             .Where(each => Paging.Matches(each.Group, search))
             .Select(each => new ConsumerInfo(each.Group, each.IsShare, each.Lag));
-        return Paging.Of(groups, each => each.Group, after, limit) with
-        {
-            Unavailable = ClusterEndpoints.IdsOf(lags.Unavailable),
-        };
+        Page<ConsumerInfo> page = new Sorting<ConsumerInfo>(sort, descending)
+            .Text("name", each => each.Group).Number("is_share", each => each.IsShare ? 1 : 0)
+            .Number("lag", each => each.Lag)
+            .PageOf(groups, each => each.Group, after, limit);
+        return page with { Unavailable = ClusterEndpoints.IdsOf(lags.Unavailable) };
     }
 
     internal static async Task<Page<ConnectionSummary>> ListConnectionsAsync(

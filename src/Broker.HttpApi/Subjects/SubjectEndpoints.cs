@@ -36,11 +36,12 @@ internal static class SubjectEndpoints
     }
 
     internal static async Task<Page<SubjectSummary>> ListAsync(
-        ApiCall call, string? search, bool? deleted, string? after, int? limit)
+        ApiCall call, string? search, bool? deleted, string? after, int? limit, string? sort, bool? descending)
     {
         string[] names = await RegistryAccess.Of(call)
             .ListSubjectsAsync(call.Context, deleted == true);
-        Page<string> page = Paging.Of(names.Where(name => Paging.Matches(name, search)), name => name, after, limit);
+        Page<string> page = new Sorting<string>(sort, descending).Text("name", name => name)
+            .PageOf(names.Where(name => Paging.Matches(name, search)), name => name, after, limit);
         SubjectSummary[] items = await EachAsync(page.Items, name => DescribeAsync(call, name));
         return new(items, page.Total, page.Next);
     }

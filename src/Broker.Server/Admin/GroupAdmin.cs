@@ -23,6 +23,11 @@ internal sealed class GroupAdmin(
     Authorizer authorizer,
     AuditLog audit)
 {
+    private const int GroupsPerCall = 500;
+
+    /// <summary>A list must not wait for a failover.</summary>
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>For a coordinator that is being elected, or is loading its groups.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
@@ -37,6 +42,29 @@ internal sealed class GroupAdmin(
         return (
             [.. lists.SelectMany(list => list.Result ?? []).DistinctBy(group => group.Id)],
             [.. brokers.Where((_, i) => lists[i].Result is null)]);
+    }
+
+    /// <summary>Omits the groups that the caller may not describe, or whose coordinator does not respond.</summary>
+    public async Task<Dictionary<string, int>> CountMembersAsync(CallContext call, IEnumerable<CoordinatedGroup> listed)
+    {
+        ILookup<bool, CoordinatedGroup> isEmpty = listed
+            .Where(each => authorizer.Allows(call, AclOperation.Describe, Resource.Group(each.Id)))
+            .ToLookup(each => each.State == "Empty");
+        Dictionary<string, int> counts = isEmpty[true].ToDictionary(each => each.Id, _ => 0);
+        foreach (var ofBroker in isEmpty[false].GroupBy(each => (each.Coordinator, each.IsShare), each => each.Id))
+        {
+            foreach (string[] ids in ofBroker.Chunk(GroupsPerCall))
+            {
+                var found = await groups.CountMembersAsync(
+                    call with { Timeout = CountTimeout }, ofBroker.Key.Coordinator, ids, ofBroker.Key.IsShare);
+                if (found is [])
+                    break;
+                foreach ((string group, int members) in found)
+                    counts[group] = members;
+            }
+        }
+
+        return counts;
     }
 
     /// <returns>The members, and each partition that has a committed offset or is assigned.</returns>
@@ -75,6 +103,29 @@ internal sealed class GroupAdmin(
             : null;
 
     public Task DeleteAsync(CallContext call, string group) => groups.DeleteAsync(ForCoordinator(call, group), group);
+
+    /// <summary>A dry run sees only assignments, so the coordinator may still find a subscription.</summary>
+    /// <returns>The offsets that the group had in the topic.</returns>
+    public async Task<ConsumedPartition[]> DeleteOffsetsAsync(
+        CallContext call, string group, string topic, bool isDryRun)
+    {
+        ConsumedPartition[] partitions =
+        [
+            .. (await DescribeAsync(call, group)).Partitions
+                .Where(each => each.Partition.Topic == topic).OrderBy(each => each.Partition.Partition),
+        ];
+        if (partitions.Any(each => each.Member is not null))
+            throw GroupRequests.Subscribed(group, topic);
+        if (partitions is [])
+            throw new AdminException(ErrorCode.ResourceNotFound, $"Group '{group}' has no offsets in '{topic}'.");
+        if (!isDryRun)
+        {
+            await groups.DeleteOffsetsAsync(
+                ForCoordinator(call, group), group, topic, partitions.Select(each => each.Partition.Partition));
+        }
+
+        return partitions;
+    }
 
     /// <summary>Resets the offsets of a group that exists and has no members.</summary>
     public async Task<(int Partition, long? From, long To)[]> ResetAsync(CallContext call, OffsetResetSpec reset)

@@ -24,6 +24,12 @@ internal sealed partial class OffsetRanges(PeerMesh mesh, HostedPartitions parti
         ? new Bounds(found.Replica.LogStart.Value, found.HighWatermark.Value)
         : null;
 
+    /// <summary>Like <see cref="FetchAsync"/>, from any broker.</summary>
+    public async Task<Dictionary<PartitionId, Bounds>> ReadAsync(BrokerId broker, IEnumerable<PartitionId> wanted) =>
+        broker == mesh.Self.Broker
+            ? (from id in wanted let bounds = Local(id) where bounds is not null select (id, bounds)).ToDictionary()
+            : await FetchAsync(broker, wanted);
+
     /// <summary>
     /// Omits the partitions that the peer does not host, and all if it is down or predates this call.
     /// </summary>

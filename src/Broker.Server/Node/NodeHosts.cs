@@ -64,6 +64,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
             ShareGroupService = services.ShareGroupService,
             Reports = reports,
             Activity = parts.Metrics.ServeActivity(parts, control, replicas),
+            Ranges = new(parts.Peers.Mesh, replicas.Partitions),
             Tunnels = tunnels,
         };
 }

@@ -49,6 +49,30 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
         return new(found.GroupState, found.ProtocolType, found.ProtocolData, reply.Broker, [.. members]);
     }
 
+    /// <summary>Omits the groups that the broker no longer coordinates, and all if it does not respond.</summary>
+    public async Task<(string Group, int Members)[]> CountMembersAsync(
+        CallContext call, BrokerId broker, IEnumerable<string> groups, bool areShare)
+    {
+        if (areShare)
+        {
+            ShareGroupDescribeRequest ofShares = new();
+            foreach (string group in groups)
+                ofShares.GroupIds.Add(group);
+            var shares = await requests.TryBrokerAsync(call, broker, ofShares, 1, IsDown);
+            return [.. shares.Response?.Groups.Where(each => each.ErrorCode == ErrorCode.None)
+                .Select(each => (each.GroupId, each.Members.Count)) ?? []];
+        }
+
+        DescribeGroupsRequest request = new();
+        foreach (string group in groups)
+            request.Groups.Add(group);
+        var reply = await requests.TryBrokerAsync(call, broker, request, 5, IsDown);
+        return [.. reply.Response?.Groups.Where(each => each.ErrorCode == ErrorCode.None)
+            .Select(each => (each.GroupId, each.Members.Count)) ?? []];
+
+        bool IsDown() => !leaders.Cluster.IsAlive(broker);
+    }
+
     /// <summary>Null unless the group is a streams group.</summary>
     public async Task<StreamsDetails?> DescribeStreamsAsync(CallContext call, string group)
     {
@@ -112,12 +136,36 @@ internal sealed class GroupRequests(BrokerRequests requests, LeaderCalls leaders
             Check(group, reply.Error, reply.Message);
     }
 
+    public async Task DeleteOffsetsAsync(CallContext call, string group, string topic, IEnumerable<int> partitions)
+    {
+        var request = new OffsetDeleteRequest { GroupId = group };
+        request.Topics.Add().Name = topic;
+        foreach (int partition in partitions)
+            request.Topics[0].Partitions.Add().PartitionIndex = partition;
+
+        var reply = await requests.TryCoordinatorAsync(call, group, request, 0, response => response.Topics
+            .SelectMany(each => each.Partitions, (_, each) => each.ErrorCode).Prepend(response.ErrorCode)
+            .FirstOrDefault(code => code != ErrorCode.None));
+        if (reply.Error == ErrorCode.GroupSubscribedToTopic)
+            throw Subscribed(group, topic);
+
+        // An attempt whose response was lost may have deleted the group's last offsets.
+        if (reply is not { Error: ErrorCode.GroupIdNotFound, IsUncertain: true })
+            Check(group, reply.Error, reply.Message);
+    }
+
+    public static AdminException Subscribed(string group, string topic) =>
+        new(ErrorCode.GroupSubscribedToTopic, $"Group '{group}' has a member that is subscribed to '{topic}'.");
+
     public static void Check(string group, ErrorCode code, string? message) =>
         AdminException.ThrowIfFailed($"Group '{group}'", code, code == ErrorCode.NonEmptyGroup ? HasMembers : message);
 }
 
 internal sealed record CoordinatedGroup(
-    string Id, string Type, string State, string ProtocolType, BrokerId Coordinator);
+    string Id, string Type, string State, string ProtocolType, BrokerId Coordinator)
+{
+    public bool IsShare => Type == "share";
+}
 
 internal sealed record GroupMembership(
     string State, string ProtocolType, string Protocol, BrokerId Coordinator, AssignedMember[] Members);
