@@ -69,6 +69,8 @@ internal static class CommandTree
             new DescribeGroupCommand(),
             new DeleteGroupCommand(),
             new ResetGroupCommand(),
+            new DeleteOffsetsCommand(),
+            new ConfigureGroupCommand(),
         },
         new Command("transaction", "List, describe and abort transactions, and find hanging ones")
         {

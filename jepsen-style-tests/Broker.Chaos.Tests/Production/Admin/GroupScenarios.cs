@@ -29,6 +29,17 @@ internal static class GroupScenarios
         var listed = await run.SdkAsync(sdk => sdk.Groups.ListAsync(Token), Group(name, Describe));
         Assert.Equal(name, Assert.Single(listed.Groups).Id);
 
+        Grant[] toForget = [Group(name, Delete), Topic(name, Read)];
+        await run.CliAsync($"group delete-offsets {name} --topic {name}", toForget);
+        Assert.Equal(0, await SumCommittedAsync());
+        await CreateGroupAsync();
+        await run.HttpAsync($"DELETE groups/{name}/offsets/{name}", null, toForget);
+        Assert.Equal(0, await SumCommittedAsync());
+        await CreateGroupAsync();
+        string configs = await run.CliAsync(
+            $"group configure {name} --config consumer.session.timeout.ms=50000", Group(name, AlterConfigs));
+        Assert.Contains("50000", configs, StringComparison.Ordinal);
+
         await run.CliAsync($"group delete {name}", Group(name, Delete));
         Assert.Equal(0, await SumCommittedAsync());
         await CreateGroupAsync();

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Client.Administration;
+
+namespace Broker.Cli.Commands.Groups;
+
+/// <summary><c>broker group configure GROUP</c></summary>
+internal sealed class ConfigureGroupCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string[]> _configs = new("--config", "-c") { Description = "name=value; may be repeated" };
+    private readonly Option<string[]> _deleted = new("--delete-config")
+    {
+        Description = "Reset this config to its default; may be repeated",
+    };
+
+    public ConfigureGroupCommand()
+        : base("configure", "Change and show the configs of a consumer or streams group; it need not exist yet")
+    {
+        Arguments.Add(_group);
+        Options.AddAll(_configs, _deleted, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        string group = parsed.GetRequiredValue(_group);
+        Dictionary<string, string?> changes = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
+        foreach (string name in (parsed.GetValue(_deleted) ?? []).Distinct())
+        {
+            if (!changes.TryAdd(name, null))
+                throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
+        }
+
+        if (changes.Keys.FirstOrDefault(name => !IsOfGroup(name)) is { } other)
+            throw new UsageException($"{other}: use a consumer. or streams. config, or 'broker queue configure'");
+        if (changes.Count > 0)
+            await client.Configs.AlterAsync(ConfigResourceType.Group, group, changes, token);
+
+        var configs = (await client.Configs.DescribeAsync(ConfigResourceType.Group, group, token))
+            .Where(each => IsOfGroup(each.Name));
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            JsonNode? values = configs.ToDictionary(each => each.Name, each => each.Value).ToJson();
+            Json.Print(new JsonObject { ["id"] = group, ["configs"] = values });
+            return;
+        }
+
+        TextTable.Print(
+            ["CONFIG", "VALUE", "SOURCE"],
+            configs.Select(each => new[] { each.Name, each.Value ?? "", each.IsDefault ? "default" : "set" }));
+    }
+
+    private static bool IsOfGroup(string config) =>
+        config.StartsWith("consumer.", StringComparison.Ordinal)
+        || config.StartsWith("streams.", StringComparison.Ordinal);
+}

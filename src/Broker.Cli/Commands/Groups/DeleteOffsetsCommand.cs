@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol;
+
+namespace Broker.Cli.Commands.Groups;
+
+/// <summary><c>broker group delete-offsets GROUP --topic TOPIC</c></summary>
+internal sealed class DeleteOffsetsCommand : ClientCommand
+{
+    private readonly Argument<string> _group = CommonOptions.Group();
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only print the offsets" };
+    private readonly Option<string> _topic = new("--topic", "-t")
+    {
+        Description = "Delete the offsets of all partitions of this topic",
+        Required = true,
+    };
+
+    public DeleteOffsetsCommand()
+        : base("delete-offsets", "Delete a group's committed offsets in a topic that no member is subscribed to")
+    {
+        Arguments.Add(_group);
+        Options.AddAll(_topic, _dryRun, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string group, string topic) = (parsed.GetRequiredValue(_group), parsed.GetRequiredValue(_topic));
+        var offsets = (await client.Groups.ListOffsetsAsync(group, token))
+            .Where(each => each.Key.Topic == topic).OrderBy(each => each.Key.Partition).ToArray();
+        if (offsets.Length == 0)
+        {
+            throw new RequestException(
+                ErrorCode.ResourceNotFound, $"group '{group}' has no committed offsets in topic '{topic}'");
+        }
+
+        bool isApplied = !parsed.GetValue(_dryRun);
+        if (isApplied)
+            await client.Groups.DeleteOffsetsAsync(group, offsets.Select(each => each.Key), token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["group"] = group,
+                ["topic"] = topic,
+                ["applied"] = isApplied,
+                ["offsets"] = new JsonArray([.. offsets.Select(each =>
+                    new JsonObject { ["partition"] = each.Key.Partition, ["committed"] = each.Value.Value })]),
+            });
+            return;
+        }
+
+        TextTable.Print(
+            ["PARTITION", "COMMITTED"], offsets.Select(each => new[] { $"{each.Key.Partition}", $"{each.Value}" }));
+        Console.WriteLine($"{(isApplied ? "deleted" : "would delete")} the offsets of '{topic}' in group '{group}'");
+    }
+}
