@@ -7,7 +7,6 @@ import { openForm } from "../ui/dialog.js";
 import { input, option, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, button, muted, needs, toast } from "../ui/widgets.js";
 import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
@@ -106,10 +105,15 @@ const removeAcl = (refresh, acl) => openForm({
     submit: () => send("DELETE", withQuery("/acls", acl)).then(refresh),
 });
 
+const SORTS = {
+    Principal: "principal", Permission: "permission", Operation: "operation", "Resource type": "resource_type",
+    Resource: "resource_name", "Client address": "host",
+};
+
 /** @param {AbortSignal} lifetime @param {string | undefined} search */
 export function aclList(lifetime, search) {
     /** @type {PagedList<Acl>} */
-    const list = new PagedList(lifetime, "/acls", { search });
+    const list = new PagedList(lifetime, "/acls", { search }, { sorts: SORTS });
     const dependencies = pollDependencies(lifetime);
     const refresh = () => {
         dependencies.refresh();
@@ -124,7 +128,7 @@ export function aclList(lifetime, search) {
             h("div.toolbar", {},
                 list.search("Search principals and resources"),
                 button("Add ACLs", () => addAcls(refresh), { class: "primary", ...permission })),
-            list.view(acls => table(acls, acl => JSON.stringify(acl), [
+            list.view(acls => list.table(acls, acl => JSON.stringify(acl), [
                 ["Principal", acl => acl.principal, "mono"],
                 ["Permission", acl => badge(acl.permission, acl.permission === "Allow" ? "good" : "bad")],
                 ["Operation", acl => isMembership(acl) ? "Member of" : acl.operation],

@@ -5,7 +5,6 @@ import { openForm } from "../ui/dialog.js";
 import { input, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { button, muted, toast } from "../ui/widgets.js";
 
 /** @typedef {{ name: string, prefixed: boolean, topics: number }} Protection */
@@ -38,16 +37,18 @@ const lift = (refresh, { name, prefixed }) => openForm({
     submit: () => send("DELETE", routeOf(name, prefixed)).then(refresh),
 });
 
+const SORTS = { Name: "name", Match: "prefixed", Topics: "topics" };
+
 /** @param {AbortSignal} lifetime */
 export function protectionList(lifetime) {
     /** @type {PagedList<Protection>} */
-    const list = new PagedList(lifetime, "/protections");
+    const list = new PagedList(lifetime, "/protections", {}, { sorts: SORTS });
     const refresh = () => list.poll.refresh();
     return () => [
         h("div.toolbar", {},
             list.search("Search protections"),
             button("Add protection", () => add(refresh), { class: "primary" })),
-        list.view(all => table(all, each => routeOf(each.name, each.prefixed), [
+        list.view(all => list.table(all, each => routeOf(each.name, each.prefixed), [
             ["Name", each => each.name],
             ["Match", each => each.prefixed ? "Prefix" : "Exact name"],
             ["Topics", each => count(each.topics), "number"],

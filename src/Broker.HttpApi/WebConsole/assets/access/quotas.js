@@ -7,7 +7,6 @@ import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, button, muted, needs, toast } from "../ui/widgets.js";
 
 /** @typedef {{ user: ?string, clientId: ?string, ip: ?string, limits: Record<string, number> }} Quota */
@@ -89,10 +88,15 @@ const removeQuota = (refresh, quota) => openForm({
 const LIMIT_COLUMNS = LIMITS.map(({ key, title, format }) =>
     [title, ({ limits }) => key in limits ? format(limits[key]) : muted("–"), "number"]);
 
+const SORTS = {
+    User: "user", "Client id": "client_id", "IP address": "ip",
+    ...Object.fromEntries(LIMITS.map(({ key, title }) => [title, key])),
+};
+
 /** @param {AbortSignal} lifetime */
 export function quotaList(lifetime) {
     /** @type {PagedList<Quota>} */
-    const list = new PagedList(lifetime, "/quotas");
+    const list = new PagedList(lifetime, "/quotas", {}, { sorts: SORTS });
     const refresh = () => list.poll.refresh();
     return () => {
         const permission = needs(clusterOperations(), "AlterConfigs");
@@ -100,7 +104,7 @@ export function quotaList(lifetime) {
             h("div.toolbar", {},
                 list.search("Search quotas"),
                 button("Add quota", () => editQuota(refresh), { class: "primary", ...permission })),
-            list.view(quotas => table(quotas, nameOf, [
+            list.view(quotas => list.table(quotas, nameOf, [
                 ["User", each => nameCell(each.user)],
                 ["Client id", each => nameCell(each.clientId)],
                 ["IP address", each => nameCell(each.ip)],

@@ -84,10 +84,15 @@ const removeTeam = (refresh, team) => openForm({
     submit: () => send("DELETE", routeOf(team.prefix)).then(refresh),
 });
 
+const SORTS = {
+    Prefix: "prefix", Topics: "topics", Partitions: "partitions", Stored: "bytes",
+    "Minimum replicas": "min_replication_factor", "May restore": "allow_restore",
+};
+
 /** @param {AbortSignal} lifetime */
 export function teamList(lifetime) {
     /** @type {PagedList<Team>} */
-    const list = new PagedList(lifetime, "/teams");
+    const list = new PagedList(lifetime, "/teams", {}, { sorts: SORTS });
     const refresh = () => list.poll.refresh();
     return () => {
         const permission = needs(clusterOperations(), "Alter");
@@ -95,7 +100,7 @@ export function teamList(lifetime) {
             h("div.toolbar", {},
                 list.search("Search teams"),
                 button("Add team", () => editTeam(refresh), { class: "primary", ...permission })),
-            list.view(teams => table(teams, team => team.prefix, [
+            list.view(teams => list.table(teams, team => team.prefix, [
                 ...COLUMNS,
                 ["Actions", team => [
                     button("Edit", () => editTeam(refresh, team),

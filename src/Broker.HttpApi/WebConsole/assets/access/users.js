@@ -5,7 +5,6 @@ import { confirmDeletion, openForm } from "../ui/dialog.js";
 import { input } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, button, link, needs, toast } from "../ui/widgets.js";
 import { dependencyNotices, pollDependencies } from "./dependencies.js";
 
@@ -37,7 +36,7 @@ const deleteUser = (refresh, user) => confirmDeletion("user", user,
 /** @param {AbortSignal} lifetime */
 export function userList(lifetime) {
     /** @type {PagedList<{ name: string, mechanisms: string[] }>} */
-    const list = new PagedList(lifetime, "/users");
+    const list = new PagedList(lifetime, "/users", {}, { sorts: { Name: "name", Mechanisms: "mechanisms" } });
     const refresh = () => list.poll.refresh();
     /** @type {ReturnType<typeof pollDependencies> | undefined} */
     let dependencies;
@@ -54,7 +53,7 @@ export function userList(lifetime) {
             h("div.toolbar", {},
                 list.search("Search users"),
                 button("Create user", () => setPassword(refresh), { class: "primary", ...permission })),
-            list.view(users => table(users, user => user.name, [
+            list.view(users => list.table(users, user => user.name, [
                 ["Name", user => user.name, "mono"],
                 ["Mechanisms", user => h("div.row", {}, user.mechanisms.map(each => badge(each)))],
                 ["Permissions", ({ name }) => link(path`/access/acls/${`User:${name}`}`, "Show ACLs")],

@@ -6,8 +6,9 @@ import { Poll } from "../core/poll.js";
 import { clusterOperations } from "../shell/session.js";
 import { openDialog, openForm } from "../ui/dialog.js";
 import { input } from "../ui/forms.js";
+import { sortedTable } from "../ui/sorting.js";
 import { failure, loaded, loading } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, figures, heading, link, meter, muted, needs } from "../ui/widgets.js";
 import { moveList } from "./moves.js";
 
@@ -91,7 +92,7 @@ function maintenanceButton({ id, maintenance }, refresh) {
 }
 
 /** @param {Load[]} brokers @param {Refresh} refresh */
-const loadTable = (brokers, refresh) => table(brokers, broker => broker.id, [
+const loadTable = (brokers, refresh) => sortedTable("brokers", brokers, broker => broker.id, [
     ["Broker", ({ id }) => link(`/brokers/${id}`, brokerName(id))],
     ["State", ({ alive, draining, maintenance }) => h("div.row", {},
         alive ? badge("Up", "good") : badge("Down", "bad"),
@@ -100,8 +101,8 @@ const loadTable = (brokers, refresh) => table(brokers, broker => broker.id, [
     ["Rack", ({ rack }) => rack || muted("–")],
     numeric("Leaders", broker => broker.leaders),
     numeric("Replicas", broker => broker.replicas),
-    ["Size", broker => bytes(broker.bytes), "number"],
-    ["Traffic", broker => `${bytes(broker.bytesPerSecond)}/s`, "number"],
+    numeric("Size", broker => broker.bytes, bytes),
+    numeric("Traffic", broker => broker.bytesPerSecond, rate => `${bytes(rate)}/s`),
     ["Disk used", ({ diskUsed }) => h("div.row", {},
         meter(diskUsed, "Disk used"), muted(diskUsed ? `${Math.round(diskUsed * 100)} %` : "–"))],
     ["Actions", broker => maintenanceButton(broker, refresh), "number"],

@@ -5,12 +5,13 @@ import { bytes } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { clusterOperations } from "../shell/session.js";
 import { configEditor } from "../ui/configs.js";
+import { sortedTable } from "../ui/sorting.js";
 import { loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, brokerName, heading, link, meter, muted } from "../ui/widgets.js";
 
 /** @param {Statistics} statistics */
-export const brokerTable = ({ brokers, metadataLeader }) => table(brokers, broker => broker.id, [
+export const brokerTable = ({ brokers, metadataLeader }) => sortedTable("brokers", brokers, broker => broker.id, [
     ["Broker", ({ id }) => h("div.row", {},
         link(`/brokers/${id}`, brokerName(id)), id === metadataLeader && badge("Metadata leader"))],
     ["State", ({ reachable }) => reachable ? badge("Up", "good") : badge("Unreachable", "bad")],
@@ -20,7 +21,7 @@ export const brokerTable = ({ brokers, metadataLeader }) => table(brokers, broke
     numeric("Connections", ({ usage }) => usage?.connections),
     ["Disk", ({ usage }) => usage && h("div.row", {},
         meter(1 - usage.diskUsableBytes / usage.diskTotalBytes, "Disk used"),
-        muted(`${bytes(usage.diskUsableBytes)} free`))],
+        muted(`${bytes(usage.diskUsableBytes)} free`)), "", {}, ({ usage }) => usage?.diskUsableBytes],
 ]);
 
 /** @param {AbortSignal} lifetime */

@@ -6,7 +6,6 @@ import { clusterOperations } from "../shell/session.js";
 import { confirmDeletion, openForm } from "../ui/dialog.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { declare, FORMS, setPolicy } from "./forms.js";
 
@@ -121,13 +120,20 @@ function remove(route, item, refresh) {
         item.topic ? { action: "delete", kind: "queue", name: item.topic } : undefined);
 }
 
+const SORTS = {
+    Name: "name", "Virtual host": "virtual_host", Type: "type", Source: "source", Destination: "destination",
+    "Routing key": "routing_key", "Stored in": "topic", Pattern: "pattern", "Applies to": "apply_to",
+    Priority: "priority", "Prefix in topics and ACLs": "prefix",
+};
+
 /** @param {AbortSignal} lifetime @param {string} [tab] @param {string} [search] */
 export function exchangesPage(lifetime, tab, search) {
     const route = tab || "exchanges";
     if (!Object.hasOwn(KINDS, route)) return () => empty("Page not found");
     const title = TABS[route].toLowerCase();
     /** @type {PagedList<Item>} A binding is deleted by its arguments, so their numbers must stay exact. */
-    const list = new PagedList(lifetime, `/${route}`, { search }, 3000, parseExact);
+    const list = new PagedList(lifetime, `/${route}`, { search },
+        { parse: parseExact, sorts: SORTS, toggles: route === "exchanges" ? ["builtIn"] : [] });
     const refresh = () => list.poll.refresh();
     const create = route === "policies" ? setPolicy : declare;
     return () => {
@@ -143,7 +149,7 @@ export function exchangesPage(lifetime, tab, search) {
             h("div.row", {},
                 list.search(`Search ${title}`), route === "exchanges" && list.toggle("Show built-in", "builtIn")),
             h("div.stack", {}, list.view(
-                items => table(items, JSON.stringify, [...KINDS[route].columns, ["Actions", actions, "number"]]),
+                items => list.table(items, JSON.stringify, [...KINDS[route].columns, ["Actions", actions, "number"]]),
                 empty(`No ${title}`, KINDS[route].hint))),
         ];
     };

@@ -2,7 +2,6 @@ import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { LocalPages } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, muted } from "../ui/widgets.js";
 
 /**
@@ -29,10 +28,10 @@ export function memberList() {
     const pages = new LocalPages();
     return (/** @type {Member[]} */ members) => members.length === 0
         ? empty("No members", "No consumer is connected.")
-        : pages.view(members, page => table(page, member => member.id, [
+        : pages.table("members", members, member => member.id, [
             ["Client id", member => member.clientId, "mono"],
             ["Member id", member => member.id, "mono muted"],
             ["Host", member => member.host, "mono nowrap"],
             ["Assignment", assignmentOf],
-        ]));
+        ]);
 }

@@ -11,8 +11,9 @@ import { produce } from "../messages/produce.js";
 import { configEditor } from "../ui/configs.js";
 import { LocalPages } from "../ui/paging.js";
 import { empty, failure, loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, button, figures, heading, link, muted, needs, tabs } from "../ui/widgets.js";
+import { queueBindings } from "./bindings.js";
 import { deadLetters, redrive } from "./dead-letters.js";
 import { historyCharts } from "./history-charts.js";
 import { jobList } from "./jobs.js";
@@ -26,7 +27,7 @@ import { resetOffsets } from "./reset.js";
  *     ownsTopic: boolean, deadLetters: ?number, policies: ?Policies,
  *     id: string, readers: { group: ?string, jobs: number }[],
  *     activeConsumer: ?{ clientId: string, host: string, isExclusive: boolean },
- *     consumerCount: number,
+ *     consumerCount: number, declaredAs: ?{ name: string, virtualHost: string },
  *     consumers: { protocol: string, clientId: string, host: string, broker: number, receivers: number }[],
  *     partitions: { topic: string, partition: number, startOffset: ?number, backlog: ?number, inFlight: ?number,
  *         delayed: ?number, oldestAgeMs: ?number, pendingDeadLetters: number, error: ?string }[] }} Queue
@@ -36,6 +37,7 @@ const TABS = {
     backlog: "Backlog",
     jobs: "Jobs",
     "dead-letters": "Dead letters",
+    bindings: "Bindings",
     policies: "Policies",
     configuration: "Configuration",
 };
@@ -65,17 +67,18 @@ function backlog(lifetime, id, changed) {
         ...readers(queue),
         activeConsumer(queue),
         (queue.members.length > 0 || queue.consumers.length === 0) && members(queue.members),
-        queue.consumers.length > 0 && consumers.view(queue.consumers, page =>
-            table(page, each => `${each.protocol} ${each.broker} ${each.host} ${each.clientId}`, [
+        queue.consumers.length > 0 && consumers.table("consumers", queue.consumers,
+            each => `${each.protocol} ${each.broker} ${each.host} ${each.clientId}`, [
                 ["Protocol", each => each.protocol.toUpperCase()],
                 ["Client id", each => each.clientId, "mono"],
                 ["Host", each => each.host, "mono nowrap"],
                 numeric("Broker", each => each.broker),
                 numeric("Receivers", each => each.receivers),
-            ])),
+            ]),
         h("h2", {}, "Partitions"),
-        queue.partitions.length === 0 ? empty("Nothing consumed yet") : pages.view(queue.partitions, page =>
-            table(page, each => `${each.topic} ${each.partition}`, [
+        queue.partitions.length === 0
+            ? empty("Nothing consumed yet")
+            : pages.table("partitions", queue.partitions, each => `${each.topic} ${each.partition}`, [
                 ["Topic", ({ topic }) => link(path`/topics/${topic}`, topic)],
                 numeric("Partition", each => each.partition),
                 numeric("Start offset", each => each.startOffset),
@@ -83,8 +86,8 @@ function backlog(lifetime, id, changed) {
                 numeric("In flight", each => each.inFlight),
                 numeric("Delayed", each => each.delayed),
                 numeric("Pending dead letters", each => each.pendingDeadLetters),
-                ["Oldest", each => duration(each.oldestAgeMs), "number"],
-            ])),
+                numeric("Oldest", each => each.oldestAgeMs, duration),
+            ]),
     ];
 }
 
@@ -97,6 +100,7 @@ function openTab(lifetime, id, tab, changed) {
         case "backlog": return { view: backlog(lifetime, id, changed) };
         case "jobs": return jobList(lifetime, id);
         case "dead-letters": return { view: deadLetters(lifetime, path`/queues/${id}`) };
+        case "bindings": return { view: queueBindings(lifetime, id) };
         case "policies": return { view: queue => policyList(id, queue, changed) };
         case "configuration":
             return {
@@ -139,7 +143,7 @@ export function queuePage(lifetime, id, tab = "backlog") {
     const remove = () => deleteQueue(id, poll.data?.ownsTopic);
 
     return () => [
-        heading(id, poll.data && [
+        heading(poll.data?.declaredAs?.name ?? id, poll.data && [
             poll.data.ownsTopic && sendJob(changed),
             poll.data.deadLetterTopic
                 && button("Redrive dead letters", () => redrive(route), needs(poll.data.operations, "Read")),
@@ -149,6 +153,10 @@ export function queuePage(lifetime, id, tab = "backlog") {
         ], link("/queues", "Queues")),
         loaded(poll, queue => [
             failure(queue.partitions.find(each => each.error)?.error),
+            queue.declaredAs && h("p.muted", {},
+                "In virtual host ", h("code", {}, queue.declaredAs.virtualHost), ".",
+                queue.declaredAs.name !== id
+                    && [" Other protocols, ACLs and commands know it as ", h("code", {}, id), "."]),
             figures({
                 State: stateBadge(queue.state, queue.consumerCount),
                 Backlog: count(queue.backlog),

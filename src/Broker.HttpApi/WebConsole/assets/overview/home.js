@@ -1,5 +1,6 @@
 import { h } from "../core/dom.js";
 import { groupList } from "../groups/list.js";
+import { queueList } from "../groups/queue-list.js";
 import { createTopicButton, topicList } from "../topics/list.js";
 import { empty } from "../ui/states.js";
 import { heading, muted } from "../ui/widgets.js";
@@ -11,9 +12,9 @@ const NO_ACCESS = "Create one if you may, or ask an administrator for access.";
  * @param {AbortSignal} lifetime @param {string} principal
  */
 export function homePage(lifetime, principal) {
-    const topics = topicList(lifetime, empty("No topics that you can access", NO_ACCESS));
-    const groups = groupList(lifetime, "groups", muted("No consumer groups that you can access."));
-    const queues = groupList(lifetime, "queues", muted("No queues that you can access."));
+    const topics = topicList(lifetime, empty("No topics that you can access", NO_ACCESS), "topics");
+    const groups = groupList(lifetime, muted("No consumer groups that you can access."), "groups");
+    const queues = queueList(lifetime, muted("No queues that you can access."), "queues");
     return () => [
         heading("Overview", createTopicButton()),
         muted(`What ${principal} can access. Health and brokers need the Describe permission on the cluster.`),

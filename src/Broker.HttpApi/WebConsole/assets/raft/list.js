@@ -32,7 +32,8 @@ const partitionLink = ({ topic, partition }) => link(path`/raft/${topic}/${parti
 /** @param {AbortSignal} lifetime @param {string} [topic] By default, all topics. */
 export function partitionGroups(lifetime, topic) {
     /** @type {PagedList<RaftGroup>} */
-    const list = new PagedList(lifetime, "/raft/partitions", { topic }, REFRESH_MS);
+    const list = new PagedList(
+        lifetime, "/raft/partitions", { topic }, { interval: REFRESH_MS, toggles: ["degraded", "internal"] });
     return () => [
         h("div.row", {},
             list.search("Search partitions"),

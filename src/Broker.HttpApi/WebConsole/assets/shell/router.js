@@ -4,9 +4,11 @@ import { balancerPage } from "../balancer/balancer.js";
 import { brokerPage } from "../brokers/broker.js";
 import { brokerListPage } from "../brokers/list.js";
 import { h, redraw } from "../core/dom.js";
+import { currentVisit, hashPath } from "../core/query.js";
 import { exchangesPage } from "../exchanges/exchanges.js";
 import { groupPage } from "../groups/group.js";
 import { groupListPage } from "../groups/list.js";
+import { queueListPage } from "../groups/queue-list.js";
 import { queuePage } from "../groups/queue.js";
 import { homePage } from "../overview/home.js";
 import { overviewPage } from "../overview/overview.js";
@@ -21,13 +23,13 @@ import { empty } from "../ui/states.js";
 import { link } from "../ui/widgets.js";
 import { clusterOperations, session } from "./session.js";
 
-/** @type {{ hash: string, lifetime: AbortController, view: () => Content } | undefined} */
+/** @type {{ visit: number, lifetime: AbortController, view: () => Content } | undefined} */
 let current;
 
 /** The decoded path after "#/". */
 export function segments() {
     try {
-        return location.hash.slice(2).split("/").map(decodeURIComponent);
+        return hashPath().slice(2).split("/").map(decodeURIComponent);
     } catch {
         return [location.hash];
     }
@@ -43,8 +45,8 @@ function open(lifetime, [section, name, part]) {
             ? overviewPage(lifetime)
             : homePage(lifetime, session.data?.principal ?? "");
         case "topics": return name ? topicPage(lifetime, name, part) : topicListPage(lifetime);
-        case "groups": return name ? groupPage(lifetime, name) : groupListPage(lifetime, section);
-        case "queues": return name ? queuePage(lifetime, name, part) : groupListPage(lifetime, section);
+        case "groups": return name ? groupPage(lifetime, name, part) : groupListPage(lifetime);
+        case "queues": return name ? queuePage(lifetime, name, part) : queueListPage(lifetime);
         case "exchanges": return exchangesPage(lifetime, name, part);
         case "schemas": return name ? subjectPage(lifetime, name, part) : subjectListPage(lifetime);
         case "schema": return name ? schemaPage(lifetime, name) : subjectListPage(lifetime);
@@ -57,13 +59,13 @@ function open(lifetime, [section, name, part]) {
 }
 
 export function currentPage() {
-    if (current?.hash !== location.hash) {
+    if (current?.visit !== currentVisit()) {
         current?.lifetime.abort();
         const lifetime = new AbortController();
-        current = { hash: location.hash, lifetime, view: open(lifetime.signal, segments()) };
+        current = { visit: currentVisit(), lifetime, view: open(lifetime.signal, segments()) };
         document.title = [...segments().slice(0, 2).reverse(), "Broker"].filter(Boolean).join(" · ");
     }
-    return h("div.stack", { key: current.hash }, current.view());
+    return h("div.stack", { key: current.visit }, current.view());
 }
 
 addEventListener("hashchange", () => {

@@ -9,7 +9,7 @@ import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, parsePairs, textArea } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, button, heading, link, needs } from "../ui/widgets.js";
 import { restoreList, restoreTopic } from "./restore.js";
 import { topicStatus } from "./topic.js";
@@ -45,22 +45,28 @@ const needsCreate = () => needs(session.data?.canCreateTopics ? ["Create"] : [],
 
 export const createTopicButton = () => button("Create topic", createTopic, { class: "primary", ...needsCreate() });
 
-/** @param {AbortSignal} lifetime @param {Content} whenEmpty */
-export function topicList(lifetime, whenEmpty) {
+const SORTS = {
+    Name: "name", Status: "status", Partitions: "partitions", Replicas: "replicas", "Size on disk": "bytes",
+    "Records in/s": "records_in", "Bytes in/s": "bytes_in", "Bytes out/s": "bytes_out", Consumers: "consumers",
+};
+
+/** @param {AbortSignal} lifetime @param {Content} whenEmpty @param {string} [listName] */
+export function topicList(lifetime, whenEmpty, listName) {
     /** @type {PagedList<Topic & { usage: Usage }>} */
-    const list = new PagedList(lifetime, "/topics", { sort: "name", usage: true });
-    const view = () => list.view(topics => table(topics, topic => topic.name, [
-        list.sortable("name", ["Name", ({ name, internal }) =>
-            [link(path`/topics/${name}`, name), " ", internal && badge("Internal")]]),
+    const list = new PagedList(
+        lifetime, "/topics", { sort: "name", usage: true }, { name: listName, sorts: SORTS, toggles: ["internal"] });
+    const view = () => list.view(topics => list.table(topics, topic => topic.name, [
+        ["Name", ({ name, internal }) => [link(path`/topics/${name}`, name), " ", internal && badge("Internal")],
+            "name"],
         ["Status", topicStatus],
-        list.sortable("partitions", numeric("Partitions", topic => topic.partitionCount)),
+        numeric("Partitions", topic => topic.partitionCount),
         numeric("Replicas", topic => topic.replicationFactor),
-        list.sortable("bytes", ["Size on disk", ({ usage }) => bytes(usage.bytes), "number"]),
-        list.sortable("records_in", ["Records in/s", ({ usage }) => compact(usage.recordsInPerSecond), "number"]),
-        list.sortable("bytes_in", ["Bytes in/s", ({ usage }) => bytes(usage.bytesInPerSecond), "number"]),
-        list.sortable("bytes_out", ["Bytes out/s", ({ usage }) => bytes(usage.bytesOutPerSecond), "number"]),
-        list.sortable("consumers", ["Consumers", ({ name, usage }) =>
-            usage.consumers ? link(path`/topics/${name}/consumers`, count(usage.consumers)) : 0, "number"]),
+        numeric("Size on disk", ({ usage }) => usage.bytes, bytes),
+        numeric("Records in/s", ({ usage }) => usage.recordsInPerSecond, compact),
+        numeric("Bytes in/s", ({ usage }) => usage.bytesInPerSecond, bytes),
+        numeric("Bytes out/s", ({ usage }) => usage.bytesOutPerSecond, bytes),
+        ["Consumers", ({ name, usage }) =>
+            usage.consumers ? link(path`/topics/${name}/consumers`, count(usage.consumers)) : 0, "number"],
     ]), whenEmpty);
     return { list, view };
 }

@@ -11,7 +11,7 @@ import { confirmDeletion, openForm } from "../ui/dialog.js";
 import { numberInput } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
 import { empty, loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
 import { consumerList } from "./consumers.js";
 
@@ -56,11 +56,16 @@ const addPartitions = ({ name, partitionCount }, refresh) => openForm({
     submit: ({ total }) => send("PATCH", path`/topics/${name}`, { partitions: Number(total) }).then(refresh),
 });
 
+const SORTS = {
+    Partition: "partition", Leader: "leader", Replicas: "in_sync", "Start offset": "start_offset",
+    "End offset": "end_offset",
+};
+
 /** @param {AbortSignal} lifetime @param {string} name */
 function partitionList(lifetime, name) {
     /** @type {PagedList<Partition>} */
-    const list = new PagedList(lifetime, path`/topics/${name}/partitions`);
-    return () => list.view(items => table(items, each => each.partition, [
+    const list = new PagedList(lifetime, path`/topics/${name}/partitions`, {}, { sorts: SORTS });
+    return () => list.view(items => list.table(items, each => each.partition, [
         ["Partition", ({ partition }) =>
             canSeeRaft() ? link(path`/raft/${name}/${partition}`, `${name}-${partition}`) : `${name}-${partition}`],
         ["Leader", each => brokerName(each.leader)],

@@ -1,11 +1,12 @@
 import { get, send } from "../core/api.js";
-import { h, redraw } from "../core/dom.js";
+import { h } from "../core/dom.js";
 import { bytes, duration } from "../core/format.js";
 import { Poll } from "../core/poll.js";
+import { readQuery, writeQuery } from "../core/query.js";
 import { openForm } from "./dialog.js";
 import { input, searchBox } from "./forms.js";
+import { sortedTable } from "./sorting.js";
 import { empty, loaded } from "./states.js";
-import { table } from "./table.js";
 import { badge, button, muted, needs, toast } from "./widgets.js";
 
 /**
@@ -29,7 +30,7 @@ function readable({ name, value }) {
 export function configEditor(lifetime, route, { kind, name: resource, names = /./, listsOnlyOverrides = false }) {
     /** @type {Poll<{ configs: Config[] }>} */
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
-    let search = "";
+    const initialSearch = readQuery("search") ?? "";
 
     /** @param {string} name @param {string | null} value */
     async function save(name, value) {
@@ -70,7 +71,7 @@ export function configEditor(lifetime, route, { kind, name: resource, names = /.
     });
 
     /** @param {Config[]} configs @param {object} permission */
-    const list = (configs, permission) => table(configs, each => each.name, [
+    const list = (configs, permission) => sortedTable("", configs, each => each.name, [
         ["Name", each => each.name, "mono"],
         ["Value", each => each.isSensitive ? muted("hidden") : [each.value, muted(readable(each))], "mono"],
         ["Source", each =>
@@ -84,13 +85,11 @@ export function configEditor(lifetime, route, { kind, name: resource, names = /.
 
     return (/** @type {{ operations: string[] }} */ { operations }) => [
         h("div.toolbar", {},
-            searchBox("Search settings", text => {
-                search = text.trim().toLowerCase();
-                redraw();
-            }),
+            searchBox("Search settings", text => writeQuery({ search: text.trim() || null }), initialSearch),
             listsOnlyOverrides
                 && button("Add setting", add, { class: "primary", ...needs(operations, "AlterConfigs") })),
         loaded(poll, ({ configs }) => {
+            const search = readQuery("search")?.toLowerCase() ?? "";
             const shown = configs.filter(({ name }) => names.test(name) && name.includes(search));
             if (shown.length === 0) return empty(search ? "No matches" : "No settings");
             return list(shown, needs(operations, "AlterConfigs"));

@@ -45,8 +45,11 @@ export const select = (label, name, options, initial) => labelled(label, h("sele
     Object.entries(options).map(([value, text]) => h("option", { value, selected: value === initial }, text))));
 
 /** @param {string} label @param {(checked: boolean) => void} changed */
-export const checkbox = (label, changed) => h("label.check", {},
-    h("input", { type: "checkbox", onchange: (/** @type {Event} */ event) => changed(inputOf(event).checked) }), label);
+export const checkbox = (label, changed, checked = false) => h("label.check", {}, h("input", {
+    type: "checkbox",
+    checked,
+    onchange: (/** @type {Event} */ event) => changed(inputOf(event).checked),
+}), label);
 
 /** A checkbox whose name is among the form's values while it is checked. @param {string} name */
 export const option = name => h("label.check", { key: name }, h("input", { type: "checkbox", name }), name);

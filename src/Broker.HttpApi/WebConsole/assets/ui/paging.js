@@ -5,8 +5,11 @@ import { get, withQuery } from "../core/api.js";
 import { h, redraw } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { Poll } from "../core/poll.js";
+import { parameterOf, readQuery, writeQuery } from "../core/query.js";
 import { checkbox, searchBox } from "./forms.js";
+import { orderOf, sortable, sortLocally } from "./sorting.js";
 import { empty, failure, loaded } from "./states.js";
+import { table } from "./table.js";
 import { button, muted } from "./widgets.js";
 
 export const PAGE_SIZE = 50;
@@ -42,50 +45,75 @@ export class LocalPages {
                 redraw();
             }));
     }
+
+    /**
+     * Also sorts by any column.
+     * @template T
+     * @param {string} name Of the list in the URL. @param {T[]} items @param {(item: T) => string | number} key
+     * @param {Column<T>[]} columns
+     */
+    table(name, items, key, columns) {
+        const [rows, heads] = sortLocally(name, items, columns, () => this.#page = 0);
+        return this.view(rows, page => table(page, key, heads));
+    }
 }
 
 /**
- * A list that the broker filters and pages. Only the visible page is loaded.
+ * @typedef {object} ListOptions
+ * @property {string} [name] Prefixes the list's parameters in the URL, if its page has several lists.
+ * @property {Record<string, string>} [sorts] The route's values of `sort`, by the title of their column.
+ * @property {string[]} [toggles] The parameters that toggle() sets.
+ * @property {number} [interval]
+ * @property {(text: string) => any} [parse]
+ */
+
+/**
+ * A list that the broker filters, sorts and pages. Only the visible page is loaded. The filters and the order are in
+ * the URL.
  * @template T
  */
 export class PagedList {
     /** @type {string[]} The cursor of each page after the first, up to the current one. */
     #cursors = [];
+    #defaults;
     #query;
-    #initialSearch;
+    #name;
+    #sorts;
 
-    /** @param {AbortSignal} lifetime @param {string} route @param {Query} query */
-    constructor(lifetime, route, query = {}, interval = 3000, parse = JSON.parse) {
-        this.#query = query;
-        this.#initialSearch = `${query.search ?? ""}`;
+    /** @param {AbortSignal} lifetime @param {string} route @param {Query} defaults @param {ListOptions} options */
+    constructor(lifetime, route, defaults = {}, options = {}) {
+        const { name = "", sorts = {}, toggles = [], interval = 3000, parse = JSON.parse } = options;
+        this.#defaults = defaults;
+        this.#name = name;
+        this.#sorts = sorts;
+        this.#query = { ...defaults };
+        for (const key of ["search", ...toggles]) this.#query[key] = readQuery(parameterOf(name, key)) ?? defaults[key];
         /** @type {Poll<{ items: T[], total: number, next: string | null, page: number, unavailable?: number[] }>} */
-        this.poll = new Poll(lifetime, interval, async signal => ({
-            page: this.#cursors.length,
-            ...await get(
-                withQuery(route, { ...this.#query, limit: PAGE_SIZE, after: this.#cursors.at(-1) }), signal, parse),
-        }));
+        this.poll = new Poll(lifetime, interval, async signal => {
+            const { sort, descending } = this.#order();
+            const page = { limit: PAGE_SIZE, after: this.#cursors.at(-1) };
+            const url = withQuery(route, { ...this.#query, sort, descending: descending || null, ...page });
+            return { page: this.#cursors.length, ...await get(url, signal, parse) };
+        });
     }
 
     /** @param {string} label */
     search(label) {
-        return searchBox(label, text => this.#filter({ search: text.trim() }), this.#initialSearch);
+        return searchBox(label, text => this.#filter("search", text.trim()), `${this.#query.search ?? ""}`);
     }
 
     /** @param {string} label @param {string} parameter */
     toggle(label, parameter) {
-        return checkbox(label, checked => this.#filter({ [parameter]: checked || null }));
+        const isChecked = this.#query[parameter] === "true";
+        return checkbox(label, checked => this.#filter(parameter, checked ? "true" : ""), isChecked);
     }
 
-    /**
-     * Makes a column's title sort the list. Numbers start with the largest.
-     * @param {string} sort @param {Column<T>} column @returns {Column<T>}
-     */
-    sortable(sort, [title, cell, className]) {
-        const isSorted = this.#query.sort === sort;
-        const descending = isSorted ? !this.#query.descending : className === "number";
-        const order = isSorted && (this.#query.descending ? "descending" : "ascending");
-        const onclick = () => this.#filter({ sort, descending });
-        return [h("button.sort", { type: "button", onclick }, title), cell, className, { "aria-sort": order }];
+    /** @param {T[]} items @param {(item: T) => string | number} key @param {Column<T>[]} columns */
+    table(items, key, columns) {
+        return table(items, key, columns.map(column => {
+            const sort = this.#sorts[`${column[0]}`];
+            return sort ? sortable(column, sort, this.#name, this.#order(), () => this.#restart()) : column;
+        }));
     }
 
     /** @param {(items: T[]) => Content} view @param {Content} whenEmpty */
@@ -102,9 +130,19 @@ export class PagedList {
         ]);
     }
 
-    /** @param {Query} changes */
-    #filter(changes) {
-        this.#query = { ...this.#query, ...changes };
+    #order() {
+        return orderOf(this.#name, this.#defaults.sort ? `${this.#defaults.sort}` : null);
+    }
+
+    /** @param {string} parameter @param {string} value */
+    #filter(parameter, value) {
+        this.#query[parameter] = value;
+        const isDefault = value === (this.#defaults[parameter] ?? "");
+        writeQuery({ [parameterOf(this.#name, parameter)]: isDefault ? null : value });
+        this.#restart();
+    }
+
+    #restart() {
         this.#cursors = [];
         this.poll.refresh();
     }
