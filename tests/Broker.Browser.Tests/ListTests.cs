@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Client;
@@ -143,6 +144,8 @@ public sealed class ListTests(ConsoleFixture fixture) : ConsoleTest(fixture)
             "exchanges/declared-queues", "exchanges/policies", "exchanges/vhosts", "access/users", "access/acls",
             "access/quotas", "access/teams", "access/protections",
         ];
+        ConcurrentQueue<IResponse> responses = [];
+        Page.Response += (_, response) => responses.Enqueue(response);
         foreach (string route in routes)
         {
             await OpenAsync($"/{route}");
@@ -152,11 +155,13 @@ public sealed class ListTests(ConsoleFixture fixture) : ConsoleTest(fixture)
             Assert.NotEmpty(titles);
             foreach (ILocator title in titles)
             {
-                await title.ClickAsync();
-                string sort = Page.Url.Split("sort=")[1].Split('&')[0];
-                IResponse response = await Page.RunAndWaitForResponseAsync(
-                    () => title.ClickAsync(), each => each.Url.Contains($"sort={sort}&", StringComparison.Ordinal));
-                Assert.Equal((response.Url, 200), (response.Url, response.Status));
+                responses.Clear();
+                await title.DispatchEventAsync("click");
+                string sort = await Page.EvaluateAsync<string>("location.hash.match(/sort=[^&]+/)[0] + '&'");
+                await UntilAsync(() => Task.FromResult(responses.Any(IsSorted)));
+                Assert.All(responses.Where(IsSorted), each => Assert.Equal((each.Url, 200), (each.Url, each.Status)));
+
+                bool IsSorted(IResponse each) => each.Url.Contains(sort, StringComparison.Ordinal);
             }
         }
     }

@@ -46,8 +46,8 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
                 ["group"] = group,
                 ["topic"] = topic,
                 ["applied"] = isApplied,
-                ["offsets"] = new JsonArray([.. offsets.Select(each =>
-                    new JsonObject { ["partition"] = each.Key.Partition, ["committed"] = each.Value.Value })]),
+                ["offsets"] = offsets.Select(each =>
+                    new JsonObject { ["partition"] = each.Key.Partition, ["committed"] = each.Value.Value }).ToJson(),
             });
             return;
         }
