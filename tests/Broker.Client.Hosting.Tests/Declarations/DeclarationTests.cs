@@ -6,7 +6,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Xunit;
 
-namespace Broker.Client.Hosting.Tests;
+namespace Broker.Client.Hosting.Tests.Declarations;
 
 [Trait("Tier", "Default")]
 public sealed class DeclarationTests
