@@ -19,8 +19,8 @@ public sealed class ShellTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Field("Search topics")).ToBeFocusedAsync();
         await Expect(Field("Search topics")).ToHaveValueAsync("keys-");
 
-        // Past the checkbox and the seven sortable columns.
-        for (int stop = 0; stop < 9; stop++)
+        // Past the checkbox and the nine sortable columns.
+        for (int stop = 0; stop < 11; stop++)
             await Page.Keyboard.PressAsync("Tab");
         await CreateTopicAsync("keys-a");
         await Expect(Link("keys-a")).ToBeVisibleAsync();
