@@ -15,22 +15,21 @@ public static class ListenSockets
     /// the first of its addresses that belongs to this machine.
     /// </summary>
     /// <exception cref="SocketException">The name does not resolve, or the address is in use or not local.</exception>
-    public static Socket Bind(HostAndPort bind)
-    {
-        foreach (IPAddress address in AddressesOf(bind.Host))
-        {
-            try
-            {
-                return Bind(new IPEndPoint(address, bind.Port));
-            }
-            catch (SocketException failure) when (failure.SocketErrorCode
-                is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
-            {
-                // The next address may be local.
-            }
-        }
+    public static Socket Bind(HostAndPort bind) => Bind(bind, ProtocolType.Tcp);
 
-        throw new SocketException((int)SocketError.AddressNotAvailable);
+    /// <summary>Like <see cref="Bind(HostAndPort)"/>, but sets SO_REUSEADDR only if it is needed.</summary>
+    public static Socket BindWithoutReuse(HostAndPort bind)
+    {
+        try
+        {
+            // A stream socket is TCP by default, but .NET sets the option only if the protocol is named.
+            return Bind(bind, ProtocolType.Unspecified);
+        }
+        catch (SocketException failure) when (failure.SocketErrorCode is SocketError.AddressAlreadyInUse)
+        {
+            // The previous process may have left connections in TIME_WAIT.
+            return Bind(bind);
+        }
     }
 
     /// <summary>The cause of a failed bind and its remedy, for an error message.</summary>
@@ -44,9 +43,27 @@ public static class ListenSockets
         _ => failure.Message,
     } + $" ({failure.SocketErrorCode})";
 
-    private static Socket Bind(IPEndPoint endPoint)
+    private static Socket Bind(HostAndPort bind, ProtocolType protocol)
     {
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        foreach (IPAddress address in AddressesOf(bind.Host))
+        {
+            try
+            {
+                return Bind(new IPEndPoint(address, bind.Port), protocol);
+            }
+            catch (SocketException failure) when (failure.SocketErrorCode
+                is SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported)
+            {
+                // The next address may be local.
+            }
+        }
+
+        throw new SocketException((int)SocketError.AddressNotAvailable);
+    }
+
+    private static Socket Bind(IPEndPoint endPoint, ProtocolType protocol)
+    {
+        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, protocol);
         try
         {
             if (endPoint.Address.Equals(IPAddress.IPv6Any) || endPoint.Address.IsIPv4MappedToIPv6)

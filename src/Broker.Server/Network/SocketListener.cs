@@ -43,7 +43,8 @@ public sealed class SocketListener : IClientListener
     {
         try
         {
-            var listener = new SocketListener(ListenSockets.Bind(bind), name, bind);
+            // Some Linux versions remember that a port's first socket allowed reuse, even if it forbids it later.
+            var listener = new SocketListener(ListenSockets.BindWithoutReuse(bind), name, bind);
             listener.AllowReuse(false);
             return listener;
         }

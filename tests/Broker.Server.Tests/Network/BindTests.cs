@@ -80,7 +80,13 @@ public sealed class BindTests
 
         // The connection that the broker has closed must not keep the next process from listening.
         listener.Dispose();
-        using SocketListener next = SocketListener.Listen("client", address);
+        using SocketListener next = SocketListener.Bind("client", address);
+        Assert.Throws<ListenerException>(() => SocketListener.Bind("other", address));
+
+        using TcpClient last = new();
+        accepting = next.AcceptAsync();
+        await last.ConnectAsync(address.Host, port, Token);
+        (await accepting)!.Dispose();
     }
 
     private static Task<HttpServer> StartHttpAsync(HostAndPort bind) =>
