@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Loader;
 
-namespace Broker.Client.Tests.EndToEnd;
+namespace Tiers;
 
 internal static class BundledLibrdkafka
 {
