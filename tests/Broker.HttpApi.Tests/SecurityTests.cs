@@ -96,7 +96,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
 
             // "walk" is a consumer group, so there is no such queue.
             using HttpResponseMessage response = await viewer.OpenAsync(
-                line.Replace("schemas/2", $"schemas/{schemaId}").Replace("can-stop", "can-stop?brokers=1"));
+                line.Replace("schemas/2", $"schemas/{schemaId}").Replace("can-stop", "can-stop?brokers=1")
+                    .Replace("v1/trace", "v1/trace?value=1"));
             bool isOfQueue = line is "GET /api/v1/queues/walk" or "GET /api/v1/queues/walk/jobs";
             Assert.Equal((line, isOfQueue ? 404 : 200), (line, (int)response.StatusCode));
         }
