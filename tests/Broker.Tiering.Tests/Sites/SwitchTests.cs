@@ -55,6 +55,10 @@ public sealed class SwitchTests
         }
 
         await switching;
+
+        // The new site has acknowledged the last record, and consumers see it only once it is committed.
+        await using var committed = client.CreateProducer<string, string>();
+        await committed.SendAsync(new("fast", "last", ""), Token);
         Assert.Empty(sent.Except((await BackupSite.ReadAsync(client, "fast")).Select(each => each.Key)));
     }
 
