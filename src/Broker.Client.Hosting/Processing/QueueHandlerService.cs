@@ -291,7 +291,7 @@ internal sealed class QueueHandlerService<TKey, TValue, THandler>(
                 }
 
                 retries = unsent is ReplyNotSentException || token.IsCancellationRequested;
-                error = new AggregateException("the handler failed, and so did its reply", error, unsent);
+                error = new AggregateException("the request failed, and its error can't be sent either", error, unsent);
             }
 
             bool keeps = (isOutage || MustKeepFailures) && (retries || record.Error is not null)

@@ -19,7 +19,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReadRetryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, TaskCompletionSource<TReply>> _waiting = [];
+    private readonly ConcurrentDictionary<string, Request> _waiting = [];
     private readonly ReplyQueueRequest _queue = new(Guid.NewGuid());
     private readonly CancellationTokenSource _closed = new();
     private readonly Lock _gate = new();
@@ -41,7 +41,7 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
         {
             ObjectDisposedException.ThrowIf(_closed.IsCancellationRequested, typeof(IBrokerRequester<,>));
             bool isUsable = _opening is { IsCompleted: false } || (_opening is { IsCompletedSuccessfully: true }
-                && Clock.GetElapsedTime(Volatile.Read(ref _usedAt)) < TrustedFor);
+                && Clock.GetElapsedTime(_usedAt) < TrustedFor);
             opening = isUsable ? _opening! : _opening = Task.Run(CreateAsync).Observed();
         }
 
@@ -57,12 +57,11 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     }
 
     /// <summary>Call it before <see cref="OpenAsync"/>, and call <see cref="Forget"/> afterwards.</summary>
-    public Task<TReply> Expect(string id) =>
-        (_waiting[id] = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    public Task<TReply> Expect(string id) => (_waiting[id] = new(Clock.GetTimestamp())).Task;
 
     public void Forget(string id)
     {
-        if (_waiting.TryRemove(id, out TaskCompletionSource<TReply>? request))
+        if (_waiting.TryRemove(id, out Request? request))
             _ = request.Task.Exception;
     }
 
@@ -90,11 +89,12 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     // The disposal does not cancel it, because the creation could then overtake the deletion.
     private async Task<string> CreateAsync()
     {
+        long startedAt = Clock.GetTimestamp();
         ReplyQueueResponse queue =
             await client.Admin.Operations.TryRunAsync(ReplyOperations.Open, _queue, NotCreated, default)
                 .ConfigureAwait(false)
             ?? throw ApacheKafka.OrOlder(NotCreated, "requests need brokers of release 1.3.0; upgrade them");
-        Volatile.Write(ref _usedAt, Clock.GetTimestamp());
+        NoteUse(startedAt);
         if (_consumer is null || queue.Changed)
         {
             await StopReadingAsync().ConfigureAwait(false);
@@ -130,7 +130,6 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
             {
                 await foreach (var replies in consumer.ReadBatchesAsync(maxRecords: 500).ConfigureAwait(false))
                 {
-                    Volatile.Write(ref _usedAt, Clock.GetTimestamp());
                     foreach (QueueRecord<byte[], TReply> reply in replies)
                         Complete(reply);
                 }
@@ -149,8 +148,9 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
     private void Complete(QueueRecord<byte[], TReply> reply)
     {
         if (reply.Headers.Find(QueueHeaders.CorrelationId) is { } id
-            && _waiting.TryGetValue(Encoding.UTF8.GetString(id), out TaskCompletionSource<TReply>? request))
+            && _waiting.TryGetValue(Encoding.UTF8.GetString(id), out Request? request))
         {
+            NoteUse(request.StartedAt);
             Exception? error = reply.Headers.Find(QueueHeaders.ReplyError) is { } cause
                 ? new RemoteHandlerException(Encoding.UTF8.GetString(cause))
                 : reply.Error;
@@ -160,9 +160,22 @@ internal sealed class ReplyQueue<TReply>(BrokerClient client, ISerde<TReply> ser
         reply.Accept();
     }
 
+    /// <param name="after">When a request started. Its response can be old, if the process was paused.</param>
+    private void NoteUse(long after)
+    {
+        lock (_gate)
+            _usedAt = Math.Max(_usedAt, after);
+    }
+
     private void FailAll(Exception error)
     {
-        foreach (TaskCompletionSource<TReply> request in _waiting.Values)
+        foreach (Request request in _waiting.Values)
             request.TrySetException(error);
+    }
+
+    private sealed class Request(long startedAt)
+        : TaskCompletionSource<TReply>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public long StartedAt => startedAt;
     }
 }

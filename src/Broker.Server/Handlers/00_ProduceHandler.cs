@@ -45,7 +45,7 @@ internal sealed class ProduceHandler(
 
     public override bool Overlaps => true;
 
-    protected override bool KeepsFrame => true;
+    protected override bool KeepsFrame(in RequestContext context) => true;
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     protected override async ValueTask<bool> AnswerAsync(Answers exchange, RequestContext context)

@@ -104,6 +104,23 @@ public sealed class RequestTests
     }
 
     [Fact]
+    public async Task A_reply_that_exceeds_the_memory_of_the_broker_is_an_error_and_not_an_outage()
+    {
+        TestClusterOptions options =
+            new() { Brokers = 1, ConfigureEnvironment = (_, real) => real with { Limits = new(96 << 20, 4096) } };
+        await using TestCluster cluster = await TestCluster.StartAsync(options, Token);
+        using IHost host = await _echo.StartAsync(cluster.ClientOptions);
+        await using BrokerClient client = await cluster.ConnectAsync(Token);
+        await using var requester = client.CreateRequester<string, string>();
+
+        var failure =
+            await Assert.ThrowsAsync<RemoteHandlerException>(() => requester.RequestAsync(Queue, "huge", Limit, Token));
+
+        Assert.Contains("too large for the broker's memory", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("A", await requester.RequestAsync(Queue, "a", Limit, Token));
+    }
+
+    [Fact]
     public async Task A_malformed_request_and_a_failure_in_middleware_are_the_reply()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(brokers: 1, Token);
@@ -184,6 +201,26 @@ public sealed class RequestTests
         await UntilAsync(async () => await LeftoversAsync(cluster) is []);
 
         network.Restore(after: TimeSpan.FromMinutes(1));
+        Assert.Equal("B", await requester.RequestAsync(Queue, "b", Limit, Token));
+    }
+
+    [Fact]
+    public async Task A_reply_that_is_read_after_a_pause_does_not_prove_that_its_queue_still_exists()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(brokers: 1, Token);
+        using IHost host = await _echo.StartAsync(cluster.ClientOptions);
+        await using BrokerClient admin = await cluster.ConnectAsync(Token);
+        using CuttableNetwork network = new();
+        await using BrokerClient client = BrokerClient.Create(cluster.ClientOptions with { Clock = network.Clock });
+        await using var requester = client.CreateRequester<string, string>();
+        Task<string> paused = requester.RequestAsync(Queue, "wait", Limit, Token);
+        await UntilAsync(() => Task.FromResult(_echo.Seen.Contains("wait")));
+
+        network.Restore(after: TimeSpan.FromSeconds(31));
+        _echo.Gate.SetResult();
+        Assert.Equal("WAIT", await paused);
+        await admin.Admin.DeleteTopicAsync((await LeftoversAsync(cluster)).Distinct().Single(), Token);
+
         Assert.Equal("B", await requester.RequestAsync(Queue, "b", Limit, Token));
     }
 

@@ -8,7 +8,7 @@ namespace Broker.Server.Handlers.Authentication;
 internal sealed class SaslAuthenticateHandler()
     : MessageHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(ApiKey.SaslAuthenticate)
 {
-    protected override bool KeepsFrame => true;
+    protected override bool KeepsFrame(in RequestContext context) => true;
 
     protected override async ValueTask<bool> AnswerAsync(
         Exchange<SaslAuthenticateRequest, SaslAuthenticateResponse> exchange, RequestContext context)

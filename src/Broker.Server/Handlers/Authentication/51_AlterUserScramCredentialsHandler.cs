@@ -10,7 +10,7 @@ namespace Broker.Server.Handlers.Authentication;
 internal sealed class AlterUserScramCredentialsHandler(UserService users)
     : MessageHandler<Request, Response>(ApiKey.AlterUserScramCredentials)
 {
-    protected override bool KeepsFrame => true;
+    protected override bool KeepsFrame(in RequestContext context) => true;
 
     protected override async ValueTask<bool> AnswerAsync(Exchange<Request, Response> exchange, RequestContext context)
     {

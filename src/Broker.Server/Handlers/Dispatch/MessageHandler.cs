@@ -15,13 +15,14 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
     private readonly ExchangePool<TRequest, TResponse> _exchanges = new();
 
     /// <summary>True if the handler needs the frame until it responds, as when records are slices of it.</summary>
-    protected virtual bool KeepsFrame => false;
+    protected virtual bool KeepsFrame(in RequestContext context) => false;
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public sealed override async ValueTask<ResponseFrame?> HandleAsync(RequestContext context)
     {
         Exchange<TRequest, TResponse> exchange = _exchanges.Rent();
         bool holdsFrame = true;
+        bool keepsFrame = KeepsFrame(context);
         MessageMemory memory = context.Buffers.Memory;
         long reserved = 0;
         bool isReusable = false;
@@ -29,10 +30,10 @@ internal abstract class MessageHandler<TRequest, TResponse>(ApiKey key) : ApiHan
         try
         {
             // Strings double in size when they are decoded. Records stay in the frame, which has its own budget.
-            reserved = memory.Reserve(MessageMemory.BaseBytes + (KeepsFrame ? 0 : 2L * context.Frame.Length), Api.Key);
+            reserved = memory.Reserve(MessageMemory.BaseBytes + (keepsFrame ? 0 : 2L * context.Frame.Length), Api.Key);
             long elements = Read(context, exchange.Request);
             reserved += memory.Reserve(elements * MessageMemory.ElementBytes, Api.Key);
-            if (!KeepsFrame)
+            if (!keepsFrame)
             {
                 TakeBytes(exchange.Request);
                 context.Frame.Release();
