@@ -66,6 +66,7 @@ public static class ErrorText
         ErrorCode.InvalidRecord => "A record in the batch is invalid.",
         ErrorCode.ThrottlingQuotaExceeded => "A quota was exceeded; retry later.",
         ErrorCode.NonEmptyGroup => "The group has members.",
+        ErrorCode.GroupSubscribedToTopic => "A member of the group is subscribed to the topic; stop it first.",
         ErrorCode.GroupIdNotFound => "The group does not exist.",
         ErrorCode.UnknownTopicId => "The topic id does not exist.",
         ErrorCode.InvalidRecordState =>

@@ -33,7 +33,8 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
         if (offsets.Length == 0)
         {
             throw new RequestException(
-                ErrorCode.ResourceNotFound, $"group '{group}' has no committed offsets in topic '{topic}'");
+                ErrorCode.ResourceNotFound, $"group '{group}' has no committed offsets in topic '{topic}'",
+                "check both names with `broker group describe`; a queue has no committed offsets");
         }
 
         bool isApplied = !parsed.GetValue(_dryRun);

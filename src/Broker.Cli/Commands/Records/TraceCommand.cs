@@ -62,7 +62,7 @@ internal sealed class TraceCommand : ClientCommand
             parsed.GetValue(_field),
             parsed.GetValue(_topics));
         if (request.To < request.From)
-            throw new UsageException("--to is before --from, which defaults to one hour ago; pass an earlier --from");
+            throw new UsageException("--to is before --from (default: one hour ago); pass an earlier --from");
 
         List<TracedRecord> matches = [];
         List<TraceGap> gaps = [];
