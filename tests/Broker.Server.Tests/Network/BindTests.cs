@@ -84,9 +84,9 @@ public sealed class BindTests
         Assert.Throws<ListenerException>(() => SocketListener.Bind("other", address));
 
         using TcpClient last = new();
-        accepting = next.AcceptAsync();
+        ValueTask<IClientTransport?> acceptingLast = next.AcceptAsync();
         await last.ConnectAsync(address.Host, port, Token);
-        (await accepting)!.Dispose();
+        (await acceptingLast)!.Dispose();
     }
 
     private static Task<HttpServer> StartHttpAsync(HostAndPort bind) =>
