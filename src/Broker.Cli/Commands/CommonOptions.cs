@@ -45,4 +45,17 @@ internal static class CommonOptions
 
         return pairs;
     }
+
+    /// <summary>Reads <c>--config</c> and <c>--delete-config</c>. A deleted config has the value null.</summary>
+    public static Dictionary<string, string?> Changes(string[]? configs, string[]? deleted)
+    {
+        Dictionary<string, string?> changes = Pairs(configs ?? [], "--config");
+        foreach (string name in (deleted ?? []).Distinct())
+        {
+            if (!changes.TryAdd(name, null))
+                throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
+        }
+
+        return changes;
+    }
 }

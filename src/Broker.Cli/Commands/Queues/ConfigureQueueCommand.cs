@@ -38,13 +38,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string group = parsed.GetRequiredValue(_group);
-        Dictionary<string, string?> changes = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
-        foreach (string name in (parsed.GetValue(_deleted) ?? []).Distinct())
-        {
-            if (!changes.TryAdd(name, null))
-                throw new UsageException($"--delete-config {name}: also set by --config; use only one of them");
-        }
-
+        var changes = CommonOptions.Changes(parsed.GetValue(_configs), parsed.GetValue(_deleted));
         var all = _policies.AddTo(changes, parsed);
         if (parsed.GetValue(_dryRun))
         {
