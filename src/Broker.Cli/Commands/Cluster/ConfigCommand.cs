@@ -41,11 +41,9 @@ internal sealed class ConfigCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         BrokerId? broker = parsed.GetValue(_broker) is { } id ? new BrokerId(id) : null;
-        Dictionary<string, string?> configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
         string[] deleted = [.. (parsed.GetValue(_deleted) ?? []).Distinct()];
-        if (deleted.FirstOrDefault(configs.ContainsKey) is { } both)
-            throw new UsageException($"--delete-config {both}: also set by --config; use only one of the two");
-
+        var configs = CommonOptions.Changes(parsed.GetValue(_configs), deleted).Where(each => each.Value is not null)
+            .ToDictionary();
         string[] changed = [.. configs.Keys, .. deleted];
         if (changed.Length > 0)
             await client.BrokerConfigs.AlterAsync(broker, configs, deleted, token);

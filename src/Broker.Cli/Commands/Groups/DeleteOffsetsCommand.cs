@@ -40,6 +40,8 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
         bool isApplied = !parsed.GetValue(_dryRun);
         if (isApplied)
             await client.Groups.DeleteOffsetsAsync(group, offsets.Select(each => each.Key), token);
+        else
+            await RequireUnassignedAsync(client, group, topic, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -56,5 +58,17 @@ internal sealed class DeleteOffsetsCommand : ClientCommand
         TextTable.Print(
             ["PARTITION", "COMMITTED"], offsets.Select(each => new[] { $"{each.Key.Partition}", $"{each.Value}" }));
         Console.WriteLine($"{(isApplied ? "deleted" : "would delete")} the offsets of '{topic}' in group '{group}'");
+    }
+
+    private static async Task RequireUnassignedAsync(
+        BrokerClient client, string group, string topic, CancellationToken token)
+    {
+        if ((await client.Groups.DescribeAsync(group, token)).Members
+            .Any(member => member.Assigned?.Any(partition => partition.Topic == topic) == true))
+        {
+            throw new RequestException(
+                ErrorCode.GroupSubscribedToTopic, $"the offsets of '{topic}' could not be deleted",
+                $"a member of group '{group}' reads that topic; stop or unsubscribe it first");
+        }
     }
 }

@@ -36,21 +36,19 @@ internal sealed class AlterTopicCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string name = parsed.GetRequiredValue(_topic);
-        Dictionary<string, string?> configs = CommonOptions.Pairs(parsed.GetValue(_configs) ?? [], "--config");
         string[] deleted = parsed.GetValue(_deleted) ?? [];
-        if (configs.Count + deleted.Length == 0)
+        Dictionary<string, string?> changes = CommonOptions.Changes(parsed.GetValue(_configs), deleted);
+        if (changes.Count == 0)
             throw new UsageException("no change given; use --config name=value or --delete-config name");
-        if (deleted.FirstOrDefault(configs.ContainsKey) is { } both)
-            throw new UsageException($"--delete-config {both}: also set by --config; use only one of them");
 
         if (parsed.GetValue(_dryRun))
         {
-            Array.ForEach(deleted, key => configs[key] = null);
-            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Topic, name, configs);
+            ProposedChange change = new(ProposedChange.Configure, ProposedChange.Topic, name, changes);
             ExitCode = await DryRun.PrintAsync(client, change, parsed.GetValue(_format), token);
             return;
         }
 
+        var configs = changes.Where(each => each.Value is not null).ToDictionary();
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
