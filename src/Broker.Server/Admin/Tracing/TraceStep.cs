@@ -74,9 +74,10 @@ internal sealed class TraceStep(
         if (end == 0)
             return at with { Offset = 0, End = 0 };
 
-        // An older record proves that nothing in the range has been deleted.
+        // An older record proves that nothing in the range has been deleted, and so does a range in the future.
         long first = await FindAsync(topic, at, request.From) is >= 0 and long found ? found : end;
-        if (await FindAsync(topic, at, ReadPosition.Earliest) is > 0 and long start && first <= start)
+        bool isPast = request.From <= time.GetUtcNow().ToUnixTimeMilliseconds();
+        if (isPast && await FindAsync(topic, at, ReadPosition.Earliest) is > 0 and long start && first <= start)
             AddGap(at, "deleted", $"The records before offset {start} are deleted.");
         return at with { Offset = first, End = end };
     }
