@@ -24,10 +24,15 @@ internal static class StateMachines
         "Broker.Testing", "Broker.Tiering",
         "Broker.Client.Access", "Broker.Client.Administration", "Broker.Client.Fallbacks", "Broker.Client.Groups",
         "Broker.Client.Health", "Broker.Client.Membership", "Broker.Client.Metadata", "Broker.Client.Moving",
+        "Broker.Client.Configs", "Broker.Client.Disks", "Broker.Client.Exchanges", "Broker.Client.Features",
+        "Broker.Client.Replicas", "Broker.Client.Restoring", "Broker.Client.SchemaRegistry", "Broker.Client.Security",
+        "Broker.Client.Voters",
         "Broker.Server.Controller", "Broker.Server.Monitoring", "Broker.Server.Node", "Broker.Server.Reconciliation",
         "Broker.Server.Elections", "Broker.Server.Health", "Broker.Server.Recovery", "Broker.Server.Routing.Inspection",
         "Broker.Server.Services.Access", "Broker.Server.Admin", "Broker.Server.Services.Configs",
-        "Broker.Server.Queues.Admin", "Broker.Server.Exchanges.Admin",
+        "Broker.Server.Queues.Admin", "Broker.Server.Exchanges.Admin", "Broker.Server.Exchanges.Services",
+        "Broker.Server.Budgets", "Broker.Server.Http", "Broker.Server.Routing.Requests",
+        "Broker.Server.Services.Protecting", "Broker.Server.Services.Streams",
     ];
 
     /// <summary>In this project, a method returns a <c>ValueTask</c> to avoid allocating, so it is not cold.</summary>
