@@ -128,7 +128,8 @@ internal sealed class AmqpListener(IClientListener listener, ExtensionHost host)
         _connections[connection] = true;
         await Task.Delay(delay, services.Time);
         connection.Start();
-        await connection.Completion;
+        using (_clients.Open.Add(new ListedConnection(connection)))
+            await connection.Completion;
         _connections.TryRemove(connection, out _);
         _clients.Counts.Leave(socket.RemoteAddress);
     }

@@ -4,6 +4,7 @@ using Broker.Cli.Commands.Backups;
 using Broker.Cli.Commands.Bundles;
 using Broker.Cli.Commands.Chaos;
 using Broker.Cli.Commands.Cluster;
+using Broker.Cli.Commands.Connections;
 using Broker.Cli.Commands.Dev;
 using Broker.Cli.Commands.Exchanges;
 using Broker.Cli.Commands.Groups;
@@ -83,6 +84,11 @@ internal static class CommandTree
         ExchangeCommands.Exchange(),
         ExchangeCommands.VirtualHost(),
         ExchangeCommands.Policy(),
+        new Command("connection", "List and close the connections of Kafka, AMQP and HTTP clients")
+        {
+            new ListConnectionsCommand(),
+            new CloseConnectionCommand(),
+        },
         SchemaCommand.Group(),
         new Command("cluster", "Inspect the cluster, reassign replicas, change voters and configs, finalize upgrades")
         {

@@ -47,6 +47,7 @@ public sealed class BrokerClient : IBrokerClient
         Restores = new RestoreClient(this);
         Teams = new TeamClient(Admin);
         Protections = new ProtectionClient(Admin);
+        ClientConnections = new ConnectionClient(Admin);
         Exchanges = new ExchangeClient(Admin);
         Balancer = new BalancerClient(this, _pool, Admin, BrokerConfigs);
         Replicas = new ReplicaClient(options, _pool);
@@ -91,6 +92,9 @@ public sealed class BrokerClient : IBrokerClient
     /// <summary>The protection of topics and queues against the loss of data, and dry runs.</summary>
     public ProtectionClient Protections { get; }
 
+    /// <summary>The connections of all clients to all brokers.</summary>
+    public ConnectionClient ClientConnections { get; }
+
     /// <summary>The virtual hosts, exchanges and bindings of AMQP 0-9-1 clients.</summary>
     public ExchangeClient Exchanges { get; }
 
@@ -130,6 +134,7 @@ public sealed class BrokerClient : IBrokerClient
     IRestoreClient IBrokerClient.Restores => Restores;
     ITeamClient IBrokerClient.Teams => Teams;
     IProtectionClient IBrokerClient.Protections => Protections;
+    IConnectionClient IBrokerClient.ClientConnections => ClientConnections;
     IExchangeClient IBrokerClient.Exchanges => Exchanges;
     IBalancerClient IBrokerClient.Balancer => Balancer;
     IReplicaClient IBrokerClient.Replicas => Replicas;

@@ -51,6 +51,10 @@ public interface IBrokerClient : IAsyncDisposable, IDisposable
     IProtectionClient Protections =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Protections)}.");
 
+    /// <inheritdoc cref="BrokerClient.ClientConnections"/>
+    IConnectionClient ClientConnections =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ClientConnections)}.");
+
     /// <inheritdoc cref="BrokerClient.Exchanges"/>
     IExchangeClient Exchanges =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Exchanges)}.");

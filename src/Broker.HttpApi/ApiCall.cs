@@ -66,6 +66,8 @@ public sealed class ApiCall
 
     internal CallContext Context { get; }
 
+    internal string UserName => Context.Principal.Name;
+
     internal HttpApiLimits Limits { get; }
 
     internal ExtensionHost Services { get; }

@@ -9,8 +9,10 @@ using Broker.HttpApi.Records;
 using Broker.HttpApi.SignIn;
 using Broker.HttpApi.Subjects;
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Connections;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Protocol.Admin.Replicas;
 using Broker.Protocol.Admin.Restoring;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Json;
@@ -61,6 +63,10 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(ResetResult))]
 [JsonSerializable(typeof(Page<ReassignmentInfo>))]
 [JsonSerializable(typeof(NewReassignment))]
+[JsonSerializable(typeof(NewReplication))]
+[JsonSerializable(typeof(ReplicationChange))]
+[JsonSerializable(typeof(ConnectionPage))]
+[JsonSerializable(typeof(ClosedConnection))]
 [JsonSerializable(typeof(BalancerInfo))]
 [JsonSerializable(typeof(BalancerChange))]
 [JsonSerializable(typeof(Page<UserInfo>))]
@@ -81,6 +87,8 @@ namespace Broker.HttpApi;
 [JsonSerializable(typeof(Page<PolicyDefinition>))]
 [JsonSerializable(typeof(PolicyEffect))]
 [JsonSerializable(typeof(Declared))]
+[JsonSerializable(typeof(NewMessage))]
+[JsonSerializable(typeof(MessageRoute))]
 [JsonSerializable(typeof(NewQueue))]
 [JsonSerializable(typeof(CreatedQueue))]
 [JsonSerializable(typeof(QueueInfo))]

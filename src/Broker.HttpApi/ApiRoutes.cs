@@ -44,6 +44,8 @@ internal static class ApiRoutes
         GroupEndpoints.Map(api);
         QueueEndpoints.Map(api);
         ExchangeEndpoints.Map(api);
+        PublishEndpoint.Map(api);
+        ConnectionEndpoints.Map(api);
         SubjectEndpoints.Map(api);
         ReassignmentEndpoints.Map(api);
         BalancerEndpoints.Map(api);

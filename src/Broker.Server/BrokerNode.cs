@@ -531,6 +531,7 @@ public sealed class BrokerNode
         TopologyService topology = AdminTable.Start(services, control, router, consumers, parts, Reports, work);
         Lazy<MessageFlow> flow =
             NodeFlow.Prepare(services, parts, control, replicas.Queues, router, consumers, topology);
+        AdminTable.Open(services, topology, flow, consumers);
         Services = services;
         Host = new NodeHosts(parts, control, replicas, work)
             .ForClients(services, router, consumers, tunnels, Reports, topology, flow);

@@ -36,6 +36,8 @@ public sealed class SecurityTests(SecureApiCluster cluster) : IClassFixture<Secu
         ["createVirtualHost"] = "{'name':'new'}",
         ["createExchange"] = "{'name':'new','type':'direct'}",
         ["declareQueue"] = "{'name':'new'}",
+        ["publishMessage"] = "{'exchange':'amq.fanout'}",
+        ["setReplicationFactor"] = "{'replicationFactor':2}",
         ["bind"] = "{'source':'amq.direct','destination':'walk'}",
         ["unbind"] = "{'source':'amq.direct','destination':'walk'}",
         ["setPolicy"] = "{'name':'p','pattern':'','definition':{'max-length':1}}",

@@ -24,6 +24,7 @@ public sealed class InternalsTests
         ("Broker.Protocol", "Broker.HttpApi", "returns its buffers to the pool by the same rule"),
         ("Broker.Storage", "Broker.Server", "fills a read from the store of a transient queue"),
         ("Broker.Storage", "Broker.Tiering", "reads a retired site's logs without changing them"),
+        ("Broker.HttpApi", "broker", "adds the routes for setup files, within the API's limits on bodies and memory"),
         ("Broker.Amqp", "broker", "stores the messages of a migration as the listener does"),
         ("Broker.Chaos", "broker", "the chaos commands are its only interface"),
         ("Broker.Tiering", "broker", "the commands are the only interface for inspecting and restoring backups"),

@@ -15,7 +15,8 @@ internal abstract class OperatorAction(string verb, int weight)
         new Restore(), new Drain(), new Inspect(), new SetLeaderRacks(), new Purge(), new Peek(), new ExpireJobs(),
         new DropOldest(), new RejectOverflow(), new ExpireQueue(), new Compete(isExclusive: true),
         new Compete(isExclusive: false), new LimitTeam(), new BindExchange(), new ReleaseStalled(), new RunStreams(),
-        new Protect(), new TrimQueue(), new Reply(), new TraceLetters(),
+        new Protect(), new TrimQueue(), new Reply(), new TraceLetters(), new PublishMessage(), new Replicate(),
+        new CloseConnection(),
     ];
 
     public string Verb => verb;

@@ -3,6 +3,7 @@ using System.Text;
 using Broker.Amqp.Links;
 using Broker.Amqp.Wire;
 using Broker.Server.Configuration;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Queues.Messaging;
 using Microsoft.Azure.Amqp.Framing;
 
@@ -35,6 +36,10 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
     public bool IsOpen { get; private set; }
 
     public string ContainerId { get; private set; } = "";
+
+    public string ClientName => ContainerId;
+
+    public string? Software { get; private set; }
 
     public bool IsQpidJms { get; private set; }
 
@@ -139,6 +144,8 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
         }
 
         ContainerId = open.ContainerId;
+        Software = ConnectionSummary.SoftwareOf(
+            open.Properties?["product"] as string, open.Properties?["version"] as string);
         IsQpidJms = open.Properties?["product"] is "QpidJMS";
         Origin = BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(ContainerId)));
         MaxFrameBytes = (int)Math.Min(open.MaxFrameSize ?? uint.MaxValue, Frames.MaxFrameBytes);

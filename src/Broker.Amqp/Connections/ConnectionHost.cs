@@ -16,7 +16,7 @@ namespace Broker.Amqp.Connections;
 /// <summary>
 /// One client's connection, from its first byte to its last: TLS, the choice of the AMQP version, backpressure,
 /// timeouts and closing. It has no socket and no clock of its own. Everything of a connection runs in its
-/// <see cref="Serial"/>; other threads may only start, shut down and abort it.
+/// <see cref="Serial"/>; other threads may only start, describe, shut down and abort it.
 /// </summary>
 internal sealed class ConnectionHost
 {
@@ -62,6 +62,9 @@ internal sealed class ConnectionHost
     /// <summary>Completes, without an exception, once all work has finished and the transport is unused.</summary>
     public Task Completion => _completion.Task;
 
+    /// <summary>Null until the client has chosen the AMQP version.</summary>
+    public IProtocolConnection? Protocol => _protocol;
+
     public string Address => _transport.RemoteAddress;
 
     public Principal Principal { get; private set; } = Principal.Anonymous;
@@ -93,7 +96,10 @@ internal sealed class ConnectionHost
 
     public void Start() => _serial.Post(() => _ = RunAsync());
 
-    public void Shutdown() => Post(() => _ = GuardAsync(ShutDownAsync()));
+    public void Shutdown() => ForceClose("The broker is shutting down. Connect to another broker.");
+
+    public void ForceClose(string reason) =>
+        Post(() => _ = GuardAsync(ShutDownAsync(new(AmqpFault.ConnectionForced, reason))));
 
     public void Abort() => _transport.Abort();
 
@@ -243,13 +249,12 @@ internal sealed class ConnectionHost
         }
     }
 
-    private async Task ShutDownAsync()
+    private async Task ShutDownAsync(AmqpFault fault)
     {
-        AmqpFault fault = new(AmqpFault.ConnectionForced, "The broker is shutting down. Connect to another broker.");
         _isShuttingDown = true;
 
         // Other clients get their outcomes first, and send the rest again. This one would not know what to repeat.
-        if (!IsClosing && _protocol is RabbitConnection { PublishesUnconfirmed: true })
+        if (!IsClosing && !IsDraining && _protocol is RabbitConnection { PublishesUnconfirmed: true })
         {
             IsDraining = true;
             _protocol.WriteClose(fault);

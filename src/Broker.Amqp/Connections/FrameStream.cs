@@ -39,6 +39,9 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
     /// <summary>When the send in progress began.</summary>
     public long? SendingSince { get; private set; }
 
+    /// <summary>Any thread may read it.</summary>
+    public long LastReceive { get; private set; } = services.Time.GetTimestamp();
+
     public long LastSend { get; private set; } = services.Time.GetTimestamp();
 
     /// <summary>Call <see cref="Flush"/> after writing to it.</summary>
@@ -156,7 +159,7 @@ internal sealed class FrameStream(IClientTransport transport, AmqpServices servi
         }
         finally
         {
-            ReceivingSince = null;
+            (ReceivingSince, LastReceive) = (null, services.Time.GetTimestamp());
         }
     }
 

@@ -8,6 +8,12 @@ internal interface IProtocolConnection
     /// <summary>Whether the client has completed the opening exchange.</summary>
     bool IsOpen { get; }
 
+    /// <summary>The connection's name or container id, once it is open.</summary>
+    string ClientName { get; }
+
+    /// <summary>The name and version of the client library, if it sent them.</summary>
+    string? Software { get; }
+
     /// <summary>Responds to the protocol header, and authenticates the client.</summary>
     Task HandshakeAsync(byte[] header);
 

@@ -27,6 +27,10 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     public bool IsOpen { get; private set; }
 
+    public string ClientName => Terms.ClientName;
+
+    public string? Software => Terms.Software;
+
     /// <summary>Whether the client has published without confirms or a transaction.</summary>
     public bool PublishesUnconfirmed { get; set; }
 

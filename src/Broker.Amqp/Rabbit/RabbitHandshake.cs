@@ -3,6 +3,7 @@ using Broker.Amqp.Connections;
 using Broker.Metadata.Fields;
 using Broker.Server.Configuration;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Network;
 
 namespace Broker.Amqp.Rabbit;
@@ -35,6 +36,8 @@ internal sealed class RabbitHandshake(ConnectionHost host)
 
     /// <summary>The connection's name, which is its client id for quotas.</summary>
     public string ClientName { get; private set; } = "";
+
+    public string? Software { get; private set; }
 
     public bool NotifiesCancel { get; private set; }
 
@@ -72,6 +75,7 @@ internal sealed class RabbitHandshake(ConnectionHost host)
         FieldReader fields = startOk.Fields;
         FieldTable client = fields.Table(), capabilities = client["capabilities"].AsTable ?? default;
         ClientName = string.Concat($"{client["connection_name"].AsText}".Take(Connection.MaxNameLength));
+        Software = ConnectionSummary.SoftwareOf(client["product"].AsText, client["version"].AsText);
         NotifiesCancel = capabilities["consumer_cancel_notify"].AsBool == true;
         NotifiesBlocked = capabilities["connection.blocked"].AsBool == true;
         NeedsConfirmsBeforeClose = client["client_api"].AsText == "MassTransit";

@@ -25,5 +25,8 @@ internal sealed record PlanOptions
     /// <summary>The caller's user name; null if a token or certificate decides it.</summary>
     public string? Caller { get; init; }
 
+    /// <summary>False in a broker, whose files and environment a setup file must not reach.</summary>
+    public bool ReadsPasswords { get; init; } = true;
+
     public Func<string, string?> Variables { get; init; } = Environment.GetEnvironmentVariable;
 }

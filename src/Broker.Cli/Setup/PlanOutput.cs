@@ -41,6 +41,7 @@ internal static class PlanOutput
             ["error"] = change.Error,
         }).ToJson(),
         ["notes"] = plan.Notes.ToJson(),
+        ["summary"] = Summary(plan.Changes),
     };
 
     private static IEnumerable<string> Lines(Change change)

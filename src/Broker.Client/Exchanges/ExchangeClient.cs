@@ -25,6 +25,30 @@ public sealed class ExchangeClient : IExchangeClient
     public Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default) =>
         RunAsync(ExchangeOperations.List, new(virtualHost), "list definitions", token);
 
+    /// <summary>Like <see cref="ListAsync"/>, but only the exchanges, with their current rates.</summary>
+    public async Task<IReadOnlyList<ExchangeDefinition>> ListWithRatesAsync(
+        string? virtualHost = null, CancellationToken token = default) =>
+        (await RunAsync(ExchangeOperations.List, new(virtualHost) { IncludesRates = true }, "list exchanges", token)
+            .ConfigureAwait(false)).Exchanges;
+
+    /// <summary>
+    /// Publishes one persistent message, and returns its destinations once all of them have stored it. It is meant for
+    /// tests and repairs, and is not retried: after a timeout the message may be stored. Needs Write on the exchange.
+    /// A destination's refusal is a <see cref="ErrorCode.PolicyViolation"/>.
+    /// </summary>
+    /// <param name="message">Its <see cref="PublishRequest.Payload"/> is the body.</param>
+    /// <param name="validateOnly">Returns the destinations, and publishes nothing.</param>
+    /// <param name="token">Cancels the wait.</param>
+    public async Task<MessageRoute> PublishAsync(
+        PublishRequest message, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        string failed = $"cannot publish to exchange '{message.Exchange}'";
+        var operation = validateOnly ? ExchangeOperations.Route : ExchangeOperations.Publish;
+        return await _admin.Operations.TryRunAsync(operation, message, failed, token).ConfigureAwait(false)
+            ?? throw ApacheKafka.OrOlder(failed, "that needs brokers of release 1.3.0, and feature level 11");
+    }
+
     /// <summary>Creates a virtual host. Needs Alter on the cluster.</summary>
     public Task<bool> DeclareVirtualHostAsync(
         string name, bool validateOnly = false, CancellationToken token = default) =>

@@ -8,6 +8,16 @@ public interface IExchangeClient
     /// <inheritdoc cref="ExchangeClient.ListAsync"/>
     Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default);
 
+    /// <inheritdoc cref="ExchangeClient.ListWithRatesAsync"/>
+    Task<IReadOnlyList<ExchangeDefinition>> ListWithRatesAsync(
+        string? virtualHost = null, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListWithRatesAsync)}.");
+
+    /// <inheritdoc cref="ExchangeClient.PublishAsync"/>
+    Task<MessageRoute> PublishAsync(
+        PublishRequest message, bool validateOnly = false, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PublishAsync)}.");
+
     /// <inheritdoc cref="ExchangeClient.DeclareVirtualHostAsync"/>
     Task<bool> DeclareVirtualHostAsync(
         string name, bool validateOnly = false, CancellationToken token = default);

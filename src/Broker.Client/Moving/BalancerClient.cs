@@ -1,8 +1,10 @@
 using Broker.Client.Administration;
 using Broker.Client.Configs;
 using Broker.Client.Connections;
+using Broker.Client.Fallbacks;
 using Broker.Model;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Replicas;
 using Broker.Protocol.Messages;
 using Report = Broker.Protocol.Messages.ListPartitionReassignmentsResponse.BalancerReport;
 
@@ -62,6 +64,41 @@ public sealed class BalancerClient : IBalancerClient
     /// </summary>
     public Task MoveAsync(ReplicaMove move, CancellationToken token = default) =>
         _admin.ReassignAsync(move.Topic, [move.Partition], move.Replicas, KeepPin, move.AllowsFactorChange, token);
+
+    /// <summary>
+    /// Starts the reassignments that give all partitions of a topic this number of replicas, and returns them. It is
+    /// safe to repeat. Needs Alter on the cluster, or Describe for a dry run. Also works with Apache Kafka.
+    /// </summary>
+    /// <param name="topic">The topic's name.</param>
+    /// <param name="factor">At least 1.</param>
+    /// <param name="validateOnly">Returns the plan, and changes nothing.</param>
+    /// <param name="token">Cancels the wait.</param>
+    /// <exception cref="RequestException">
+    /// <see cref="ErrorCode.InvalidReplicationFactor"/> if there are too few brokers or too little disk space, and
+    /// <see cref="ErrorCode.ReassignmentInProgress"/> if a partition is moving to another number of replicas.
+    /// </exception>
+    public async Task<ReplicationChange> SetReplicationFactorAsync(
+        string topic, int factor, bool validateOnly = false, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        ArgumentOutOfRangeException.ThrowIfLessThan(factor, 1);
+        SetReplicationRequest request = new(topic, factor, validateOnly);
+        string failed = $"cannot change the replication factor of '{topic}'";
+        return await _admin.Operations.TryRunAsync(ReplicationOperations.Set, request, failed, token)
+                .ConfigureAwait(false)
+            ?? await ReplicationFallback.RunAsync(_client, request, failed, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Lists a topic's reassignments in progress, with their bytes. Needs Describe on the cluster.</summary>
+    public async Task<IReadOnlyList<ReplicaChange>> DescribeReplicationAsync(
+        string topic, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        string failed = $"cannot describe the reassignments of '{topic}'";
+        return (await _admin.Operations.TryRunAsync(ReplicationOperations.Describe, new(topic), failed, token)
+            .ConfigureAwait(false))?.Moves
+            ?? throw ApacheKafka.OrOlder(failed, "that needs brokers of release 1.3.0; upgrade them");
+    }
 
     /// <summary>
     /// Counts a broker's replicas in the latest metadata, including those of topics that the caller may not describe.

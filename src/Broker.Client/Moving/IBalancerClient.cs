@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol.Admin.Replicas;
 
 namespace Broker.Client.Moving;
 
@@ -25,6 +26,15 @@ public interface IBalancerClient
 
     /// <inheritdoc cref="BalancerClient.MoveAsync"/>
     Task MoveAsync(ReplicaMove move, CancellationToken token = default);
+
+    /// <inheritdoc cref="BalancerClient.SetReplicationFactorAsync"/>
+    Task<ReplicationChange> SetReplicationFactorAsync(
+        string topic, int factor, bool validateOnly = false, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SetReplicationFactorAsync)}.");
+
+    /// <inheritdoc cref="BalancerClient.DescribeReplicationAsync"/>
+    Task<IReadOnlyList<ReplicaChange>> DescribeReplicationAsync(string topic, CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DescribeReplicationAsync)}.");
 
     /// <inheritdoc cref="BalancerClient.CountReplicasAsync"/>
     Task<ReplicaCount?> CountReplicasAsync(BrokerId broker, CancellationToken token = default);

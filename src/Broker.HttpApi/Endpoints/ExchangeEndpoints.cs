@@ -64,12 +64,14 @@ internal static class ExchangeEndpoints
 
     internal static async Task<Page<ExchangeDefinition>> ListExchangesAsync(
         ApiCall call, string? virtualHost, bool? builtIn, string? search, string? after, int? limit, string? sort,
-        bool? descending) =>
+        bool? descending, bool? usage) =>
         new Sorting<ExchangeDefinition>(sort, descending)
             .Text("name", each => each.Name).Text("virtual_host", each => each.VirtualHost)
-            .Text("type", each => each.Type)
+            .Text("type", each => each.Type).Number("published", each => each.Rates?.Published)
+            .Number("routed", each => each.Rates?.Routed).Number("unroutable", each => each.Rates?.Unroutable)
             .PageOf(
-                (await ListAsync(call, virtualHost)).Exchanges
+                (await ListAsync(call, virtualHost, usage == true || sort is "published" or "routed" or "unroutable"))
+                    .Exchanges
                     .Where(each => (builtIn == true || !each.IsBuiltIn) && Paging.Matches(each.Name, search)),
                 each => KeyOf(each.VirtualHost, each.Name), after, limit);
 
@@ -188,8 +190,8 @@ internal static class ExchangeEndpoints
     private static async Task<PolicyEffect> ChangeAsync(ApiCall call, ChangePoliciesRequest request) =>
         (await ExplainAsync(call.RunAsync(ExchangeOperations.ChangePolicies, request))).Effects[0];
 
-    private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host) =>
-        ExplainAsync(call.RunAsync(ExchangeOperations.List, new(host)));
+    private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host, bool hasRates = false) =>
+        ExplainAsync(call.RunAsync(ExchangeOperations.List, new(host) { IncludesRates = hasRates }));
 
     private static async Task<Declared> DeclareAsync<T>(
         ApiCall call, AdminOperation<DeclareRequest<T>, DeclarationResponse> operation, T definition)
@@ -202,7 +204,7 @@ internal static class ExchangeEndpoints
         : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"There is no {subject}.");
 
     // The operations report anything missing with the code of a topic, whose remedy would mislead.
-    private static async Task<T> ExplainAsync<T>(Task<T> operation)
+    public static async Task<T> ExplainAsync<T>(Task<T> operation)
     {
         try
         {

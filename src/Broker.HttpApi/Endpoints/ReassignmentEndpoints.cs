@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Broker.HttpApi.Pipeline;
 using Broker.Model;
+using Broker.Protocol.Admin.Replicas;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -20,6 +21,11 @@ internal static class ReassignmentEndpoints
             .WithName("startReassignment").WithSummary("Start moving a partition's replicas");
         routes.MapDelete("/reassignments/{topic}/{partition}", CancelAsync)
             .WithName("cancelReassignment").WithSummary("Cancel a reassignment");
+        routes.MapGet("/topics/{topic}/replication", DescribeReplicationAsync)
+            .WithName("describeReplication").WithSummary("List a topic's reassignments, with the bytes left to copy");
+        routes.MapPut("/topics/{topic}/replication", SetReplicationAsync).Accepts<NewReplication>(JsonBody.MediaType)
+            .WithName("setReplicationFactor")
+            .WithSummary("Start changing a topic's replication factor; dryRun only returns the plan");
     }
 
     internal static async Task<Page<ReassignmentInfo>> ListAsync(
@@ -46,8 +52,19 @@ internal static class ReassignmentEndpoints
 
     internal static Task<NoContent> CancelAsync(ApiCall call, string topic, int partition) =>
         call.ChangeAsync(caller => call.Admin.Placement.ReassignAsync(caller, topic, partition, null));
+
+    internal static Task<ReplicationChange> DescribeReplicationAsync(ApiCall call, string topic) =>
+        call.RunAsync(ReplicationOperations.Describe, new(topic));
+
+    internal static async Task<ReplicationChange> SetReplicationAsync(ApiCall call, string topic, bool? dryRun)
+    {
+        int factor = (await JsonBody.ReadAsync(call, ApiJson.Default.NewReplication)).ReplicationFactor;
+        return await call.RunAsync(ReplicationOperations.Set, new(topic, factor, dryRun == true));
+    }
 }
 
 internal sealed record NewReassignment([property: Description("Broker ids, preferred leader first.")] int[] Replicas);
+
+internal sealed record NewReplication(int ReplicationFactor);
 
 internal sealed record ReassignmentInfo(string Topic, int Partition, int[] Replicas, int[] Adding, int[] Removing);

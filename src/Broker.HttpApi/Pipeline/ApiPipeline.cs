@@ -90,6 +90,7 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         http.Features.Set(call);
         ConnectionUse connection = http.Features.GetRequiredFeature<ConnectionUse>();
         await _admission.EnterAsync(http.RequestAborted);
+        var listed = ListedConnection.Begin(http, call.Services, context);
         try
         {
             connection.IsBusy = true;
@@ -103,6 +104,7 @@ internal sealed partial class ApiPipeline(HttpApiHost host) : IAsyncDisposable
         finally
         {
             connection.IsBusy = false;
+            listed.End();
             call.End();
         }
     }

@@ -15,11 +15,11 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
 {
     public const string MediaType = "application/json";
     public const int MaxDepth = 64;
+    public const int MaxAdminBytes = 1 << 20;
 
     private const int MaxValues = 250_000;
     private const int BytesPerValue = 128;
     private const int FirstBytes = 64 << 10;
-    private const int MaxAdminBytes = 1 << 20;
 
     /// <summary>The pooled buffer, which may be twice as large, and two copies on the way to the leader.</summary>
     private const int MemoryFactor = 4;
@@ -41,9 +41,13 @@ internal sealed class JsonBody(ApiCall call) : IDisposable
     public static async Task<T> ReadAsync<T>(ApiCall call, JsonTypeInfo<T> type)
     {
         using var body = new JsonBody(call);
-        await body.ReceiveAsync(Math.Min(MaxAdminBytes, call.Limits.MaxRequestBytes));
+        await body.ReceiveAdminAsync();
         return body.Parse(type, hasRecords: false);
     }
+
+    /// <summary>Receives a body that holds no records.</summary>
+    public Task ReceiveAdminAsync(bool anyType = false) =>
+        ReceiveAsync(Math.Min(MaxAdminBytes, call.Limits.MaxRequestBytes), anyType: anyType);
 
     /// <param name="linesField">Also accepts JSON lines, as the items of an array in this field.</param>
     /// <param name="anyType">Does not require a media type.</param>

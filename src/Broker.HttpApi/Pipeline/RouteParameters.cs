@@ -32,6 +32,8 @@ internal static class RouteParameters
                 Check(name, value, type);
             else if (parameter.HasTryParse || type == typeof(string))
                 query[name] = type;
+            if (query.ContainsKey(name) && !parameter.IsOptional && !http.Request.Query.ContainsKey(name))
+                throw ProblemException.Invalid($"The query parameter '{name}' is missing.", "Add it to the URL.");
         }
 
         // A misspelled filter must not widen what a request reads or deletes.

@@ -8,6 +8,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -28,7 +29,7 @@ internal static class ActivityEndpoints
         api.MapGet("/topics/{topic}/consumers", ListConsumersAsync)
             .WithTags("Topics").WithName("listConsumers").WithSummary("List the groups that read a topic");
         api.MapGet("/brokers/{id}/connections", ListConnectionsAsync)
-            .WithTags("Cluster").WithName("listConnections").WithSummary("List a broker's client connections");
+            .WithTags("Cluster").WithName("listConnections").WithSummary("List a broker's Kafka connections");
     }
 
     /// <summary>The groups that the caller may describe.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Connections;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

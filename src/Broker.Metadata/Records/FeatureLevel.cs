@@ -198,6 +198,9 @@ public static class FeatureLevel
     /// <summary>Policies, and the report of each queue's length.</summary>
     internal const int Policies = 12;
 
+    /// <summary>The peer calls that list and close connections, and report the rates of exchanges.</summary>
+    internal const int Operations = 12;
+
     /// <summary>The delayed-message and consistent-hash exchange types.</summary>
     internal const int ExchangePlugins = 12;
 

@@ -31,7 +31,7 @@ public sealed class PlannedPartition
     internal bool IsFree { get; }
 
     /// <summary>The preferred leader first. Do not modify the array.</summary>
-    public PlannedBroker[] Replicas { get; }
+    public PlannedBroker[] Replicas { get; internal set; }
 
     /// <summary>The first active replica in the most preferred rack; null if there is none.</summary>
     internal PlannedBroker? Leader { get; set; }

@@ -89,6 +89,22 @@ public sealed class ReplicaLayout
         Changed(partition, reason, explanation);
     }
 
+    /// <summary>Appends a replica on a broker that has no disk, from which <see cref="Move"/> must take it.</summary>
+    internal void AddReplica(PlannedPartition partition, PlannedBroker placeholder)
+    {
+        partition.Replicas = [.. partition.Replicas, placeholder];
+        placeholder.Add(partition);
+        Changed(partition, MoveReason.Drain, "");
+    }
+
+    internal void RemoveReplica(PlannedPartition partition, PlannedBroker from)
+    {
+        partition.Replicas = Array.FindAll(partition.Replicas, replica => replica != from);
+        from.Remove(partition);
+        from.Used -= partition.Bytes;
+        Changed(partition, MoveReason.Drain, "");
+    }
+
     /// <summary>Makes another replica the preferred leader.</summary>
     internal void Lead(PlannedPartition partition, PlannedBroker next, MoveReason reason, string explanation)
     {

@@ -68,4 +68,7 @@ public static class PeerMethods
     public static readonly PeerMethod ReadClaim = new(206);
     public static readonly PeerMethod ApplySiteRecord = new(207);
     public static readonly PeerMethod QueueDepths = new(208);
+    public static readonly PeerMethod ListConnections = new(209);
+    public static readonly PeerMethod CloseConnection = new(210);
+    public static readonly PeerMethod ExchangeRates = new(211);
 }

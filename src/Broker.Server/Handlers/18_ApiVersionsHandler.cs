@@ -5,7 +5,7 @@ using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Transactions;
-using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Network.Frames;
 
 namespace Broker.Server.Handlers;

@@ -52,7 +52,7 @@ internal sealed class BoundedListenerFactory(IConnectionListenerFactory sockets,
                 _open.RemoveAt(oldest);
             }
 
-            var use = new ConnectionUse();
+            var use = new ConnectionUse(connection);
             connection.Features.Set(use);
             _open.Add((connection, use));
             return connection;

@@ -1,11 +1,15 @@
+using Microsoft.AspNetCore.Connections;
+
 namespace Broker.Server.Http;
 
 /// <summary>A feature of each HTTP connection, by which the listener chooses one to close. Thread-safe.</summary>
-internal sealed class ConnectionUse
+internal sealed class ConnectionUse(ConnectionContext socket)
 {
     private volatile bool _isBusy;
     private volatile bool _hasWaited;
     private volatile Func<bool>? _isProtected;
+
+    public ConnectionContext Socket => socket;
 
     /// <summary>Whether an authenticated API request is in progress.</summary>
     public bool IsBusy

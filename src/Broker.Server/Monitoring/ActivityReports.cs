@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Monitoring.Connections;
 
 namespace Broker.Server.Monitoring;
 

@@ -1,6 +1,6 @@
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Network.Frames;
 using Broker.Server.Network.Secure;
 using Broker.Server.Security;
@@ -13,7 +13,7 @@ namespace Broker.Server.Network;
 /// One client connection. One loop reads and starts requests, and another writes the responses. It ends when the client
 /// disconnects, violates the protocol or a limit, or the broker stops.
 /// </summary>
-public sealed class ClientConnection : IDisposable
+public sealed class ClientConnection : IDisposable, IOpenConnection
 {
     internal const string IdleReason = "it was idle";
 
@@ -32,16 +32,14 @@ public sealed class ClientConnection : IDisposable
     private readonly ILogger _logger;
     private readonly List<ResponseFrame> _sending = [];
     private readonly ListenerSecurity? _security;
-    private readonly long _id;
-    private readonly long _opened;
+    private readonly OpenConnections _open;
     private string? _cutOff;
 
     internal ClientConnection(IClientTransport transport, string listener, ClientResources resources)
     {
         BrokerOptions options = resources.Options;
         ConnectionLimits limits = options.Connections;
-        _time = resources.Time;
-        (_id, _opened) = (resources.NextConnectionId(), _time.GetTimestamp());
+        (_time, _open) = (resources.Time, resources.Open);
         _security = resources.Security.GetValueOrDefault(listener);
         if (_security?.Tls is not null)
             transport = new TlsTransport(transport, _security);
@@ -89,20 +87,26 @@ public sealed class ClientConnection : IDisposable
 
     internal void ReleaseAcknowledged() => _transport.ReleaseAcknowledged();
 
-    internal ConnectionSummary Describe() => new(
-        _id,
+    void IOpenConnection.Close() => Stop();
+
+    void IOpenConnection.Abort() => CutOff("an operator closed it");
+
+    ConnectionSummary IOpenConnection.Describe() => new(
         _session.Client.Listener,
         _session.Client.Address,
         _session.Sasl is { HasAuthenticated: false } ? null : _session.Client.Principal.ToString(),
         ConnectionSummary.Shorten(_session.ClientId),
         _session.Software,
-        (long)_time.GetElapsedTime(_opened).TotalMilliseconds,
         (long)_clock.Idle.TotalMilliseconds,
-        _session.InFlight);
+        _session.InFlight)
+    {
+        IsTunnel = _session.Client.IsTunneled,
+    };
 
     private async Task ServeAsync()
     {
         using var meter = new LoopMeter("client_receive");
+        using IDisposable listed = _open.Add(this);
         _clock.Start();
         Task writing = WriteAsync();
         try

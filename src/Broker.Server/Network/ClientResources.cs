@@ -1,6 +1,5 @@
-using System.Collections.Concurrent;
 using Broker.Server.Configuration;
-using Broker.Server.Monitoring;
+using Broker.Server.Monitoring.Connections;
 using Broker.Server.Network.Frames;
 using Broker.Server.Security;
 using Broker.Server.Timing;
@@ -11,8 +10,6 @@ namespace Broker.Server.Network;
 /// <summary>The resources that all client connections of a broker share.</summary>
 public sealed class ClientResources
 {
-    private long _lastConnectionId;
-
     public ClientResources(
         BrokerOptions options,
         IRequestDispatcher dispatcher,
@@ -26,6 +23,7 @@ public sealed class ClientResources
         Deadlines = deadlines;
         Logger = logger;
         RequestMemory = new RequestMemory(options.Requests.QueuedRequestBytes, deadlines);
+        Open = new OpenConnections(options.Id, time);
     }
 
     internal BrokerOptions Options { get; }
@@ -45,18 +43,8 @@ public sealed class ClientResources
 
     internal ConnectionCounts Counts { get; } = new();
 
-    internal ConcurrentQueue<KafkaListener> Listeners { get; } = [];
+    internal OpenConnections Open { get; }
 
     /// <summary>Creates a connection, which the caller runs. A simulator passes its own transport.</summary>
     public ClientConnection Connect(IClientTransport transport, string listener) => new(transport, listener, this);
-
-    internal long NextConnectionId() => Interlocked.Increment(ref _lastConnectionId);
-
-    internal ConnectionReport Describe(ConnectionQuery query)
-    {
-        List<ConnectionSummary> open = [];
-        foreach (KafkaListener listener in Listeners)
-            listener.ForEachConnection(connection => open.Add(connection.Describe()));
-        return ConnectionReport.Of(open, query);
-    }
 }

@@ -28,7 +28,6 @@ public sealed class KafkaListener : IDisposable
         _listener = listener;
         _resources = resources;
         _logger = resources.Logger;
-        resources.Listeners.Enqueue(this);
     }
 
     public HostAndPort BoundAddress => _listener.BoundAddress;
@@ -136,7 +135,7 @@ public sealed class KafkaListener : IDisposable
         ForEachConnection(connection => connection.CutOff("the broker is shutting down"));
     }
 
-    internal void ForEachConnection(Action<ClientConnection> act)
+    private void ForEachConnection(Action<ClientConnection> act)
     {
         ClientConnection[] connections;
         lock (_gate)

@@ -1,8 +1,10 @@
 using Broker.Protocol.Admin;
+using Broker.Protocol.Admin.Connections;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Exchanges;
 using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Protocol.Admin.Replicas;
 using Broker.Protocol.Admin.Replies;
 using Broker.Protocol.Admin.Restoring;
 using Broker.Protocol.Admin.Teams;
@@ -44,9 +46,19 @@ internal static class AdminTable
         AddChecks(services, control, router, stalls);
         AddDrains(services, control);
         AddTeams(services, control);
-        TopologyService topology = AddExchanges(services, control, router, consumers, deleter, parts, work);
+        AddReplication(services, control);
+        AddConnections(services, parts);
+        return AddExchanges(services, control, router, consumers, deleter, parts, work);
+    }
+
+    /// <summary>Adds the operations that need the message flow, and begins to serve all of them.</summary>
+    public static void Open(
+        NodeServices services, TopologyService topology, Lazy<MessageFlow> flow, ConsumerRegistry consumers)
+    {
+        MessagePublisher publisher = new(topology, flow, consumers, services.Authorizer, services.Time);
+        services.Admin.Add(ExchangeOperations.Route, publisher.RouteAsync);
+        services.Admin.Add(ExchangeOperations.Publish, publisher.PublishAsync);
         services.Admin.Open();
-        return topology;
     }
 
     /// <summary>Call before <see cref="Start"/>.</summary>
@@ -152,7 +164,10 @@ internal static class AdminTable
         QueueDeclarer queues =
             new(cluster, control.Watch, log, access, replicated, cleanup, parts.Identity.Process, services.Ids, time);
         TopologyService topology = new(log, access, queues, cleanup);
-        services.Admin.Add(ExchangeOperations.List, new DefinitionListing(log, services.Authorizer).ListAsync);
+        services.ExchangeTraffic.Serve(parts.Peers.Mesh);
+        DefinitionListing listing = new(
+            log, services.Authorizer, token => services.ExchangeTraffic.SurveyAsync(cluster, parts.Peers.Mesh, token));
+        services.Admin.Add(ExchangeOperations.List, listing.ListAsync);
         new ExchangeAdmin(topology, log, access).AddTo(services.Admin);
         ReplyQueues replies = new(services.Admin, log, services.Authorizer);
         services.Admin.Add(ReplyOperations.Open, replies.OpenAsync);
@@ -214,6 +229,24 @@ internal static class AdminTable
         services.Admin.Add(DrainOperations.Start, drains.StartAsync);
         services.Admin.Add(DrainOperations.Cancel, drains.CancelAsync);
         services.Admin.Add(DrainOperations.Describe, drains.DescribeAsync);
+    }
+
+    private static void AddReplication(NodeServices services, NodeControl control)
+    {
+        ReplicationAdmin replication = new(
+            services.Cluster, services.ReassignmentService, control.Probe, services.LiveOptions, services.Authorizer,
+            services.Audit);
+        services.Admin.Add(ReplicationOperations.Set, replication.SetAsync);
+        services.Admin.Add(ReplicationOperations.Describe, replication.DescribeAsync);
+    }
+
+    private static void AddConnections(NodeServices services, NodeParts parts)
+    {
+        ConnectionAdmin connections =
+            new(services.Cluster, parts.Peers.Mesh, parts.Listeners.Clients!.Open, services.Authorizer, services.Audit);
+        connections.Serve();
+        services.Admin.Add(ConnectionOperations.List, connections.ListAsync);
+        services.Admin.Add(ConnectionOperations.Close, connections.CloseAsync);
     }
 
     private static void AddTeams(NodeServices services, NodeControl control)

@@ -18,7 +18,8 @@ internal static class NodeFlow
         NodeServices services, NodeParts parts, NodeControl control, NodeQueues shares, Router router,
         ConsumerRegistry consumers, TopologyService topology)
     {
-        var monitor = new FlowMonitor(services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+        FlowMonitor monitor =
+            new(services.ExchangeTraffic, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
         Lazy<DeadLetterRouter> deadLetters = new(() => new(router, topology, NewDirectory(), NewFullTeams(), monitor));

@@ -146,7 +146,8 @@ internal sealed class NodeMetrics(BrokerOptions options, BrokerEnvironment envir
             replicas.Queues.Replicas);
         var queues = new QueueActivity(_traffic!, replicas.Queues.Traffic, environment.Time);
         var depths = new QueueDepths(replicas.Queues.Replicas, replicas.Queues.Transient);
-        var reports = new ActivityReports(parts.Peers.Mesh, topics, queues, depths, parts.Listeners.Clients!.Describe);
+        var reports =
+            new ActivityReports(parts.Peers.Mesh, topics, queues, depths, parts.Listeners.Clients!.Open.ListKafka);
         reports.Serve();
         return reports;
     }

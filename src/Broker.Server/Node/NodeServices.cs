@@ -7,6 +7,7 @@ using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
 using Broker.Server.Health;
+using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Queues.Services;
@@ -71,6 +72,8 @@ internal sealed class NodeServices
 
     /// <summary><see cref="AdminTable"/> adds the operations, once the routing layer exists.</summary>
     public AdminService Admin { get; } = new();
+
+    public ExchangeTraffic ExchangeTraffic => field ??= new(Time);
 
     public AuditLog Audit => field ??= new(Loggers.CreateLogger(AuditLog.Category));
 

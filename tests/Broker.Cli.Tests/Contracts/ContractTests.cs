@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Broker.Cli.Commands.Setup;
 using Broker.HttpApi;
 using Broker.Model;
 using Broker.Server.Http;
@@ -66,7 +67,11 @@ public sealed class ContractTests(CliFixture cli)
     public async Task The_OpenAPI_document_stays()
     {
         await using HttpServer server = await HttpApiServer.StartAsync(
-            new(new HostAndPort("127.0.0.1", 0), () => cli.Cluster[1].Node, NullLoggerFactory.Instance), Token);
+            new(new HostAndPort("127.0.0.1", 0), () => cli.Cluster[1].Node, NullLoggerFactory.Instance)
+            {
+                MapRoutes = SetupRoutes.Map,
+            },
+            Token);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         string document = await http.GetStringAsync($"http://{server.BoundAddress}/api/v1/openapi.json", Token);

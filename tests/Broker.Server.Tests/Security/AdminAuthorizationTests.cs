@@ -76,6 +76,9 @@ public sealed class AdminAuthorizationTests
             [OnTopic(Create, "v.q"), OnGroup(AlterConfigs) with { ResourceName = "v.q" }]),
         new("Bind", "{'Definition':{'Source':'x','Destination':'q','VirtualHost':'v'}}", Audits: "Bind", Acls:
             [OnTopic(Read, "exchange:v.x"), OnTopic(Write, "v.q")]),
+        new("RouteMessage", "{'Exchange':'x','VirtualHost':'v'}", [OnTopic(Write, "exchange:v.x")]),
+        new("PublishMessage", "{'Exchange':'x','RoutingKey':'k','VirtualHost':'v'}", [OnTopic(Write, "exchange:v.x")]),
+        new("PublishMessage", "{'Exchange':'','RoutingKey':'brief'}", [OnTopic(Write, "brief")]),
         new("ListDefinitions", "{}", []),
         new("ChangePolicies", "{'Set':[{'Name':'p','Pattern':'z','Definition':{'expires':9}}],'Delete':[]}", Acls:
             [OnCluster(Alter)], Audits: "SetPolicy"),
@@ -99,6 +102,14 @@ public sealed class AdminAuthorizationTests
         new("SendReply", "{'ReplyTo':'orders.dlq'}", [OnTopic(Write, DeadLetters)]),
         new("SendReply", "{'ReplyTo':'brief','RequestTopic':'orders'}", [OnTopic(Write, "brief")]),
         new("TraceMessage", "{'Value':'a','From':0,'Topics':['brief']}", [OnTopic(Read, "brief")]),
+        new("ListConnections", "{}", [OnCluster(Describe)]),
+        new("CloseConnection", "{'Id':'1-0-0'}", [OnCluster(Alter)], ErrorCode.ResourceNotFound),
+        new("CloseConnection", "{'Id':'1-0-0','ValidateOnly':true}", [OnCluster(Describe)], ErrorCode.ResourceNotFound),
+        new("DescribeReplication", "{'Topic':'brief'}", [OnCluster(Describe), OnTopic(Describe, "brief")]),
+        new("SetReplicationFactor", "{'Topic':'brief','ReplicationFactor':1}", Audits: "SetReplicationFactor", Acls:
+            [OnCluster(Alter), OnTopic(Describe, "brief")]),
+        new("SetReplicationFactor", "{'Topic':'brief','ReplicationFactor':1,'ValidateOnly':true}", Acls:
+            [OnCluster(Describe), OnTopic(Describe, "brief")]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),

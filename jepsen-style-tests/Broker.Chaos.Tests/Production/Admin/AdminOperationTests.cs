@@ -23,7 +23,7 @@ public sealed class AdminOperationTests(ITestOutputHelper output)
         ExchangeScenarios.ExchangesByHttpAsync, ExchangeScenarios.ExchangesByOperationAsync,
         ExchangeScenarios.RabbitClientsAsync, PolicyScenarios.PoliciesAsync, PolicyScenarios.ManagementApiAsync,
         SetupScenarios.MigrationAsync, ProtectionScenarios.ProtectionsAsync, ReplyScenarios.RepliesAsync,
-        TraceScenarios.TracesAsync,
+        TraceScenarios.TracesAsync, ConnectionScenarios.ConnectionsAsync,
     ];
 
     private static readonly Func<AdminScenario, Task>[] Sequential =

@@ -8,12 +8,14 @@ internal static class AuditRules
     private static readonly string[] Exempt =
     [
         // These only read.
-        @"(API|operation) (Describe|List|Plan|Check|Peek|Review|Trace)\w+", "operation CanStop", @"POST \S*dry-run",
+        @"(API|operation) (Describe|List|Plan|Check|Peek|Review|Trace|Route)\w+", "operation CanStop",
+        @"POST \S*dry-run", "POST setup/plan",
         @"API (\w+Describe|OffsetFetch|FindCoordinator|ApiVersions|Sasl\w+)",
         "broker (debug bundle|queue peek|trace|export|migrate plan|migrate verify|policy explain)",
 
         // These are the traffic of producers and consumers.
         "API ConsumerGroupHeartbeat", "operation SendReply", @"POST \S+/(records|receive|acknowledge)",
+        "operation PublishMessage", "broker exchange publish", "POST exchanges/publish",
 
         // Each admin operation is checked by itself.
         "API Admin",

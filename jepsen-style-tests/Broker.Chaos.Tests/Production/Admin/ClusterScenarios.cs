@@ -6,6 +6,7 @@ using Broker.Client.Moving;
 using Broker.Model;
 using Broker.Protocol.Admin.Draining;
 using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Admin.Replicas;
 using Xunit;
 using static Broker.Chaos.Harness.Production.Grant;
 using static Broker.Chaos.Tests.Production.Admin.AdminScenario;
@@ -90,7 +91,15 @@ internal static class ClusterScenarios
         await ThrottleAsync("");
 
         await run.CliAsync($"topic set-replication-factor {name} 4", Cluster(Alter, DescribeConfigs), SeesTopics);
-        await ExpectAsync(4, async () => (await DescribeAsync()).InSync.Count);
+        await ExpectFactorAsync(4);
+        await run.HttpAsync($"PUT topics/{name}/replication", new { replicationFactor = 5 }, grants);
+        await ExpectFactorAsync(5);
+        await run.RunAsync(ReplicationOperations.Set, new(name, 3), grants);
+        await ExpectFactorAsync(3);
+
+        Task ExpectFactorAsync(int factor) => ExpectAsync((0, factor), async () => (
+            (await run.RunAsync(ReplicationOperations.Describe, new(name), grants)).Moves.Count,
+            (await DescribeAsync()).InSync.Count));
 
         Task<PartitionDescription> DescribeAsync() => run.Root.Admin.DescribePartitionAsync(run.First, Token);
 

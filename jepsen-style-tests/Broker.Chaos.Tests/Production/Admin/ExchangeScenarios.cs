@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Broker.Chaos.Harness.Clients;
 using Broker.Chaos.Harness.Production;
 using Broker.Client;
@@ -25,9 +26,10 @@ internal static class ExchangeScenarios
         await run.CliAsync($"queue declare q --vhost {host}", ToDeclareQueue(run));
         await run.CliAsync($"exchange bind x --queue q --vhost {host}", ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
+        Assert.Contains("to 1 dest", await run.CliAsync($"exchange publish x --vhost {host}", OnExchange(run, Write)));
         await run.CliAsync($"exchange unbind x --queue q --vhost {host}", ToBind(run));
         await run.CliAsync($"exchange delete x --vhost {host}", OnExchange(run, Delete));
-        await run.CliAsync($"queue delete q --vhost {host}", ToDeleteQueue(run));
+        await run.CliAsync($"queue delete q --vhost {host} --force", ToDeleteQueue(run));
         await run.CliAsync($"vhost delete {host}", Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }
@@ -41,9 +43,12 @@ internal static class ExchangeScenarios
         await run.HttpAsync("POST declared-queues", new { name = "q", virtualHost }, ToDeclareQueue(run));
         await run.HttpAsync("POST bindings", binding, ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
+        var message = new { exchange = "x", virtualHost, body = "a" };
+        JsonNode route = await run.HttpAsync("POST exchanges/publish", message, OnExchange(run, Write));
+        Assert.Equal(1, (int)route["count"]!);
         await run.HttpAsync("POST bindings/delete", binding, ToBind(run));
         await run.HttpAsync($"DELETE exchanges/x?virtualHost={virtualHost}", null, OnExchange(run, Delete));
-        await run.HttpAsync($"DELETE declared-queues/q?virtualHost={virtualHost}", null, ToDeleteQueue(run));
+        await run.HttpAsync($"DELETE declared-queues/q?virtualHost={virtualHost}&force=true", null, ToDeleteQueue(run));
         await run.HttpAsync($"DELETE vhosts/{virtualHost}", null, Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }
@@ -57,9 +62,11 @@ internal static class ExchangeScenarios
         await run.RunAsync(ExchangeOperations.DeclareQueue, new(new("q", host), false), ToDeclareQueue(run));
         await run.RunAsync(ExchangeOperations.Bind, new(binding), ToBind(run));
         Assert.Equal((1, 1, 1, 1), await CountAsync(run));
+        foreach (var operation in new[] { ExchangeOperations.Route, ExchangeOperations.Publish })
+            Assert.Equal(1, (await run.RunAsync(operation, new("x", "", host), OnExchange(run, Write))).Count);
         await run.RunAsync(ExchangeOperations.Unbind, binding, ToBind(run));
         await run.RunAsync(ExchangeOperations.Delete, new("x", host), OnExchange(run, Delete));
-        await run.RunAsync(ExchangeOperations.DeleteQueue, new("q", host), ToDeleteQueue(run));
+        await run.RunAsync(ExchangeOperations.DeleteQueue, new("q", host, Force: true), ToDeleteQueue(run));
         await run.RunAsync(ExchangeOperations.DeleteHost, new(host), Cluster(Alter));
         Assert.Equal((0, 0, 0, 0), await CountAsync(run));
     }

@@ -20,6 +20,10 @@ internal static class SetupScenarios
             .CliAsync("apply - --yes", reads, Topic(name, Create));
         await run.ExpectTopicAsync(name, 2);
         Assert.Contains("partitions: 2", await run.CliAsync($"export --prefix {name}", reads));
+        var plan = await run.HttpAsync(
+            "POST setup/plan", new { topics = new[] { new { name, partitions = 3 } } }, Cluster(Describe), reads,
+            Topic(name, Alter));
+        Assert.Contains("1 to change", $"{plan["summary"]}");
         await (run with { Input = "topics: []" })
             .CliAsync($"apply - --yes --prune --prefix {name}", reads, Topic(name, Delete));
         await run.ExpectTopicAsync(name, null);

@@ -1,3 +1,4 @@
+using Broker.Cli.Commands.Setup;
 using Broker.HttpApi;
 using Broker.Model;
 using Broker.Server;
@@ -96,7 +97,11 @@ internal sealed class DevCluster(int port, int? httpPort, string? directory, ILo
             new HttpApiHost(Addresses.BindAt(bindPort), () => ServingNode(cluster), loggers)
             {
                 IsReady = () => cluster.Brokers.All(broker => broker.Node.IsCaughtUp),
-                MapRoutes = controls.Map,
+                MapRoutes = api =>
+                {
+                    controls.Map(api);
+                    SetupRoutes.Map(api);
+                },
                 Json = DevJson.Default,
             },
             stop);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
@@ -39,6 +40,9 @@ internal static class DeclarationOutput
         ["internal"] = exchange.Internal,
         ["arguments"] = Json.OfArguments(exchange.Arguments),
         ["appliedPolicies"] = NamesOf(exchange.AppliedPolicies).ToJson(),
+        ["rates"] = exchange.Rates is var (published, routed, unroutable)
+            ? new JsonObject { ["published"] = published, ["routed"] = routed, ["unroutable"] = unroutable }
+            : null,
     };
 
     public static JsonObject JsonOfQueue(QueueDefinition queue) => new()
@@ -72,6 +76,14 @@ internal static class DeclarationOutput
             Text(each.Arguments),
         ]));
 
+    public static void PrintRates(IEnumerable<ExchangeDefinition> exchanges) => TextTable.Print(
+        ["VHOST", "EXCHANGE", "TYPE", "PUBLISHED/S", "ROUTED/S", "UNROUTABLE/S"],
+        exchanges.Select(string[] (each) =>
+        [
+            each.VirtualHost, each.Name, each.Type, Rate(each.Rates?.Published), Rate(each.Rates?.Routed),
+            Rate(each.Rates?.Unroutable),
+        ]));
+
     public static void PrintQueues(IEnumerable<QueueDefinition> queues) => TextTable.Print(
         ["QUEUE", "STORED IN", "FLAGS", "ARGUMENTS", "POLICY"],
         queues.Select(string[] (each) =>
@@ -90,6 +102,8 @@ internal static class DeclarationOutput
 
     private static IEnumerable<string> NamesOf(PolicyStatus? applied) =>
         new[] { applied?.Policy, applied?.OperatorPolicy }.OfType<string>();
+
+    private static string Rate(double? value) => value?.ToString("0.#", CultureInfo.InvariantCulture) ?? "-";
 
     private static string Text(IReadOnlyDictionary<string, JsonElement>? table) => ArgumentTable.Format(table) ?? "-";
 

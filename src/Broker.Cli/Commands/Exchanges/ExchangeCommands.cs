@@ -13,6 +13,7 @@ internal static class ExchangeCommands
         new DeleteExchangeCommand(),
         new BindCommand(binds: true),
         new BindCommand(binds: false),
+        new PublishCommand(),
     };
 
     public static Command VirtualHost() => new("vhost", "Manage the virtual hosts of AMQP 0-9-1 clients")

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Broker.Cli.Commands.Setup;
 using Broker.HttpApi;
 using Broker.Server;
 using Broker.Server.Configuration;
@@ -75,7 +76,8 @@ internal sealed partial class BrokerService(
     private async Task<string?> RunAsync(BrokerNode node, CancellationToken stop)
     {
         await using HttpServer? http = options.HttpBind is not { } bind ? null
-            : options.ServesHttpApi ? await HttpApiServer.StartAsync(new(bind, () => node, loggers), stop)
+            : options.ServesHttpApi
+                ? await HttpApiServer.StartAsync(new(bind, () => node, loggers) { MapRoutes = SetupRoutes.Map }, stop)
             : await HttpServer.StartAsync(bind, () => node.IsCaughtUp, node, loggers, stop);
         await using HttpServer? probes = await HttpServer.StartProbesAsync(node, loggers, stop);
         try

@@ -20,18 +20,21 @@ internal sealed class ScopeOptions
 
     public Option[] All => [_prefixes, _only];
 
-    public SetupScope Read(ParseResult parsed)
+    // An unset shell variable must not widen a prune to the whole cluster.
+    public SetupScope Read(ParseResult parsed) => Parse(
+        parsed.GetValue(_prefixes) is [_, ..] prefixes ? prefixes
+        : parsed.GetResult(_prefixes) is { Implicit: false } ? [""]
+        : [],
+        parsed.GetValue(_only) ?? []);
+
+    /// <param name="only">Lists of sections, separated by commas.</param>
+    public static SetupScope Parse(string[] prefixes, string[] only)
     {
-        // An unset shell variable must not widen a prune to the whole cluster.
-        string[] prefixes = parsed.GetValue(_prefixes) ?? [];
-        if (prefixes.Any(prefix => prefix is "" or ['-', '-', ..] || prefix.Contains('*'))
-            || (prefixes is [] && parsed.GetResult(_prefixes) is { Implicit: false }))
-        {
+        if (prefixes.Any(prefix => prefix is "" or ['-', '-', ..] || prefix.Contains('*')))
             throw new UsageException("--prefix needs the start of a name, without '*', such as orders.");
-        }
 
         IEnumerable<ResourceKind> kinds =
-            from list in parsed.GetValue(_only) ?? []
+            from list in only
             from name in list.Split(',', StringSplitOptions.TrimEntries)
             select Array.Find(ResourceKinds.All, kind => kind.Section == name)
                 ?? throw new UsageException($"--only {name}: use {Sections}");

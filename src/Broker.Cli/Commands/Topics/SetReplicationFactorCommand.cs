@@ -2,7 +2,8 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
-using Broker.Client.Moving;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Replicas;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -36,20 +37,17 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         if (factor < 1)
             throw new UsageException($"replication factor {factor}: must be at least 1");
 
-        IReadOnlyList<ReplicaMove> moves = await PlanAsync(client, name, factor, token);
+        bool isPlan = parsed.GetValue(_plan);
+        (IReadOnlyList<ReplicaChange> moves, string? refusal) = await SetAsync(client, name, factor, isPlan, token);
+        if (refusal is not null)
+            Console.Error.WriteLine($"warning: the cluster would refuse this plan. {refusal}");
         if (factor == 2)
             Console.Error.WriteLine("warning: with two replicas, writes fail while either broker is stopped");
-        bool isPlan = parsed.GetValue(_plan);
         bool waits = !isPlan && !parsed.GetValue(_noWait);
         bool isText = parsed.GetValue(_format) == OutputFormat.Text;
-        foreach (ReplicaMove move in moves)
-        {
-            if (!isPlan)
-                await client.Balancer.MoveAsync(move with { AllowsFactorChange = true }, token);
-            string verb = isPlan ? "would be" : "is being";
-            if (isText)
-                Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.Replicas)}");
-        }
+        string verb = isPlan ? "would be" : "is being";
+        foreach (ReplicaChange move in isText ? moves : [])
+            Console.WriteLine($"{name}/{move.Partition} {verb} reassigned to {string.Join(',', move.To)}");
 
         if (waits)
             await WaitAsync(client, name, factor, token);
@@ -61,21 +59,18 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
             Console.WriteLine("no partition needs another reassignment");
     }
 
-    private static async Task<IReadOnlyList<ReplicaMove>> PlanAsync(
-        BrokerClient client, string name, int factor, CancellationToken token)
+    private static async Task<ReplicationChange> SetAsync(
+        BrokerClient client, string name, int factor, bool isPlan, CancellationToken token)
     {
-        ClusterLayout layout = await ClusterLayout.ReadAsync(client, token);
-        TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
-        Dictionary<int, int> moving = layout.Moves.Where(move => move.Topic == name)
-            .ToDictionary(move => move.Partition, move => move.Replicas.Count - move.Removing.Count);
-        if (moving.Where(move => move.Value != factor).ToArray() is [var other, ..])
+        try
         {
-            throw new UsageException($"{name}/{other.Key} is being reassigned, so nothing was changed: wait for it "
-                + "(`broker cluster reassignments --watch`), or cancel it");
+            return await client.Balancer.SetReplicationFactorAsync(name, factor, isPlan, token);
         }
-
-        topic = topic with { Partitions = [.. topic.Partitions.Where(each => !moving.ContainsKey(each.Index))] };
-        return ReplicationFactorPlan.Make(topic, factor, layout);
+        catch (RequestException e)
+            when (e.Code is ErrorCode.InvalidReplicationFactor or ErrorCode.ReassignmentInProgress)
+        {
+            throw new UsageException(e.Message);
+        }
     }
 
     private static async Task WaitAsync(BrokerClient client, string name, int factor, CancellationToken token)
@@ -97,14 +92,14 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         }
     }
 
-    private static JsonObject ToJson(string name, int factor, IReadOnlyList<ReplicaMove> moves) => new()
+    private static JsonObject ToJson(string name, int factor, IReadOnlyList<ReplicaChange> moves) => new()
     {
         ["topic"] = name,
         ["replicationFactor"] = factor,
         ["moves"] = moves.Select(move => new JsonObject
         {
             ["partition"] = move.Partition,
-            ["replicas"] = move.Replicas.Select(replica => replica.Value).ToJson(),
+            ["replicas"] = move.To.ToJson(),
         }).ToJson(),
     };
 }

@@ -50,14 +50,15 @@ internal sealed partial class SetupFile
     public static string? ReadText(Stream input, int maxBytes) =>
         SmallFile.Read(input, maxBytes) is { } bytes ? ConfigText.Decode(bytes) : null;
 
-    public static SetupFile Parse(string path, string text)
+    /// <param name="maxExpandedSize">Characters and values together, with every alias of YAML expanded.</param>
+    public static SetupFile Parse(string path, string text, int maxExpandedSize = MaxBytes)
     {
         (SetupFile file, Problems problems) = (new(path), new(path));
         try
         {
             text = text.Replace("\r\n", "\n").Replace('\r', '\n').Replace("\n\uFEFF", "\n").Trim('\uFEFF', '\u001A');
             text = CodeFence().Replace(text, "");
-            List<Node> documents = ParseDocuments(path, text);
+            List<Node> documents = ParseDocuments(path, text, maxExpandedSize);
             if (text.AsSpan().TrimStart() is not ['{' or '/', ..] || !documents.Exists(DefinitionsImport.Recognizes))
                 documents.ForEach(document => file.Read(document, problems));
             else if (documents is [var definitions])
@@ -76,14 +77,14 @@ internal sealed partial class SetupFile
         return file;
     }
 
-    private static List<Node> ParseDocuments(string path, string text)
+    private static List<Node> ParseDocuments(string path, string text, int maxSize)
     {
         // The YAML parser would take it for the end of the file.
         if (text.IndexOf('\0') is >= 0 and int zero)
             throw new SyntaxException(text.AsSpan(0, zero).Count('\n') + 1, "this is not text; save the file as UTF-8");
         ReadOnlySpan<char> start = text.AsSpan().TrimStart();
         if (start is not ['{' or '/', ..])
-            return YamlSyntax.Parse(text);
+            return YamlSyntax.Parse(text, maxSize);
         try
         {
             return new JsonSyntax(text).Parse();
@@ -91,7 +92,7 @@ internal sealed partial class SetupFile
         catch (SyntaxException) when (start[0] == '{' && !path.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
         {
             // An import tolerates unknown keys, so it would accept what YAML makes of broken JSON.
-            List<Node> documents = YamlSyntax.Parse(text);
+            List<Node> documents = YamlSyntax.Parse(text, maxSize);
             if (documents.Exists(DefinitionsImport.Recognizes))
                 throw;
             return documents;

@@ -10,9 +10,7 @@ namespace Broker.Cli.Setup.Files;
 /// </summary>
 internal sealed partial class YamlSyntax
 {
-    /// <summary>Characters and values together, with every alias expanded.</summary>
-    private const long MaxSize = SetupFile.MaxBytes;
-
+    private readonly int _maxSize;
     private readonly Parser _parser;
     private readonly Dictionary<AnchorName, (Node Node, long Size, int Height)> _anchors = [];
     private long _size;
@@ -20,10 +18,11 @@ internal sealed partial class YamlSyntax
     /// <summary>The greatest depth within the value that is being read, with every alias expanded.</summary>
     private int _deepest;
 
-    private YamlSyntax(string text) => _parser = new(new StringReader(text));
+    private YamlSyntax(string text, int maxSize) => (_parser, _maxSize) = (new(new StringReader(text)), maxSize);
 
+    /// <param name="maxSize">Characters and values together, with every alias expanded.</param>
     /// <exception cref="SyntaxException">The text is not YAML.</exception>
-    public static List<Node> Parse(string text)
+    public static List<Node> Parse(string text, int maxSize = SetupFile.MaxBytes)
     {
         // YAML forbids tabs as indentation. A wrong width cannot change the meaning: each key is valid at one depth.
         SyntaxException? furthest = null;
@@ -31,7 +30,7 @@ internal sealed partial class YamlSyntax
         {
             try
             {
-                return new YamlSyntax(spaced).ReadDocuments();
+                return new YamlSyntax(spaced, maxSize).ReadDocuments();
             }
             catch (SyntaxException e)
             {
@@ -78,9 +77,9 @@ internal sealed partial class YamlSyntax
             if (!_anchors.TryGetValue(alias.Value, out var anchor))
                 throw Error(alias, "this alias has no anchor above it; quote text that starts with *");
             Reach(depth + anchor.Height, alias);
-            return (_size += anchor.Size) <= MaxSize
+            return (_size += anchor.Size) <= _maxSize
                 ? anchor.Node with { Line = (int)alias.Start.Line }
-                : throw Error(alias, $"aliases expand the file to more than {MaxSize >> 20} MiB; use fewer");
+                : throw Error(alias, $"aliases expand the file to more than {_maxSize >> 20} MiB; use fewer");
         }
 
         NodeEvent start = _parser.Consume<NodeEvent>();

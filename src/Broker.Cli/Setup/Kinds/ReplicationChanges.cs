@@ -1,6 +1,3 @@
-using Broker.Cli.Commands.Topics;
-using Broker.Client;
-using Broker.Client.Moving;
 using Broker.Metadata;
 using Broker.Model.Acls;
 
@@ -12,17 +9,12 @@ internal static class ReplicationChanges
     public static async Task RunAsync(ClusterState cluster, Change[] changes, bool validateOnly)
     {
         await cluster.RequireAsync(AclOperation.Alter, changes);
-        ClusterLayout? layout = null;
         foreach (Change change in changes.Where(each => each.Error is null))
         {
-            await change.TryAsync(async () =>
-            {
-                layout ??= await ClusterLayout.ReadAsync(cluster.Client, cluster.Token);
-                IReadOnlyList<ReplicaMove> moves = PlanMoves(change, layout);
-                layout = After(layout, change.Name, moves.ToDictionary(move => move.Partition));
-                foreach (ReplicaMove move in validateOnly ? [] : moves)
-                    await cluster.Client.Balancer.MoveAsync(move with { AllowsFactorChange = true }, cluster.Token);
-            });
+            // A dry run's refusal is ignored, because an earlier step may lower min.insync.replicas.
+            int factor = (int)change.Wanted!.Number(TopicKind.ReplicationFactor)!;
+            await change.TryAsync(() =>
+                cluster.Client.Balancer.SetReplicationFactorAsync(change.Name, factor, validateOnly, cluster.Token));
         }
 
         HashSet<string> awaited =
@@ -35,26 +27,5 @@ internal static class ReplicationChanges
         Console.Error.WriteLine($"waiting for reassignments, because {TopicConfigTable.MinInSyncReplicas} changes too");
         while ((await cluster.Client.Admin.ListReassignmentsAsync(cluster.Token)).Any(m => awaited.Contains(m.Topic)))
             await Task.Delay(TimeSpan.FromMilliseconds(500), cluster.Token);
-    }
-
-    private static IReadOnlyList<ReplicaMove> PlanMoves(Change change, ClusterLayout layout)
-    {
-        TopicDescription? topic = layout.Topics.FirstOrDefault(each => each.Name == change.Name);
-        return topic is null || layout.Moves.Any(move => move.Topic == change.Name)
-            ? throw new UsageException("its replicationFactor cannot change while its replicas are changing; "
-                + "wait with `broker cluster reassignments --watch`")
-            : ReplicationFactorPlan.Make(topic, (int)change.Wanted!.Number(TopicKind.ReplicationFactor)!, layout);
-    }
-
-    // So that the next topic's replicas go to other brokers.
-    private static ClusterLayout After(ClusterLayout layout, string name, Dictionary<int, ReplicaMove> moves)
-    {
-        return layout with { Topics = [.. layout.Topics.Select(topic => topic.Name == name ? Moved(topic) : topic)] };
-
-        TopicDescription Moved(TopicDescription topic) => topic with
-        {
-            Partitions = [.. topic.Partitions.Select(each =>
-                each with { Replicas = moves.GetValueOrDefault(each.Index)?.Replicas ?? each.Replicas })],
-        };
     }
 }

@@ -136,6 +136,8 @@ internal sealed class UserKind() : ResourceKind("users", "user")
         (string? variable, string? file) = (change.Subject[PasswordEnv], change.Subject[PasswordFile]);
         if (!HasSource(change.Subject))
             return $"it needs a password; add {PasswordEnv} or {PasswordFile}";
+        if (!plan.Options.ReadsPasswords)
+            return null;
         try
         {
             using Stream? input =

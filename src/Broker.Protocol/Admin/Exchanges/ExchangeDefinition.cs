@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Exchanges;
 
@@ -27,4 +28,8 @@ public sealed record ExchangeDefinition(
 
     /// <summary>The settings that a policy can have, with their sources. Null for none. Set by the broker.</summary>
     public IReadOnlyList<EffectiveSetting>? Settings { get; init; }
+
+    /// <summary>Null unless they were requested, and all running brokers reported them. Set by the broker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExchangeRates? Rates { get; init; }
 }

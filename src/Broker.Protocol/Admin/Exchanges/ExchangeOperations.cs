@@ -37,6 +37,14 @@ public static class ExchangeOperations
     public static AdminOperation<ChangePoliciesRequest, ChangePoliciesResponse> ChangePolicies { get; } =
         new("ChangePolicies", Json.ChangePoliciesRequest, Json.ChangePoliciesResponse) { IsIdempotent = true };
 
+    /// <summary>Publishes one persistent message, and waits until all its destinations have stored it.</summary>
+    public static AdminOperation<PublishRequest, MessageRoute> Publish { get; } =
+        new("PublishMessage", Json.PublishRequest, Json.MessageRoute);
+
+    /// <summary>The dry run of <see cref="Publish"/>.</summary>
+    public static AdminOperation<PublishRequest, MessageRoute> Route { get; } =
+        new("RouteMessage", Json.PublishRequest, Json.MessageRoute) { IsIdempotent = true };
+
     private static ExchangeJson Json => ExchangeJson.Default;
 
     private static AdminOperation<T, DeclarationResponse> Change<T>(string name, JsonTypeInfo<T> request)
@@ -57,4 +65,6 @@ public static class ExchangeOperations
 [JsonSerializable(typeof(DeclarationResponse))]
 [JsonSerializable(typeof(ChangePoliciesRequest))]
 [JsonSerializable(typeof(ChangePoliciesResponse))]
+[JsonSerializable(typeof(PublishRequest))]
+[JsonSerializable(typeof(MessageRoute))]
 internal sealed partial class ExchangeJson : JsonSerializerContext;

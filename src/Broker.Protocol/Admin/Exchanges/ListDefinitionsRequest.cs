@@ -6,4 +6,7 @@ public sealed record ListDefinitionsRequest(string? VirtualHost = null)
 {
     /// <summary>Only this queue of the virtual host, with its bindings and policies. Older brokers list all.</summary>
     public string? Queue { get; init; }
+
+    /// <summary>Sets <see cref="ExchangeDefinition.Rates"/>, which needs a call to every broker.</summary>
+    public bool IncludesRates { get; init; }
 }

@@ -12,10 +12,20 @@ using Broker.Server.Services;
 namespace Broker.Server.Exchanges.Admin;
 
 /// <summary>Lists the declarations that a caller may describe, also without a metadata leader. Thread-safe.</summary>
-internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
+internal sealed class DefinitionListing(
+    TopologyLog log, Authorizer authorizer, Func<CancellationToken, Task<Func<string, string, ExchangeRates>?>> survey)
 {
+    /// <summary>A generated name lets a user write to the queue, so few may see it.</summary>
+    public static bool Sees(Authorizer authorizer, in CallContext call, QueueDeclaration queue) =>
+        queue.IsTransient && TopologyNames.IsReserved(queue.Name)
+            ? queue.Principal == $"{call.Principal}"
+                || (authorizer.Allows(call, AclOperation.Describe, Resource.Cluster)
+                    && authorizer.CanSeeTopic(call, queue.Topic))
+            : authorizer.CanSeeTopic(call, queue.Topic);
+
     public async Task<TopologyDefinitions> ListAsync(CallContext call, ListDefinitionsRequest request)
     {
+        Func<string, string, ExchangeRates>? ratesOf = request.IncludesRates ? await survey(call.Cancellation) : null;
         await log.CatchUpAsync(call);
         ClusterImage image = log.Image;
         ExchangeTopology topology = image.Topology;
@@ -44,7 +54,7 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
                    where IsWanted(host.Key) && (isOperator || host.Value == "" || used.Contains(host.Key))
                    select new VirtualHostDefinition(host.Key) { Prefix = host.Value },
             ],
-            [.. exchanges.Select(each => Describe(each.Declaration))],
+            [.. exchanges.Select(each => Describe(each.Declaration, ratesOf))],
             [.. queues.Select(each => Describe(image, each))],
             [.. bindings.Where(SeesBinding).Select(Describe)])
         {
@@ -71,10 +81,7 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
         bool SeesExchange(string host, string name) => name != "" && IsWanted(host)
             && authorizer.Allows(call, AclOperation.Describe, TopologyAccess.ResourceOf(host, name));
 
-        // A generated name lets a user write to the queue.
-        bool SeesQueue(QueueDeclaration queue) => queue.IsTransient && TopologyNames.IsReserved(queue.Name)
-            ? queue.Principal == $"{call.Principal}" || (isOperator && authorizer.CanSeeTopic(call, queue.Topic))
-            : authorizer.CanSeeTopic(call, queue.Topic);
+        bool SeesQueue(QueueDeclaration queue) => Sees(authorizer, call, queue);
 
         bool SeesBinding(BindingDeclaration each) => SeesDestination(each)
             || authorizer.Allows(call, AclOperation.Delete, TopologyAccess.ResourceOf(each.VirtualHost, each.Source));
@@ -85,13 +92,15 @@ internal sealed class DefinitionListing(TopologyLog log, Authorizer authorizer)
             : authorizer.CanSeeTopic(call, image.FindTopic(binding.Target)!.Name);
     }
 
-    private static ExchangeDefinition Describe(ExchangeDeclaration exchange) => new(
+    private static ExchangeDefinition Describe(
+        ExchangeDeclaration exchange, Func<string, string, ExchangeRates>? ratesOf) => new(
         exchange.Name, exchange.Type, exchange.VirtualHost, exchange.IsDurable, exchange.IsAutoDelete,
         exchange.IsInternal, FieldJson.FromTable(exchange.Arguments))
     {
         IsBuiltIn = exchange.IsBuiltIn,
         AppliedPolicies = EffectiveSettings.StatusOf(exchange.Applied),
         Settings = EffectiveSettings.Of(exchange),
+        Rates = ratesOf?.Invoke(exchange.VirtualHost, exchange.Name),
     };
 
     private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue) => new(

@@ -81,10 +81,11 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         new(connection.Topology.Caller, connection.Topology.VirtualHost, pending.Message.Exchange);
 
     /// <param name="targets">Those that do not have the message yet.</param>
-    /// <param name="isRouted">Whether it has any target at all.</param>
-    public void Send(PendingMessage message, RouteTarget[] targets, bool isRouted)
+    /// <param name="copies">The number of all its targets.</param>
+    public void Send(PendingMessage message, RouteTarget[] targets, int copies)
     {
-        Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable);
+        (bool isRouted, string host) = (copies > 0, connection.Topology.VirtualHost);
+        Monitor.Count(isRouted ? FlowEvent.Published : FlowEvent.Unroutable, host, message.Message.Exchange, copies);
         if (targets.Length == 0)
         {
             if (!isRouted && message.IsMandatory && !_isClosing)

@@ -73,7 +73,7 @@ internal sealed class ChannelTransaction(MessageConnection connection, ChannelPu
         }
 
         foreach ((PendingMessage message, RouteTarget[] targets) in routed)
-            publisher.Send(message, Array.FindAll(targets, each => each.Topic is null), targets.Length > 0);
+            publisher.Send(message, Array.FindAll(targets, each => each.Topic is null), targets.Length);
         await publisher.WhenEmpty().WithinAsync(connection.Client.Caller.Timeout, connection.Client.Time, default);
         ReplyException.ThrowIfInvalid(routed.Exists(each => each.Message is { IsRefused: true } or { CopiesLeft: > 0 })
             ? "partial tx completion: a transient queue is full or unavailable"

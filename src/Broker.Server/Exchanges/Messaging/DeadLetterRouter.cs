@@ -47,7 +47,15 @@ internal sealed class DeadLetterRouter(
                 foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
                     await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
                 foreach (Letter done in pending.Where(each => each.Error is null))
-                    monitor.Count(done.Written.Count == 0 ? FlowEvent.Discarded : FlowEvent.Republished);
+                {
+                    int written = done.Written.Count;
+                    FlowEvent outcome = written == 0 ? FlowEvent.Discarded : FlowEvent.Republished;
+                    if (queue.HoldsDelays)
+                        monitor.Count(outcome); // Its exchange counted it when it was published.
+                    else
+                        monitor.Count(outcome, queue.VirtualHost, queue.Settings.DeadLetterExchange, written);
+                }
+
                 pending.RemoveAll(each => each.Error is null);
                 cause = pending.FirstOrDefault()?.Error;
             }

@@ -24,7 +24,7 @@ internal enum FlowEvent
 }
 
 /// <summary>The metrics and health of exchanges and transient queues. Thread-safe.</summary>
-internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
+internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider time, ILogger logger)
 {
     private const string Backlog = "transient_queue_backlog";
 
@@ -37,6 +37,13 @@ internal sealed partial class FlowMonitor(TimeProvider time, ILogger logger)
     public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
 
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
+
+    /// <summary>Counts a message that has entered an exchange, and has so many destinations.</summary>
+    public void Count(FlowEvent kind, string host, string exchange, int copies)
+    {
+        Count(kind);
+        traffic.Count(host, exchange, copies);
+    }
 
     public void AddBlocked(int change) => Interlocked.Add(ref _blocked, change);
 

@@ -61,7 +61,7 @@ internal sealed class MessageChannel
                 _publisher.Prepare(message, mandatory, _replies is { IsActive: true } ? _replies.Queue.Name : null);
             RouteTarget[] targets = _publisher.Route(pending, isFinal: _transaction is null);
             if (_transaction is null)
-                _publisher.Send(pending, targets, targets.Length > 0);
+                _publisher.Send(pending, targets, targets.Length);
             else
                 _transaction.Publish(pending);
             return Task.CompletedTask;

@@ -49,6 +49,13 @@ internal sealed class QueueRemover(
         }
     }
 
+    public int CountQueuesOf(long connection)
+    {
+        ExchangeTopology topology = log.Image.Topology;
+        lock (_gate)
+            return _owned.GetValueOrDefault(connection)?.Count(each => topology.FindQueue(each.Id) is not null) ?? 0;
+    }
+
     public Task CloseConnectionAsync(long connection)
     {
         List<QueueDeclaration>? queues;

@@ -183,6 +183,8 @@ internal sealed class TopologySession(
         string source, BindingKind kind, string destination, string key, FieldTable arguments) =>
         ChangeAsync(new(host, Strip(source), kind, Strip(destination), key, arguments), isBound: false);
 
+    public int CountExclusiveQueues() => cleanup.CountQueuesOf(Volatile.Read(ref _connection));
+
     /// <summary>Deletes the exclusive queues. It never fails, and may be repeated.</summary>
     public Task CloseAsync()
     {

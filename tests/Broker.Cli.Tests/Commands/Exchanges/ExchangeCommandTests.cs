@@ -45,5 +45,21 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         Assert.Equal(1, (await RunAsync("policy delete p --vhost pol")).Code);
     }
 
+    [Fact]
+    public async Task A_message_is_published_although_AMQP_is_off_and_one_without_a_route_fails()
+    {
+        string topic = await cli.NewTopicAsync();
+        (await RunAsync($"exchange bind amq.topic --topic {topic} --key cli.*")).Success();
+        const string Publish = "exchange publish amq.topic --body hello --header n=1 --key";
+
+        Assert.Contains("would publish to 1", (await RunAsync($"{Publish} cli.a --dry-run")).Success());
+        Assert.Contains(topic, (await RunAsync($"{Publish} cli.a")).Success());
+
+        Assert.Equal("hello\n", (await RunAsync($"consume {topic} --from earliest -e")).Success());
+        Assert.Equal(3, (await RunAsync($"{Publish} typo")).Code);
+        Assert.Equal(2, (await RunAsync($"{Publish} cli.a --file too")).Code);
+        Assert.Matches(@"amq.direct +direct +0 +0 +0", (await RunAsync("exchange list --rates")).Success());
+    }
+
     private Task<CliResult> RunAsync(string line) => cli.RunAsync(line.Split(' '));
 }

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Connections;
+
+namespace Broker.Cli.Commands.Connections;
+
+/// <summary><c>broker connection close ID</c></summary>
+internal sealed class CloseConnectionCommand : ClientCommand
+{
+    private readonly Argument<string> _id = new("id") { Description = "An id from `broker connection list`" };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only print the effects" };
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Also close a connection that has exclusive queues, whose messages are then discarded",
+    };
+
+    public CloseConnectionCommand()
+        : base("close", "Close one client connection; the client may connect again")
+    {
+        Arguments.Add(_id);
+        Options.AddAll(_dryRun, _force, _format);
+    }
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        (string id, bool closes) = (parsed.GetRequiredValue(_id), !parsed.GetValue(_dryRun));
+        ClosedConnection result = await client.ClientConnections.CloseAsync(id, validateOnly: true, token);
+        if (closes && result.ExclusiveQueues > 0 && !parsed.GetValue(_force))
+        {
+            throw new UsageException($"closing it deletes its {result.ExclusiveQueues} exclusive queue(s) and their "
+                + "messages; add --force if you intend that");
+        }
+
+        if (closes)
+            result = await client.ClientConnections.CloseAsync(id, token: token);
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+        {
+            Json.Print(new JsonObject
+            {
+                ["closed"] = closes,
+                ["connection"] = ListConnectionsCommand.JsonOf(result.Connection),
+                ["effect"] = result.Effect,
+                ["exclusiveQueues"] = result.ExclusiveQueues,
+            });
+            return;
+        }
+
+        ListConnectionsCommand.Print([result.Connection]);
+        string queues = result.ExclusiveQueues > 0 ? $", with {result.ExclusiveQueues} exclusive queue(s)" : "";
+        Console.WriteLine($"{(closes ? "closed" : "would close")} connection {id}{queues}. {result.Effect}");
+    }
+}

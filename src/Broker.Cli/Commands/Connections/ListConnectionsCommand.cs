@@ -1,0 +1,85 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Broker.Cli.Output;
+using Broker.Client;
+using Broker.Protocol.Admin.Connections;
+
+namespace Broker.Cli.Commands.Connections;
+
+/// <summary><c>broker connection list</c></summary>
+internal sealed class ListConnectionsCommand : ClientCommand
+{
+    private readonly Option<OutputFormat> _format = CommonOptions.Format();
+    private readonly Option<string?> _user = new("--user") { Description = "Only the connections of this user" };
+    private readonly Option<string?> _client = new("--client") { Description = "Only those with this client id" };
+    private readonly Option<int?> _broker = new("--broker") { Description = "Only those to the broker with this id" };
+    private readonly Option<string?> _protocol = new("--protocol")
+    {
+        Description = "Only kafka, amqp-0-9-1, amqp (1.0) or http",
+    };
+
+    private readonly Option<string?> _search = new("--search")
+    {
+        Description = "Only those with this text in their user, client id, address, software or virtual host",
+    };
+
+    public ListConnectionsCommand()
+        : base("list", "List the client connections of all brokers, by user and client id") =>
+        Options.AddAll(_user, _client, _protocol, _broker, _search, _format);
+
+    public static JsonObject JsonOf(ConnectionDescription each) => new()
+    {
+        ["id"] = each.Id,
+        ["broker"] = each.Broker,
+        ["protocol"] = each.Protocol,
+        ["listener"] = each.Listener,
+        ["address"] = each.Address,
+        ["principal"] = each.Principal,
+        ["clientId"] = each.ClientId,
+        ["software"] = each.Software,
+        ["virtualHost"] = each.VirtualHost,
+        ["connectedAt"] = each.ConnectedAt,
+        ["ageMs"] = each.AgeMs,
+        ["idleMs"] = each.IdleMs,
+        ["requestsInFlight"] = each.RequestsInFlight,
+    };
+
+    public static void Print(IEnumerable<ConnectionDescription> connections) => TextTable.Print(
+        ["ID", "USER", "CLIENT", "PROTOCOL", "ADDRESS", "AGE", "IDLE", "SOFTWARE"],
+        connections.Select(string[] (each) =>
+        [
+            each.Id, each.Principal ?? "(authenticating)", each.ClientId is [_, ..] id ? id : "-", each.Protocol,
+            each.Address, Seconds(each.AgeMs), Seconds(each.IdleMs), each.Software ?? "-",
+        ]));
+
+    protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
+    {
+        ListConnectionsRequest request = new(
+            parsed.GetValue(_search), parsed.GetValue(_user), parsed.GetValue(_client), parsed.GetValue(_protocol),
+            parsed.GetValue(_broker));
+        List<ConnectionDescription> all = [];
+        SortedSet<int> unavailable = [];
+        do
+        {
+            ConnectionPage page = await client.ClientConnections.ListAsync(request, token);
+            all.AddRange(page.Items);
+            unavailable.UnionWith(page.Unavailable);
+            request = request with { After = page.Next };
+        }
+        while (request.After is not null);
+
+        if (parsed.GetValue(_format) == OutputFormat.Json)
+            Json.Print(all.Select(JsonOf));
+        else
+            Print(all);
+        foreach (int broker in unavailable)
+        {
+            ExitCode = 1;
+            await Console.Error.WriteLineAsync(
+                $"broker: the list lacks broker {broker}, which did not respond, or the feature level is below 12");
+        }
+    }
+
+    private static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000} s");
+}

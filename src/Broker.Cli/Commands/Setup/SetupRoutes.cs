@@ -1,0 +1,87 @@
+using System.Text;
+using Broker.Cli.Input;
+using Broker.Cli.Output;
+using Broker.Cli.Setup;
+using Broker.Cli.Setup.Files;
+using Broker.HttpApi;
+using Broker.HttpApi.Errors;
+using Broker.HttpApi.Pipeline;
+using Broker.Model.Acls;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace Broker.Cli.Commands.Setup;
+
+/// <summary>
+/// <c>broker export</c>, and <c>broker apply</c> without <c>--yes</c>, over HTTP. They run as the caller, and change
+/// nothing. The executable adds them, because setup files also work with Apache Kafka, and so belong to the CLI.
+/// </summary>
+internal static class SetupRoutes
+{
+    /// <summary>The memory for the syntax tree, the resources and the changes.</summary>
+    private const int MemoryPerFileByte = 48;
+
+    /// <summary>The memory for a topic's configs, including those that it inherits.</summary>
+    private const int MemoryPerTopic = 8 << 10;
+
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        RouteGroupBuilder routes = api.MapGroup("/setup").WithTags("Setup");
+        routes.MapGet("", ExportAsync).WithName("exportSetup")
+            .WithSummary("Export the cluster as a YAML setup file; prefix and only are lists with commas");
+        routes.MapPost("/plan", PlanAsync).WithName("planSetup")
+            .WithSummary("Return the plan for the setup file in the body, as `broker apply --format json` prints it");
+    }
+
+    internal static Task<IResult> ExportAsync(ApiCall call, string? prefix, string? only) => RunAsync(call, async () =>
+    {
+        await call.ReserveAsync(MemoryOf(call, fileBytes: 0));
+        SetupExport export = await SetupExport.ReadAsync(call.Client, ScopeOf(prefix, only), call.Token);
+        string notes = string.Concat(export.Notes.Select(note => $"# note: {PlainText.Line(note)}\n"));
+        return Results.Text(notes + YamlOutput.Of(export.ToDocument()), "application/yaml", Encoding.UTF8);
+    });
+
+    internal static Task<IResult> PlanAsync(ApiCall call, string? prefix, string? only, bool? prune) =>
+        RunAsync(call, async () =>
+        {
+            PlanOptions options = new()
+            {
+                Scope = ScopeOf(prefix, only),
+                Prune = prune == true,
+                Caller = call.UserName,
+                ReadsPasswords = false,
+            };
+            string text = await ReadFileAsync(call);
+            await call.ReserveAsync(MemoryOf(call, text.Length));
+            var file = SetupFile.Parse("file", text, maxExpandedSize: 2 * JsonBody.MaxAdminBytes);
+            SetupPlan plan = await SetupPlan.CreateAsync(call.Client, file, options, call.Token);
+            return Results.Text(Json.Line(PlanOutput.ToJson(plan)), JsonBody.MediaType, Encoding.UTF8);
+        });
+
+    private static async Task<IResult> RunAsync(ApiCall call, Func<Task<IResult>> route)
+    {
+        call.RequireCluster(AclOperation.Describe);
+        try
+        {
+            return await route();
+        }
+        catch (UsageException mistakes)
+        {
+            throw ProblemException.Invalid(mistakes.Message, "Correct the file or the scope, and try again.");
+        }
+    }
+
+    private static async Task<string> ReadFileAsync(ApiCall call)
+    {
+        using var body = new JsonBody(call);
+        await body.ReceiveAdminAsync(anyType: true);
+        return ConfigText.Decode(body.Bytes.ToArray());
+    }
+
+    private static long MemoryOf(ApiCall call, int fileBytes) =>
+        ((long)MemoryPerFileByte * fileBytes) + ((long)MemoryPerTopic * call.Node.Cluster!.Image.Topics.Count);
+
+    private static SetupScope ScopeOf(string? prefix, string? only) =>
+        ScopeOptions.Parse(prefix?.Split(',', StringSplitOptions.TrimEntries) ?? [], only is null ? [] : [only]);
+}

@@ -1,0 +1,49 @@
+using Broker.Client.Moving;
+using Broker.Model;
+using Broker.Model.Balancing;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Replicas;
+
+namespace Broker.Client.Fallbacks;
+
+/// <summary>Changes a replication factor from the client, on Apache Kafka and on brokers up to 1.2.0.</summary>
+internal static class ReplicationFallback
+{
+    public static async Task<ReplicationChange> RunAsync(
+        BrokerClient client, SetReplicationRequest request, string failed, CancellationToken token)
+    {
+        (string name, int factor, bool validateOnly) = request;
+        ClusterLayout cluster = await ClusterLayout.ReadAsync(client, token).ConfigureAwait(false);
+        TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token).ConfigureAwait(false);
+        if (cluster.Moves.FirstOrDefault(move => move.Topic == name
+            && move.Replicas.Count - move.Removing.Count != factor) is { } other)
+        {
+            throw new RequestException(
+                ErrorCode.ReassignmentInProgress, failed,
+                $"{name}/{other.Partition} is being reassigned, so nothing was changed: wait for it "
+                + "(`broker cluster reassignments --watch`), or cancel it");
+        }
+
+        ReplicaLayout layout = PlannerInput.Of(cluster);
+        var partitions = topic.Partitions.ToDictionary(each => each.Index);
+        if (ReplicationFactorPlan.Run(layout, name, factor, FaultOf) is { } obstacle)
+            throw new RequestException(ErrorCode.InvalidReplicationFactor, failed, obstacle);
+
+        List<ReplicaChange> changes = [];
+        foreach (PlannedMove move in layout.Moves().OrderBy(each => each.Partition.Partition))
+        {
+            ReplicaMove target = new(name, move.Partition.Partition, move.To) { AllowsFactorChange = true };
+            if (!validateOnly)
+                await client.Balancer.MoveAsync(target, token).ConfigureAwait(false);
+            changes.Add(new(target.Partition, IdsOf(move.From), IdsOf(move.To), move.Bytes, move.Bytes));
+        }
+
+        return new(changes);
+
+        int FaultOf(int index, BrokerId replica) => partitions[index].Offline.Contains(replica) ? 2
+            : partitions[index].InSync.Contains(replica) ? 0
+            : 1;
+    }
+
+    private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(each => each.Value)];
+}

@@ -1,0 +1,6 @@
+namespace Broker.Protocol.Admin.Exchanges;
+
+/// <summary>The queues and topics that get a copy of a message. Without any, the message is dropped.</summary>
+/// <param name="Destinations">Those that the caller may describe.</param>
+/// <param name="Count">All of them, including those that the caller may not describe.</param>
+public sealed record MessageRoute(IReadOnlyList<RouteDestination> Destinations, int Count);

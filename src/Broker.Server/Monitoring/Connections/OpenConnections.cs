@@ -1,0 +1,125 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Broker.Model;
+using Broker.Protocol.Admin.Connections;
+
+namespace Broker.Server.Monitoring.Connections;
+
+/// <summary>The client connections of all protocols on this broker. Thread-safe.</summary>
+internal sealed class OpenConnections(BrokerId self, TimeProvider time)
+{
+    /// <summary>A client that does not read its last responses is cut off after this time.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<long, Entry> _open = [];
+
+    /// <summary>Differs between the runs of a broker, so that an old id cannot close a new connection.</summary>
+    private readonly string _idPrefix = string.Create(
+        CultureInfo.InvariantCulture, $"{self}-{time.GetUtcNow().ToUnixTimeMilliseconds() & 0xffffff:x6}-");
+
+    private long _lastNumber;
+
+    /// <summary>Null if the text is no connection id.</summary>
+    public static BrokerId? BrokerOf(string id) =>
+        id.Split('-') is [var broker, _, _] && int.TryParse(broker, CultureInfo.InvariantCulture, out int value)
+            ? new(value)
+            : null;
+
+    /// <summary>Lists a connection until the result is disposed.</summary>
+    public IDisposable Add(IOpenConnection connection)
+    {
+        Entry entry = new(this, Interlocked.Increment(ref _lastNumber), connection)
+        {
+            Opened = time.GetTimestamp(),
+            ConnectedAt = time.GetUtcNow().ToUnixTimeMilliseconds(),
+        };
+        return _open[entry.Number] = entry;
+    }
+
+    /// <summary>Leaves out the tunnels.</summary>
+    public ConnectionPage List(ListConnectionsRequest request)
+    {
+        ConnectionDescription[] matches =
+        [
+            .. from each in Summaries()
+               where !each.IsTunnel && Matches(each, request)
+               select InfoOf(each),
+        ];
+        return ConnectionOrder.PageOf(matches, request, matches.Length, hasMore: false);
+    }
+
+    public ConnectionReport ListKafka(ConnectionQuery query)
+    {
+        ConnectionSummary[] matches =
+            [.. Summaries().Where(each => each.Protocol == ConnectionDescription.Kafka && each.Contains(query.Search))];
+        ConnectionSummary[] rest = [.. matches.Where(each => each.Id > query.After).OrderBy(each => each.Id)];
+        return new([.. rest.Take(query.Limit)], matches.Length, rest.Length > query.Limit);
+    }
+
+    /// <summary>Null if this broker has no such connection.</summary>
+    public ClosedConnection? Close(CloseConnectionRequest request)
+    {
+        if (!request.Id.StartsWith(_idPrefix, StringComparison.Ordinal)
+            || !long.TryParse(request.Id.AsSpan(_idPrefix.Length), CultureInfo.InvariantCulture, out long number)
+            || _open.GetValueOrDefault(number) is not { IsClosing: false } entry
+            || SummaryOf(entry) is not { IsTunnel: false } summary)
+        {
+            return null;
+        }
+
+        ClosedConnection closed = new(InfoOf(summary), EffectOf(summary.Protocol), entry.Connection.ExclusiveQueues);
+        if (!request.ValidateOnly)
+            _ = CloseAsync(entry);
+        return closed;
+    }
+
+    private static bool Matches(ConnectionSummary each, ListConnectionsRequest request) =>
+        (request.User is null || each.Principal == request.User || each.Principal == $"User:{request.User}")
+        && (request.ClientId ?? each.ClientId) == each.ClientId
+        && (request.Protocol ?? each.Protocol) == each.Protocol
+        && (request.Search is null or "" || each.Contains(request.Search));
+
+    private static string EffectOf(string protocol) => protocol switch
+    {
+        ConnectionDescription.Amqp091 => "Its unacknowledged messages are delivered again, and its transactions roll "
+            + "back. An auto-delete queue that loses its last consumer is deleted.",
+        ConnectionDescription.Amqp => "Its unsettled messages are delivered again, and its transactions roll back. "
+            + "Its temporary queues and non-durable subscriptions are deleted.",
+        ConnectionDescription.Kafka => "Its requests in flight are completed first. The client stays in its group.",
+        _ => "Its requests have five seconds to finish. The locks of its jobs stay until they expire.",
+    } + " Most clients connect again at once.";
+
+    private async Task CloseAsync(Entry entry)
+    {
+        entry.IsClosing = true;
+        entry.Connection.Close();
+        await Task.Delay(Grace, time);
+        if (_open.ContainsKey(entry.Number))
+            entry.Connection.Abort();
+    }
+
+    private IEnumerable<ConnectionSummary> Summaries() => _open.Values.Where(each => !each.IsClosing).Select(SummaryOf);
+
+    private ConnectionSummary SummaryOf(Entry entry) => entry.Connection.Describe() with
+    {
+        Id = entry.Number,
+        ConnectedAt = entry.ConnectedAt,
+        AgeMs = (long)time.GetElapsedTime(entry.Opened).TotalMilliseconds,
+    };
+
+    private ConnectionDescription InfoOf(ConnectionSummary each) => new(
+        _idPrefix + each.Id.ToString(CultureInfo.InvariantCulture), self.Value, each.Protocol, each.Listener,
+        each.Address, each.Principal, each.ClientId, each.Software, each.VirtualHost, each.ConnectedAt, each.AgeMs,
+        each.IdleMs, each.RequestsInFlight);
+
+    private sealed record Entry(OpenConnections Owner, long Number, IOpenConnection Connection) : IDisposable
+    {
+        public long Opened { get; init; }
+
+        public long ConnectedAt { get; init; }
+
+        public bool IsClosing { get; set; }
+
+        public void Dispose() => Owner._open.TryRemove(Number, out _);
+    }
+}
