@@ -128,7 +128,7 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
         return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text)!;
     }
 
-    /// <summary>Saves the page in both themes, if <c>BROKER_SCREENSHOTS</c> names a directory.</summary>
+    /// <summary>Saves the page in both themes and narrow, if <c>BROKER_SCREENSHOTS</c> names a directory.</summary>
     protected async Task ScreenshotAsync(string name)
     {
         if (Environment.GetEnvironmentVariable("BROKER_SCREENSHOTS") is not { } directory)
@@ -140,5 +140,10 @@ public abstract class ConsoleTest(ConsoleFixture fixture) : IAsyncLifetime
             await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
             await Page.ScreenshotAsync(new() { Path = Path.Combine(directory, $"{name}-{scheme}.png") });
         }
+
+        PageViewportSizeResult size = Page.ViewportSize!;
+        await Page.SetViewportSizeAsync(420, 900);
+        await Page.ScreenshotAsync(new() { Path = Path.Combine(directory, $"{name}-Narrow.png") });
+        await Page.SetViewportSizeAsync(size.Width, size.Height);
     }
 }

@@ -12,6 +12,27 @@ namespace Broker.Browser.Tests;
 [Trait("Tier", "Full")]
 public sealed class ListTests(ConsoleFixture fixture) : ConsoleTest(fixture)
 {
+    [Fact]
+    public async Task The_criteria_and_order_of_the_message_browser_survive_a_reload()
+    {
+        await CreateTopicAsync("linked");
+        await ProduceAsync("linked", new { value = "a & b" }, new { value = "c" }, new { value = "longer a & b" });
+        await OpenAsync("/topics/linked");
+        await Field("Start from").SelectOptionAsync("time");
+        await Field("Local time").FillAsync("2020-01-01T09:00");
+        await Field("Filter").FillAsync("a & b");
+        await Button("Search").ClickAsync();
+        await Expect(Records).ToHaveTextAsync(["a & b", "longer a & b"]);
+        await Button("Size").ClickAsync();
+        await Expect(Records).ToHaveTextAsync(["longer a & b", "a & b"]);
+
+        await Page.ReloadAsync();
+
+        await Expect(Records).ToHaveTextAsync(["longer a & b", "a & b"]);
+        await Expect(Field("Filter")).ToHaveValueAsync("a & b");
+        Assert.Contains("time=2020-01-01T00%3A00", Page.Url);
+    }
+
     private ILocator Names => Rows.Locator("td:first-child a");
 
     private ILocator Sorted => Main.Locator("th[aria-sort]");

@@ -7,8 +7,8 @@ import { clusterOperations } from "../shell/session.js";
 import { openForm } from "../ui/dialog.js";
 import { input, numberInput, optionalNumber, select } from "../ui/forms.js";
 import { PagedList } from "../ui/paging.js";
+import { sortedTable } from "../ui/sorting.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { badge, button, card, meter, muted, needs, toast } from "../ui/widgets.js";
 
 /**
@@ -119,6 +119,6 @@ export function ownTeams(lifetime) {
     /** @type {Poll<{ items: Team[] }>} */
     const poll = new Poll(lifetime, 5000, signal => get("/teams", signal));
     return () => poll.data?.items.length
-        ? card("Team limits", table(poll.data.items, team => team.prefix, COLUMNS))
+        ? card("Team limits", sortedTable("teams", poll.data.items, team => team.prefix, COLUMNS))
         : null;
 }

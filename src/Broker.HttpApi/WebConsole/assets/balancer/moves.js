@@ -3,7 +3,7 @@ import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, sentence } from "../core/format.js";
 import { LocalPages } from "../ui/paging.js";
-import { table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, link, muted } from "../ui/widgets.js";
 
 /**
@@ -12,7 +12,7 @@ import { badge, link, muted } from "../ui/widgets.js";
  */
 
 /** Marks the brokers that the other list lacks. @param {number[]} ids @param {number[]} other @param {boolean} isNew */
-const replicas = (ids, other, isNew) => h("div.row.ids", {},
+export const replicas = (ids, other, isNew) => h("div.row.ids", {},
     ids.map(id => badge(`${id}`, other.includes(id) ? "plain" : isNew ? "good" : "warn")));
 
 /** @type {Column<Move>[]} */
@@ -20,7 +20,7 @@ const COLUMNS = [
     ["Partition", ({ topic, partition }) => link(path`/raft/${topic}/${partition}`, `${topic}-${partition}`), "mono"],
     ["From", move => replicas(move.from, move.to, false)],
     ["To", move => replicas(move.to, move.from, true)],
-    ["Data", move => move.bytes ? bytes(move.bytes) : muted("–"), "number"],
+    numeric("Data", move => move.bytes || null, bytes),
     ["Reason", move => [badge(sentence(move.reason)), " ", sentence(move.explanation)]],
 ];
 
@@ -31,5 +31,6 @@ export function moveList(title, whenEmpty, extraColumns = []) {
         h("h2", {}, title),
         moves.length === 0
             ? muted(whenEmpty)
-            : pages.view(moves, page => table(page, move => page.indexOf(move), [...COLUMNS, ...extraColumns])));
+            : pages.table(title.split(" ")[0].toLowerCase(), moves, move => moves.indexOf(move),
+                [...COLUMNS, ...extraColumns]));
 }

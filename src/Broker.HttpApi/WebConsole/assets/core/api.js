@@ -98,11 +98,12 @@ export function onWarning(show) {
 
 /**
  * @param {"POST" | "PUT" | "PATCH" | "DELETE"} method @param {string} route
- * @param {object | string} [body] A string is JSON already.
+ * @param {object | string} [body] A string or a file is sent as it is.
  * @returns {Promise<any>}
  */
 export async function send(method, route, body) {
-    const response = await request(route, { method, body: typeof body === "string" ? body : JSON.stringify(body) });
+    const isEncoded = typeof body === "string" || body instanceof Blob;
+    const response = await request(route, { method, body: isEncoded ? body : JSON.stringify(body) });
     const warning = response.headers.get("X-Warning");
     if (warning) warn(warning);
     return JSON.parse(await response.text() || "null");

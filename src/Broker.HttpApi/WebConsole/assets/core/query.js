@@ -2,6 +2,7 @@
 
 /** @import { Query } from "./api.js" */
 import { redraw } from "./dom.js";
+import { dateTime } from "./format.js";
 
 /** @type {string | undefined} */
 let known;
@@ -39,6 +40,25 @@ export function writeQuery(changes) {
     known = location.hash;
     redraw();
 }
+
+/**
+ * The values of a form that the URL has. Its times are in UTC, so that a link means the same in every time zone.
+ * @param {Record<string, string>} defaults By the name of each field. @param {string[]} times The local times.
+ */
+export const readForm = (defaults, times) => Object.fromEntries(Object.entries(defaults).map(([name, initial]) => {
+    const value = readQuery(name) ?? initial;
+    if (!times.includes(name)) return [name, value];
+    return [name, Date.parse(value) >= 0 ? dateTime(Date.parse(value)).slice(0, -4).replace(" ", "T") : ""];
+}));
+
+/**
+ * The inverse of readForm. Defaults are left out.
+ * @param {Record<string, string>} defaults @param {string[]} times @param {Record<string, string>} values
+ */
+export const writeForm = (defaults, times, values) => writeQuery(Object.fromEntries(Object.keys(defaults).map(name => {
+    const value = values[name] && values[name] !== defaults[name] ? values[name] : null;
+    return [name, value && times.includes(name) ? new Date(value).toISOString() : value];
+})));
 
 /**
  * A parameter of one of several lists on a page.

@@ -2,12 +2,15 @@
 import { path, send, withQuery } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { parseExact } from "../core/exact.js";
+import { compact } from "../core/format.js";
 import { clusterOperations } from "../shell/session.js";
 import { confirmDeletion, openForm } from "../ui/dialog.js";
 import { PagedList } from "../ui/paging.js";
 import { empty } from "../ui/states.js";
+import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs } from "../ui/widgets.js";
 import { declare, FORMS, setPolicy } from "./forms.js";
+import { publish } from "./publish.js";
 
 /** @typedef {Record<string, any>} Item A virtual host, exchange, declared queue, binding or policy. */
 
@@ -34,7 +37,7 @@ const bindingsLink = name => link(path`/exchanges/bindings/${name}`, name);
 
 /** @type {Record<string, Column<Item>>} */
 const SHARED = {
-    name: ["Name", item => bindingsLink(item.name)],
+    name: ["Name", item => bindingsLink(item.name), "name"],
     host: ["Virtual host", item => item.virtualHost],
     flags: ["Flags", item => h("div.row", {}, Object.entries(FLAGS).map(([key, text]) => item[key] && badge(text)))],
     arguments: ["Arguments", item => pairs(item.arguments)],
@@ -47,7 +50,14 @@ const KINDS = {
         hint: "An exchange routes the messages of RabbitMQ clients to queues, topics and other exchanges.",
         loss: "Its bindings are removed, and publishing to it fails.",
         columns: [
-            SHARED.name, SHARED.host, ["Type", item => item.type], SHARED.flags, SHARED.arguments, ["Policy", settings],
+            SHARED.name,
+            SHARED.host,
+            ["Type", item => item.type, "nowrap"],
+            SHARED.flags,
+            ["Settings", item => [...pairs(item.arguments), ...settings(item)]],
+            numeric("In/s", item => item.rates?.published, compact),
+            numeric("Out/s", item => item.rates?.routed, compact),
+            numeric("Unroutable/s", item => item.rates?.unroutable, compact),
         ],
     },
     bindings: {
@@ -55,10 +65,10 @@ const KINDS = {
         hint: "A binding sends the matching messages of an exchange to a queue, topic or exchange.",
         loss: "Messages that match no other binding are dropped or returned.",
         columns: [
-            ["Source", item => bindingsLink(item.source)],
+            ["Source", item => bindingsLink(item.source), "name"],
             SHARED.host,
             ["Destination", ({ destination: name, destinationType: type }) =>
-                [badge(type), " ", type === "topic" ? link(path`/topics/${name}`, name) : bindingsLink(name)]],
+                [badge(type), " ", type === "topic" ? link(path`/topics/${name}`, name) : bindingsLink(name)], "name"],
             ["Routing key", item => item.routingKey],
             SHARED.arguments,
         ],
@@ -123,7 +133,8 @@ function remove(route, item, refresh) {
 const SORTS = {
     Name: "name", "Virtual host": "virtual_host", Type: "type", Source: "source", Destination: "destination",
     "Routing key": "routing_key", "Stored in": "topic", Pattern: "pattern", "Applies to": "apply_to",
-    Priority: "priority", "Prefix in topics and ACLs": "prefix",
+    Priority: "priority", "Prefix in topics and ACLs": "prefix", "In/s": "published", "Out/s": "routed",
+    "Unroutable/s": "unroutable",
 };
 
 /** @param {AbortSignal} lifetime @param {string} [tab] @param {string} [search] */
@@ -132,19 +143,24 @@ export function exchangesPage(lifetime, tab, search) {
     if (!Object.hasOwn(KINDS, route)) return () => empty("Page not found");
     const title = TABS[route].toLowerCase();
     /** @type {PagedList<Item>} A binding is deleted by its arguments, so their numbers must stay exact. */
-    const list = new PagedList(lifetime, `/${route}`, { search },
+    const list = new PagedList(lifetime, `/${route}`, { search, usage: route === "exchanges" || null },
         { parse: parseExact, sorts: SORTS, toggles: route === "exchanges" ? ["builtIn"] : [] });
     const refresh = () => list.poll.refresh();
     const create = route === "policies" ? setPolicy : declare;
     return () => {
         const permission = route === "vhosts" ? needs(clusterOperations(), "Alter") : {};
         /** @param {Item} item */
-        const actions = item => !item.isBuiltIn && item.prefix !== "" && button("Delete",
-            () => remove(route, item, refresh),
-            { class: "danger", ...permission, "aria-label": `Delete ${labelOf(item)}` });
+        const actions = item => [
+            route === "exchanges" && !item.internal
+                && button("Publish", () => publish(item), { "aria-label": `Publish to ${item.name}` }),
+            !item.isBuiltIn && item.prefix !== "" && button("Delete", () => remove(route, item, refresh),
+                { class: "danger", ...permission, "aria-label": `Delete ${labelOf(item)}` }),
+        ];
         return [
-            heading("Exchanges",
-                button(FORMS[route].title, () => create(route, refresh), { class: "primary", ...permission })),
+            heading("Exchanges", [
+                button("Publish message", () => publish({})),
+                button(FORMS[route].title, () => create(route, refresh), { class: "primary", ...permission }),
+            ]),
             tabs("/exchanges", TABS, route),
             h("div.row", {},
                 list.search(`Search ${title}`), route === "exchanges" && list.toggle("Show built-in", "builtIn")),

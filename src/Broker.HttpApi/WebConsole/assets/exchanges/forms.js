@@ -19,7 +19,8 @@ function typed(text) {
 }
 
 /** @param {string} text */
-const tableOf = text => Object.fromEntries(parsePairs(text).map(({ key, value }) => [key, typed(value.trim())]));
+export const tableOf = text =>
+    Object.fromEntries(parsePairs(text).map(({ key, value }) => [key, typed(value.trim())]));
 
 /** @param {string} label @param {string} name */
 const inHost = (label, name) => h("div.pair", {},

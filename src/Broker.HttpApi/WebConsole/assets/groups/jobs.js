@@ -11,8 +11,9 @@ import { exportMessage } from "../messages/export.js";
 import { DECODED, decode } from "../messages/record.js";
 import { select, valuesOf } from "../ui/forms.js";
 import { PAGE_SIZE, pageButtons } from "../ui/paging.js";
+import { sortedTable } from "../ui/sorting.js";
 import { empty, loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, button, muted } from "../ui/widgets.js";
 
 /** @typedef {Message & { deliveryCount: number, delayedUntil: ?number, isLocked: boolean }} Job */
@@ -33,7 +34,7 @@ const headerColumn = (title, name) =>
     [title, job => headerOf(job, name) ? preview(headerOf(job, name), 16) : muted("–"), "nowrap"];
 
 /** @param {Job[]} jobs @param {(job: Job) => void} open */
-const jobTable = (jobs, open) => table(jobs, job => `${job.partition} ${job.offset}`, [
+const jobTable = (jobs, open) => sortedTable("jobs", jobs, job => `${job.partition} ${job.offset}`, [
     ["Value", job => h("button.cell", { title: "Open record", onclick: () => open(job) }, preview(job.value)),
         "mono clip value"],
     ["State", stateOf],

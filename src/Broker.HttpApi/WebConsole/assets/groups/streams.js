@@ -2,7 +2,6 @@ import { path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count } from "../core/format.js";
 import { LocalPages } from "../ui/paging.js";
-import { table } from "../ui/table.js";
 import { badge, link, muted } from "../ui/widgets.js";
 
 /**
@@ -30,18 +29,18 @@ export function streamsSections() {
     const topologyPages = new LocalPages();
     return (/** @type {Streams} */ { members, subtopologies }) => h("div.stack", {},
         members.length > 0 && h("h2", {}, "Tasks"),
-        members.length > 0 && memberPages.view(members, page => table(page, member => member.id, [
+        members.length > 0 && memberPages.table("tasks", members, member => member.id, [
             ["Member id", member => member.id, "mono muted"],
             ["Process", member => member.processId, "mono"],
             ["Endpoint", member => member.endpoint ?? muted("–"), "mono nowrap"],
             ["Active", member => tasks(member.activeTasks)],
             ["Standby", member => tasks(member.standbyTasks)],
-        ])),
+        ]),
         h("h2", {}, "Topology"),
-        topologyPages.view(subtopologies, page => table(page, part => part.id, [
+        topologyPages.table("topology", subtopologies, part => part.id, [
             ["Subtopology", part => part.id],
             ["Reads", part => topics([...part.sourceTopics, ...part.repartitionSourceTopics])],
             ["Repartitions to", part => topics(part.repartitionSinkTopics)],
             ["Changelogs", part => topics(part.changelogTopics)],
-        ])));
+        ]));
 }

@@ -4,9 +4,11 @@
 /** @import { Message } from "./record.js" */
 import { h, redraw } from "../core/dom.js";
 import { bytes, count, dateTime, plural } from "../core/format.js";
+import { readForm, writeForm } from "../core/query.js";
 import { input, numberInput, select, timeInput, valuesOf } from "../ui/forms.js";
+import { sortedTable } from "../ui/sorting.js";
 import { empty, failure, loading } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, button, muted, needs } from "../ui/widgets.js";
 import { preview, showMessage } from "./detail.js";
 import { exportMessage, exportRecords } from "./export.js";
@@ -17,9 +19,19 @@ import { Search } from "./search.js";
 
 const STARTS = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time", live: "Live tail" };
 const FIELDS_HELP = "Conditions on the value's JSON fields, or on $key, with = != < <= > >= or ~ (contains)";
+const CRITERIA = { start: "newest", offset: "", time: "", partition: "", filter: "", fields: "" };
+
+/** @param {Message} message */
+const keyOf = message => `${message.partition} ${message.offset}`;
+
+function readCriteria() {
+    const criteria = readForm(CRITERIA, ["time"]);
+    const isComplete = Object.hasOwn(STARTS, criteria.start) && criteria[criteria.start] !== "";
+    return isComplete ? criteria : { ...criteria, start: CRITERIA.start };
+}
 
 /** @param {Message[]} messages @param {Column<Message>[]} extraColumns @param {(message: Message) => void} open */
-const messageTable = (messages, extraColumns, open) => table(messages, each => `${each.partition} ${each.offset}`, [
+const messageTable = (messages, extraColumns, open) => sortedTable("records", messages, keyOf, [
     ["Time", each => dateTime(each.timestamp), "nowrap muted"],
     numeric("Partition", each => each.partition),
     numeric("Offset", each => each.offset),
@@ -28,7 +40,7 @@ const messageTable = (messages, extraColumns, open) => table(messages, each => `
         "mono clip value"],
     ...extraColumns,
     numeric("Headers", each => each.headers.length || null),
-    ["Size", each => bytes(sizeOf(each)), "number muted"],
+    ["Size", each => bytes(sizeOf(each)), "number muted", {}, sizeOf],
 ]);
 
 /** @param {Search} search */
@@ -57,12 +69,14 @@ const progress = search => h("div.row", {},
  *     canProduce?: boolean }} extras
  */
 export function messageBrowser(lifetime, name, { columns = [], actions, canProduce = true } = {}) {
-    let start = "newest";
-    let search = new Search(lifetime, name, { start });
+    const initial = readCriteria();
+    let { start } = initial;
+    let search = new Search(lifetime, name, initial);
 
     function restart(criteria = search.criteria) {
         search.pause();
         search = new Search(lifetime, name, criteria);
+        writeForm(CRITERIA, ["time"], criteria);
     }
 
     /** @param {Event} event */
@@ -98,12 +112,15 @@ export function messageBrowser(lifetime, name, { columns = [], actions, canProdu
 
     return (/** @type {Topic | undefined} */ topic = undefined) => [
         h("form.toolbar", { onsubmit, onchange },
-            select("Start from", "start", STARTS),
-            start === "offset" && numberInput("Offset", "offset", { required: true }),
-            start === "time" && timeInput("time"),
-            numberInput("Partition", "partition", { placeholder: "All", max: topic && topic.partitionCount - 1 }),
-            input("Filter", "filter", { type: "search", placeholder: "Text in key, value or headers" }),
-            input("Fields", "fields", { placeholder: "total > 100 and city = Oslo", title: FIELDS_HELP }),
+            select("Start from", "start", STARTS, initial.start),
+            start === "offset" && numberInput("Offset", "offset", { required: true, value: initial.offset }),
+            start === "time" && timeInput("time", initial.time),
+            numberInput("Partition", "partition",
+                { placeholder: "All", max: topic && topic.partitionCount - 1, value: initial.partition }),
+            input("Filter", "filter",
+                { type: "search", placeholder: "Text in key, value or headers", value: initial.filter }),
+            input("Fields", "fields",
+                { placeholder: "total > 100 and city = Oslo", title: FIELDS_HELP, value: initial.fields }),
             h("button", {}, "Search"),
             h("div.row.actions", {},
                 button("Export", () => exportRecords(name, search)),

@@ -1,8 +1,8 @@
 /** @import { Election, RaftGroup } from "./replicas.js" */
 import { h } from "../core/dom.js";
 import { clock, dateTime, duration } from "../core/format.js";
+import { sortedTable } from "../ui/sorting.js";
 import { empty } from "../ui/states.js";
-import { table } from "../ui/table.js";
 import { brokerColor, brokerName, muted } from "../ui/widgets.js";
 import { words } from "./replicas.js";
 
@@ -38,12 +38,12 @@ export function electionHistory(group) {
     if (!oldest) return empty("No recent elections", "Brokers keep a limited history in memory.");
     return [
         h("div", {}, timeline(group), h("div.x-axis", {}, muted(dateTime(oldest.time).slice(0, -4)), muted("Now"))),
-        table(group.elections, election => election.term, [
+        sortedTable("elections", group.elections, election => election.term, [
             ["Term", ({ term }) => term],
             ["Leader", ({ leader }) => brokerName(leader)],
             ["Elected", ({ time }) => dateTime(time)],
             ["Cause", ({ reason }) => reason ? words(reason) : muted("Not reported")],
-            ["Age", ({ time }) => duration(Math.max(0, group.time - time)), "number"],
+            ["Age", ({ time }) => duration(Math.max(0, group.time - time)), "number", {}, ({ time }) => -time],
         ]),
     ];
 }

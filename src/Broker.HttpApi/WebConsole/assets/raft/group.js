@@ -3,21 +3,22 @@ import { get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { count, duration } from "../core/format.js";
 import { Poll } from "../core/poll.js";
+import { sortedTable } from "../ui/sorting.js";
 import { loaded } from "../ui/states.js";
-import { numeric, table } from "../ui/table.js";
+import { numeric } from "../ui/table.js";
 import { badge, brokerColor, brokerName, figures, heading, link } from "../ui/widgets.js";
 import { electionHistory, withEarlierElections } from "./elections.js";
 import { diagram, groupStatus, progress, roleBadge, words } from "./replicas.js";
 
 /** @param {RaftGroup} group */
-const replicaTable = group => table(group.replicas, replica => replica.broker, [
+const replicaTable = group => sortedTable("replicas", group.replicas, replica => replica.broker, [
     ["Replica", replica => brokerName(replica.broker)],
     ["Role", replica => h("div.row", {},
         roleBadge(replica), replica.conditions.map(each => badge(words(each), "warn")))],
     ["Progress", replica => h("div.row", { style: brokerColor(replica.broker) }, progress(group, replica))],
     numeric("Match index", replica => replica.matchIndex),
     numeric("Lag", replica => replica.lag),
-    ["Last contact", replica => duration(replica.lastContactMs), "number"],
+    numeric("Last contact", replica => replica.lastContactMs, duration),
 ]);
 
 /** @param {AbortSignal} lifetime @param {string} topic @param {string} [partition] Absent for the metadata group. */

@@ -2,6 +2,7 @@ import { get, path } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { Poll } from "../core/poll.js";
 import { highlightJson, indentJson, isJson } from "../messages/json.js";
+import { sortedTable } from "../ui/sorting.js";
 import { loaded } from "../ui/states.js";
 import { numeric, table } from "../ui/table.js";
 import { badge, button, card, download, heading, link, muted } from "../ui/widgets.js";
@@ -50,7 +51,7 @@ export function schemaPage(lifetime, id) {
     return () => [
         heading(`Schema ${id}`, null, link("/schemas", "Schemas")),
         loaded(poll, ({ schema, versions }) => [
-            table(versions, each => `${each.version} ${each.subject}`, [
+            sortedTable("uses", versions, each => `${each.version} ${each.subject}`, [
                 ["Subject", useLink],
                 numeric("Version", each => each.version),
             ]),

@@ -18,6 +18,10 @@ export const SECTIONS = [
         icon: "M3 3h14v6H3zM3 11h14v6H3zM5 6h2M5 14h2",
     },
     {
+        name: "connections", label: "Connections", key: "c", needs: ["Describe"],
+        icon: "M7 2v4M13 2v4M5 6h10v3a5 5 0 0 1-10 0zM10 14v4",
+    },
+    {
         name: "balancer", label: "Balancer", key: "m", needs: ["Describe"],
         icon: "M3 6h13M13 3l3 3-3 3M17 14H4M7 11l-3 3 3 3",
     },
@@ -29,4 +33,5 @@ export const SECTIONS = [
         name: "access", label: "Access", key: "a", needs: ["Describe", "DescribeConfigs"],
         icon: "M4 9h12v8H4zM7 9V6a3 3 0 0 1 6 0v3",
     },
+    { name: "setup", label: "Setup", key: "u", needs: ["Describe"], icon: "M4 2h8l4 4v12H4zM7 10h6M7 14h6" },
 ];

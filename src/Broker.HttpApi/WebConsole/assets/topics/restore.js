@@ -5,6 +5,7 @@ import { bytes, dateTime } from "../core/format.js";
 import { Poll } from "../core/poll.js";
 import { openForm } from "../ui/dialog.js";
 import { input, option } from "../ui/forms.js";
+import { sortedTable } from "../ui/sorting.js";
 import { numeric, table } from "../ui/table.js";
 import { card } from "../ui/widgets.js";
 
@@ -70,10 +71,12 @@ export function restoreTopic() {
 export function restoreList(lifetime) {
     /** @type {Poll<{ restores: Restore[] }>} */
     const poll = new Poll(lifetime, 3000, signal => get("/restores", signal));
-    return () => !poll.data?.restores.length ? null : card("Restores", table(poll.data.restores, each => each.topic, [
+    /** @param {Restore[]} restores */
+    const view = restores => card("Restores", sortedTable("restores", restores, each => each.topic, [
         ["Topic", each => each.topic],
         ["Partitions", each => `${each.finishedPartitions} of ${each.partitions}`],
         numeric("Offsets left", each => each.remainingOffsets),
         ["Problem", each => each.problem],
     ]));
+    return () => poll.data?.restores.length ? view(poll.data.restores) : null;
 }

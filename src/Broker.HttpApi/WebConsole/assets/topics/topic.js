@@ -14,6 +14,7 @@ import { empty, loaded } from "../ui/states.js";
 import { numeric } from "../ui/table.js";
 import { badge, brokerName, button, heading, link, muted, needs, tabs, toast } from "../ui/widgets.js";
 import { consumerList } from "./consumers.js";
+import { changeReplication, replicationProgress } from "./replication.js";
 
 /**
  * @typedef {{ name: string, internal: boolean, partitionCount: number, replicationFactor: number, leaderless: number,
@@ -94,11 +95,17 @@ export function topicPage(lifetime, name, tab = "messages") {
     /** @type {Poll<Topic>} */
     const poll = new Poll(lifetime, 3000, signal => get(route, signal));
     const content = openTab(lifetime, name, tab);
+    const moves = canSeeRaft() ? replicationProgress(lifetime, name) : null;
 
     /** @param {Topic} topic */
-    const actions = topic => !topic.internal && [
-        button("Add partitions", () => addPartitions(topic, () => poll.refresh()), needs(topic.operations, "Alter")),
-        button("Delete topic", () => deleteTopic(name), { class: "danger", ...needs(topic.operations, "Delete") }),
+    const actions = topic => [
+        moves && button("Replication factor", () => changeReplication(topic, moves.refresh),
+            needs(clusterOperations(), "Alter")),
+        ...topic.internal ? [] : [
+            button("Add partitions", () => addPartitions(topic, () => poll.refresh()),
+                needs(topic.operations, "Alter")),
+            button("Delete topic", () => deleteTopic(name), { class: "danger", ...needs(topic.operations, "Delete") }),
+        ],
     ];
 
     return () => [
@@ -106,6 +113,7 @@ export function topicPage(lifetime, name, tab = "messages") {
         loaded(poll, topic => [
             h("div.row", {}, topicStatus(topic),
                 muted(`${plural(topic.partitionCount, "partition")} · replication factor ${topic.replicationFactor}`)),
+            moves?.view(),
             tabs(route, visibleTabs(), tab),
             h("div.stack", {}, content(topic)),
         ]),

@@ -2,6 +2,7 @@
 /** @import { Gap } from "./search.js" */
 import { h, redraw } from "../core/dom.js";
 import { count, plural } from "../core/format.js";
+import { readForm, writeForm } from "../core/query.js";
 import { input, select, valuesOf } from "../ui/forms.js";
 import { empty, failure } from "../ui/states.js";
 import { button, heading, meter, muted } from "../ui/widgets.js";
@@ -9,7 +10,7 @@ import { matchCard } from "./match.js";
 import { TraceSearch } from "./search.js";
 
 const FIELDS = {
-    "": "Key, message id or correlation id",
+    "": "Key or either id",
     "key": "Key",
     "message-id": "Message id",
     "correlation-id": "Correlation id",
@@ -24,6 +25,9 @@ const RANGES = {
 const RANGE_MINUTES = { "15m": 15, "1h": 60, "24h": 1440, "7d": 10_080 };
 
 const MAX_NAMES = 10;
+
+const CRITERIA = { value: "", field: "", header: "", range: "1h", from: "", to: "", topics: "" };
+const TIMES = ["from", "to"];
 
 /** @param {Values} values */
 const queryOf = values => ({
@@ -70,10 +74,10 @@ function results(search) {
 
 /** @param {AbortSignal} lifetime */
 export function tracePage(lifetime) {
-    /** @type {Values} */
-    let values = {};
-    /** @type {TraceSearch | undefined} */
-    let search;
+    const initial = readForm(CRITERIA, TIMES);
+    if (!Object.hasOwn(RANGES, initial.range)) initial.range = CRITERIA.range;
+    let values = initial;
+    let search = initial.value ? new TraceSearch(lifetime, queryOf(initial)) : undefined;
 
     /** @param {Event} event */
     function oninput(event) {
@@ -86,19 +90,21 @@ export function tracePage(lifetime) {
         event.preventDefault();
         search?.cancel();
         search = new TraceSearch(lifetime, queryOf(valuesOf(event)));
+        writeForm(CRITERIA, TIMES, valuesOf(event));
     }
 
     const time = { type: "datetime-local", step: 1 };
     return () => [
         heading("Find a message"),
         h("form.card.trace", { oninput, onsubmit },
-            input("Value", "value", { type: "search", required: true, placeholder: "The exact text" }),
-            select("Search in", "field", FIELDS),
-            values.field === "header" && input("Header name", "header", { required: true }),
-            select("Time range", "range", RANGES, "1h"),
-            values.range === "custom" && input("From", "from", { ...time, required: true }),
-            values.range === "custom" && input("To", "to", time),
-            input("Topics", "topics", { placeholder: "All" }),
+            input("Value", "value",
+                { type: "search", required: true, placeholder: "The exact text", value: initial.value }),
+            select("Search in", "field", FIELDS, initial.field),
+            values.field === "header" && input("Header name", "header", { required: true, value: initial.header }),
+            select("Time range", "range", RANGES, initial.range),
+            values.range === "custom" && input("From", "from", { ...time, required: true, value: initial.from }),
+            values.range === "custom" && input("To", "to", { ...time, value: initial.to }),
+            input("Topics", "topics", { placeholder: "All", value: initial.topics }),
             h("button.primary", {}, "Search")),
         search ? results(search) : empty("Where is my message?",
             "A search shows each stored copy, the groups that have passed it, and its state in each queue."),

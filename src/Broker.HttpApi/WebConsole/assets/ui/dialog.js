@@ -30,7 +30,10 @@ export function openDialog(title, createView, className = "") {
  * @property {(values: Values) => Change | undefined} [change] Shows the broker's dry run of this change.
  */
 
-/** A form that keeps its input when the request fails. @param {Form} form @param {() => void} [close] */
+/**
+ * A form that keeps its input when the request fails.
+ * @param {Omit<Form, "title">} form @param {() => void} [close]
+ */
 export function formView({ fields, action, submit, confirmed, change }, close) {
     const review = dryRun();
     /** @type {Values} */

@@ -30,8 +30,9 @@ export const numberInput = (label, name, props = {}) => input(label, name, { typ
 export const durationInput = (label, name, props = {}) =>
     input(label, name, { title: "A number with ms, s, m, h or d", ...props });
 
-/** @param {string} name */
-export const timeInput = name => input("Local time", name, { type: "datetime-local", step: 1, required: true });
+/** @param {string} name @param {string} [value] */
+export const timeInput = (name, value) =>
+    input("Local time", name, { type: "datetime-local", step: 1, required: true, value });
 
 /** @param {string} label @param {string} name @param {Props} props */
 export const textArea = (label, name, props = {}, initial = "") =>

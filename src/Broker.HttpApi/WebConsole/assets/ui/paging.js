@@ -62,7 +62,7 @@ export class LocalPages {
  * @typedef {object} ListOptions
  * @property {string} [name] Prefixes the list's parameters in the URL, if its page has several lists.
  * @property {Record<string, string>} [sorts] The route's values of `sort`, by the title of their column.
- * @property {string[]} [toggles] The parameters that toggle() sets.
+ * @property {string[]} [toggles] The parameters that toggle() or filter() sets.
  * @property {number} [interval]
  * @property {(text: string) => any} [parse]
  */
@@ -99,13 +99,20 @@ export class PagedList {
 
     /** @param {string} label */
     search(label) {
-        return searchBox(label, text => this.#filter("search", text.trim()), `${this.#query.search ?? ""}`);
+        return searchBox(label, text => this.filter("search", text.trim()), `${this.#query.search ?? ""}`);
     }
 
     /** @param {string} label @param {string} parameter */
     toggle(label, parameter) {
         const isChecked = this.#query[parameter] === "true";
-        return checkbox(label, checked => this.#filter(parameter, checked ? "true" : ""), isChecked);
+        return checkbox(label, checked => this.filter(parameter, checked ? "true" : ""), isChecked);
+    }
+
+    /** A button for each filter that is set, which removes it. @param {Record<string, string>} labels By parameter. */
+    activeFilters(labels) {
+        return Object.entries(labels).filter(([parameter]) => this.#query[parameter]).map(([parameter, label]) =>
+            button(`${label}: ${this.#query[parameter]} ✕`, () => this.filter(parameter, ""),
+                { class: "filter", title: "Remove this filter" }));
     }
 
     /** @param {T[]} items @param {(item: T) => string | number} key @param {Column<T>[]} columns */
@@ -130,16 +137,16 @@ export class PagedList {
         ]);
     }
 
-    #order() {
-        return orderOf(this.#name, this.#defaults.sort ? `${this.#defaults.sort}` : null);
-    }
-
     /** @param {string} parameter @param {string} value */
-    #filter(parameter, value) {
+    filter(parameter, value) {
         this.#query[parameter] = value;
         const isDefault = value === (this.#defaults[parameter] ?? "");
         writeQuery({ [parameterOf(this.#name, parameter)]: isDefault ? null : value });
         this.#restart();
+    }
+
+    #order() {
+        return orderOf(this.#name, this.#defaults.sort ? `${this.#defaults.sort}` : null);
     }
 
     #restart() {

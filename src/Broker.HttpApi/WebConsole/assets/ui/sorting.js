@@ -22,7 +22,7 @@ export const orderOf = (list, initial = null) => ({
  */
 export function sortable([title, cell, className], sort, list, order, sorted) {
     const isSorted = order.sort === sort;
-    const descending = isSorted ? !order.descending : className === "number";
+    const descending = isSorted ? !order.descending : className?.startsWith("number");
     const onclick = () => {
         writeQuery({ [parameterOf(list, "sort")]: sort, [parameterOf(list, "descending")]: descending || null });
         sorted();
