@@ -44,7 +44,7 @@ public sealed class ReplicationTests(ApiCluster cluster) : IClassFixture<ApiClus
     }
 
     [Fact]
-    public async Task A_change_that_one_partition_cannot_make_starts_for_none()
+    public async Task An_impossible_change_is_refused_with_its_cause()
     {
         const string Put = "PUT topics/strict/replication";
         await Api.OkAsync("POST topics", "{'name':'strict','partitions':3,'configs':{'min.insync.replicas':'3'}}");

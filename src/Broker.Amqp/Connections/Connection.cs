@@ -41,6 +41,8 @@ internal sealed class Connection(ConnectionHost host) : IProtocolConnection
 
     public string? Software { get; private set; }
 
+    public int OwnedQueues { get; set; }
+
     public bool IsQpidJms { get; private set; }
 
     /// <summary>Identifies the container in the messages that it sends.</summary>

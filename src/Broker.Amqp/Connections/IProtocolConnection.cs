@@ -14,6 +14,9 @@ internal interface IProtocolConnection
     /// <summary>The name and version of the client library, if it sent them.</summary>
     string? Software { get; }
 
+    /// <summary>The exclusive or temporary queues that end with the open connection. Any thread may read it.</summary>
+    int OwnedQueues { get; }
+
     /// <summary>Responds to the protocol header, and authenticates the client.</summary>
     Task HandshakeAsync(byte[] header);
 

@@ -5,19 +5,19 @@ using Broker.Server.Monitoring.Connections;
 
 namespace Broker.Amqp.Connections;
 
-/// <summary>Shows a connection to operators. It reads only what is fixed once the connection is open.</summary>
+/// <summary>Shows a connection to operators. Any thread may use it.</summary>
 internal sealed class ListedConnection(ConnectionHost host) : IOpenConnection
 {
-    public int ExclusiveQueues =>
-        host.Protocol is RabbitConnection { IsOpen: true } rabbit ? rabbit.Topology.CountExclusiveQueues() : 0;
+    public int ExclusiveQueues => host.Protocol is { IsOpen: true } open ? open.OwnedQueues : 0;
+
+    public long LastActive => host.Stream.LastReceive;
 
     public ConnectionSummary Describe()
     {
         IProtocolConnection? open = host.Protocol is { IsOpen: true } protocol ? protocol : null;
-        long idleMs = (long)host.Services.Time.GetElapsedTime(host.Stream.LastReceive).TotalMilliseconds;
         return new(
             AmqpSettings.Listener, host.Address, open is null ? null : $"{host.Principal}",
-            ConnectionSummary.Shorten(open?.ClientName), open?.Software, idleMs, RequestsInFlight: 0)
+            ConnectionSummary.Shorten(open?.ClientName), open?.Software, RequestsInFlight: 0)
         {
             Protocol = host.Protocol is RabbitConnection ? ConnectionDescription.Amqp091 : ConnectionDescription.Amqp,
             VirtualHost = (open as RabbitConnection)?.Topology.VirtualHost,

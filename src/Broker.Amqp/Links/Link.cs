@@ -37,6 +37,7 @@ internal abstract class Link(Session session, Attach request)
     private readonly CancellationTokenSource _stopping = new();
     private AmqpFault? _fault;
     private int _holds = 1;
+    private bool _ownsQueue;
     private Task _completion = Task.CompletedTask;
 
     public Session Session => session;
@@ -104,6 +105,7 @@ internal abstract class Link(Session session, Attach request)
         if (--_holds > 0)
             return;
         Serial.Outside(Caller.Dispose);
+        Connection.OwnedQueues -= _ownsQueue ? 1 : 0;
         Memory.Set(0);
     }
 
@@ -148,6 +150,8 @@ internal abstract class Link(Session session, Attach request)
             () => Has(capabilities, "temporary-topic")
                 ? Caller.CreateTemporaryTopicAsync()
                 : Caller.CreateTemporaryQueueAsync());
+        _ownsQueue = queue is not null;
+        Connection.OwnedQueues += _ownsQueue ? 1 : 0;
         return queue ?? throw AmqpFault.Of(error!);
     }
 

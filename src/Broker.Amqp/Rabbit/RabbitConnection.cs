@@ -31,6 +31,8 @@ internal sealed class RabbitConnection(ConnectionHost host) : IProtocolConnectio
 
     public string? Software => Terms.Software;
 
+    public int OwnedQueues => Topology.CountExclusiveQueues();
+
     /// <summary>Whether the client has published without confirms or a transaction.</summary>
     public bool PublishesUnconfirmed { get; set; }
 

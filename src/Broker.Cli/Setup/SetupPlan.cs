@@ -97,7 +97,7 @@ internal sealed class SetupPlan
 
     private void CheckScope()
     {
-        int declared = File.Sections.Values.Sum(section => section.Resources.Count);
+        int declared = File.ResourceCount;
         int skipped = declared - ResourceKinds.All.Sum(kind => Wanted(kind).Count());
         if (skipped > 0)
             Notes.Add($"skipped {skipped} of the file's {declared} resources, which are outside the selected scope");

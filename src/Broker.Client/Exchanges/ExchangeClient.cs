@@ -34,7 +34,7 @@ public sealed class ExchangeClient : IExchangeClient
     /// <summary>
     /// Publishes one persistent message, and returns its destinations once all of them have stored it. It is meant for
     /// tests and repairs, and is not retried: after a timeout the message may be stored. Needs Write on the exchange.
-    /// A destination's refusal is a <see cref="ErrorCode.PolicyViolation"/>.
+    /// If one destination refuses it, the call fails, although the others may have stored it.
     /// </summary>
     /// <param name="message">Its <see cref="PublishRequest.Payload"/> is the body.</param>
     /// <param name="validateOnly">Returns the destinations, and publishes nothing.</param>

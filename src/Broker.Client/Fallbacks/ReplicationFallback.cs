@@ -40,9 +40,10 @@ internal static class ReplicationFallback
 
         return new(changes);
 
-        int FaultOf(int index, BrokerId replica) => partitions[index].Offline.Contains(replica) ? 2
-            : partitions[index].InSync.Contains(replica) ? 0
-            : 1;
+        int FaultOf(int index, BrokerId replica) => partitions[index].Offline.Contains(replica) ? 3
+            : !partitions[index].InSync.Contains(replica) ? 2
+            : cluster.Draining.Contains(replica) ? 1
+            : 0;
     }
 
     private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(each => each.Value)];

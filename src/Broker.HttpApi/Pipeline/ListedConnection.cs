@@ -20,6 +20,8 @@ internal sealed class ListedConnection(ConnectionContext socket, TimeProvider ti
     private long _used;
     private int _inFlight;
 
+    public long LastActive => Volatile.Read(ref _used);
+
     /// <summary>Counts a request, until <see cref="End"/>.</summary>
     public static ListedConnection Begin(HttpContext http, ExtensionHost node, in CallContext caller)
     {
@@ -34,7 +36,7 @@ internal sealed class ListedConnection(ConnectionContext socket, TimeProvider ti
         string? agent = ConnectionSummary.Shorten(http.Request.Headers.UserAgent.FirstOrDefault());
         listed.Update(
             node.Clients.Open,
-            new(ConnectionDescription.Http, caller.Address, $"{caller.Principal}", caller.ClientId, agent, 0, 0));
+            new(ConnectionDescription.Http, caller.Address, $"{caller.Principal}", caller.ClientId, agent, 0));
         return listed;
     }
 
@@ -47,14 +49,7 @@ internal sealed class ListedConnection(ConnectionContext socket, TimeProvider ti
     public ConnectionSummary Describe()
     {
         lock (_gate)
-        {
-            return _latest with
-            {
-                Protocol = ConnectionDescription.Http,
-                IdleMs = (long)time.GetElapsedTime(_used).TotalMilliseconds,
-                RequestsInFlight = _inFlight,
-            };
-        }
+            return _latest with { Protocol = ConnectionDescription.Http, RequestsInFlight = _inFlight };
     }
 
     public void Close() => socket.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();

@@ -8,7 +8,7 @@ public static class ReplicationFactorPlan
 
     /// <summary>Changes the layout, whose <see cref="ReplicaLayout.Moves"/> are then the plan.</summary>
     /// <param name="factor">At least 1.</param>
-    /// <param name="faultOf">Of a partition's replica: 2 if it is offline, 1 if it is out of sync, else 0.</param>
+    /// <param name="faultOf">Rates a partition's replica: 3 if offline, 2 if lagging, 1 if draining, else 0.</param>
     /// <returns>Why the topic cannot have so many replicas, with the remedy; null if it can.</returns>
     public static string? Run(ReplicaLayout layout, string topic, int factor, Func<int, BrokerId, int> faultOf)
     {
@@ -46,7 +46,6 @@ public static class ReplicationFactorPlan
     private static PlannedBroker Surplus(PlannedPartition partition, Func<int, BrokerId, int> faultOf) =>
         partition.Replicas.MaxBy(broker => (
             faultOf(partition.Spec.Name.Partition, broker.Id),
-            !broker.IsActive,
             partition.OthersIn(broker.Rack, broker),
             partition.RankOf(broker),
             broker != partition.Replicas[0],

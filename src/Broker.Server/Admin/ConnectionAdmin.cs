@@ -6,6 +6,7 @@ using Broker.Protocol;
 using Broker.Protocol.Admin.Connections;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Monitoring;
 using Broker.Server.Monitoring.Connections;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -14,9 +15,10 @@ namespace Broker.Server.Admin;
 
 /// <summary>Lists and closes the client connections of all brokers. Thread-safe.</summary>
 internal sealed partial class ConnectionAdmin(
-    IClusterView cluster, PeerMesh mesh, OpenConnections own, Authorizer authorizer, AuditLog audit)
+    IClusterView cluster, PeerMesh mesh, OpenConnections own, Authorizer authorizer, AuditLog audit, TimeProvider time)
 {
     private const int MaxLimit = 1000;
+    private const int MaxOfOlderBroker = 10_000;
 
     public static readonly PeerCall<ListConnectionsRequest, ConnectionPage> ListCall = new(
         PeerMethods.ListConnections,
@@ -67,20 +69,17 @@ internal sealed partial class ConnectionAdmin(
         if (request.Broker is { } named && !cluster.Image.Brokers.ContainsKey(new(named)))
             throw new AdminException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {named}.");
 
-        // A broker that is down has no connections.
-        BrokerId[] brokers = [.. cluster.Image.Brokers.Keys.Where(each =>
-            (request.Broker ?? each.Value) == each.Value && (each == cluster.Self || cluster.IsAlive(each)))];
+        // A broker that is down has no connections, but only the majority knows which brokers are down.
+        BrokerId[] brokers = request.Broker is { } only ? [new(only)]
+            : [.. cluster.Image.Brokers.Keys.Where(each =>
+                each == cluster.Self || cluster.IsInMinority || cluster.IsAlive(each))];
         Task<ConnectionPage?>[] reads = Array.ConvertAll(brokers, ReadAsync);
         ConnectionPage merged = new([], 0, null, []);
         List<int> unavailable = [];
         for (int i = 0; i < brokers.Length; i++)
         {
-            if (await reads[i] is not { } page)
-            {
-                unavailable.Add(brokers[i].Value);
-                continue;
-            }
-
+            ConnectionPage page = await reads[i] ?? new([], 0, null, [brokers[i].Value]);
+            unavailable.AddRange(page.Unavailable);
             merged = ConnectionOrder.PageOf(
                 [.. merged.Items, .. page.Items], request, merged.Total + page.Total,
                 hasMore: (merged.Next ?? page.Next) is not null);
@@ -90,6 +89,7 @@ internal sealed partial class ConnectionAdmin(
 
         async Task<ConnectionPage?> ReadAsync(BrokerId broker) => broker == cluster.Self
             ? own.List(request)
+            : cluster.Image.Level < FeatureLevel.Operations ? await ListKafkaAsync(call, broker, request)
             : (await mesh.SendAsync(broker, ListCall, request, CallTimeout, call.Cancellation)).Value;
     }
 
@@ -127,6 +127,21 @@ internal sealed partial class ConnectionAdmin(
                 ErrorCode.InvalidRequest,
                 $"{AuditLog.Quote(value)} is not valid for {name}; use {string.Join(", ", valid)}.");
         }
+    }
+
+    /// <summary>The part that every release reports. The broker counts as unavailable, since more may exist.</summary>
+    private async Task<ConnectionPage?> ListKafkaAsync(
+        CallContext call, BrokerId broker, ListConnectionsRequest request)
+    {
+        ConnectionQuery query = new(request.Search ?? "", 0, MaxOfOlderBroker);
+        var report =
+            await mesh.SendAsync(broker, ActivityReports.ConnectionsCall, query, CallTimeout, call.Cancellation);
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        IEnumerable<ConnectionSummary> open =
+            from each in report.Value?.Connections ?? []
+            where each.Listener != BrokerAddresses.TunnelListener
+            select each with { ConnectedAt = now - each.AgeMs };
+        return OpenConnections.PageOf(broker, $"{broker}-0-", open, request) with { Unavailable = [broker.Value] };
     }
 
     private async Task<ClosedConnection?> CloseOnAsync(

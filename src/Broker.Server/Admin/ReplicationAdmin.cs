@@ -98,8 +98,10 @@ internal sealed class ReplicationAdmin(
             ? throw new AdminException(ErrorCode.InvalidReplicationFactor, obstacle)
             : [.. layout.Moves().OrderBy(move => move.Partition.Partition)];
 
-        int FaultOf(int partition, BrokerId replica) =>
-            !cluster.IsAlive(replica) ? 2 : topic.Partitions[partition].InSync.Contains(replica) ? 0 : 1;
+        int FaultOf(int partition, BrokerId replica) => !cluster.IsAlive(replica) ? 3
+            : !topic.Partitions[partition].InSync.Contains(replica) ? 2
+            : image.Brokers.GetValueOrDefault(replica)?.IsDraining == true ? 1
+            : 0;
     }
 
     private async Task StartAsync(CallContext call, ReassignmentWish[] targets)

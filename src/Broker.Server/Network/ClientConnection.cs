@@ -64,6 +64,8 @@ public sealed class ClientConnection : IDisposable, IOpenConnection
 
     internal ConnectionClock Clock => _clock;
 
+    long IOpenConnection.LastActive => _clock.LastActive;
+
     /// <summary>Serves the client until the connection ends. Never throws.</summary>
     public Task RunAsync() => RunQueueContext.Start(ServeAsync);
 
@@ -97,7 +99,6 @@ public sealed class ClientConnection : IDisposable, IOpenConnection
         _session.Sasl is { HasAuthenticated: false } ? null : _session.Client.Principal.ToString(),
         ConnectionSummary.Shorten(_session.ClientId),
         _session.Software,
-        (long)_clock.Idle.TotalMilliseconds,
         _session.InFlight)
     {
         IsTunnel = _session.Client.IsTunneled,

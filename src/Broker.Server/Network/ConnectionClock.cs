@@ -18,7 +18,7 @@ internal sealed class ConnectionClock(
     private bool _isStopped;
     private bool _hasReceived;
 
-    public TimeSpan Idle => time.GetElapsedTime(Volatile.Read(ref _received));
+    public long LastActive => Volatile.Read(ref _received);
 
     public void Start() => deadlines.Add(this, deadlines.After(NextLook));
 

@@ -242,8 +242,9 @@ internal static class AdminTable
 
     private static void AddConnections(NodeServices services, NodeParts parts)
     {
-        ConnectionAdmin connections =
-            new(services.Cluster, parts.Peers.Mesh, parts.Listeners.Clients!.Open, services.Authorizer, services.Audit);
+        ConnectionAdmin connections = new(
+            services.Cluster, parts.Peers.Mesh, parts.Listeners.Clients!.Open, services.Authorizer, services.Audit,
+            services.Time);
         connections.Serve();
         services.Admin.Add(ConnectionOperations.List, connections.ListAsync);
         services.Admin.Add(ConnectionOperations.Close, connections.CloseAsync);

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Broker.Amqp.Rabbit;
 using Broker.Client;
@@ -11,6 +12,7 @@ namespace Broker.Amqp.Tests.Rabbit;
 /// <summary>Messages that an operator publishes, and the rates of exchanges.</summary>
 public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpCluster>
 {
+    private const byte NoAck = 2;
     private const byte Exclusive = 4;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -42,12 +44,35 @@ public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpC
         {
             Reply delivery = await client.GetAsync(queue.Name);
             Assert.Equal("a"u8.ToArray(), delivery.Body);
-            Assert.EndsWith("id-7", System.Text.Encoding.ASCII.GetString(delivery.Properties));
+            Assert.EndsWith("id-7", Encoding.ASCII.GetString(delivery.Properties));
         }
 
         route = await Exchanges.PublishAsync(message with { Headers = Arguments("n", "\"1\"") }, token: Token);
         Assert.Equal(new("archive", "topic", "archive"), route.Destinations[0]);
         Assert.Equal(0, (await Exchanges.PublishAsync(new("amq.direct", "typo"), token: Token)).Count);
+    }
+
+    [Fact]
+    public async Task The_route_leaves_out_a_full_team_and_includes_a_direct_reply()
+    {
+        foreach (string team in (string[])["red.", "blue."])
+            await cluster.Client.Teams.SetAsync(new(team), Token);
+        await Exchanges.DeclareAsync(new("red.events", "fanout"), token: Token);
+        await Exchanges.DeclareQueueAsync(new("blue.work"), token: Token);
+        await Exchanges.BindAsync(new("red.events", "blue.work"), token: Token);
+        Assert.Equal(1, (await Exchanges.PublishAsync(new("red.events"), token: Token)).Count);
+        await cluster.Client.Teams.SetAsync(new("blue.") { MaxBytes = 0 }, Token);
+        await AmqpCluster.UntilAsync(async () =>
+            (await Exchanges.PublishAsync(new("red.events"), validateOnly: true, Token)).Count == 0);
+
+        using RawClient client = await ConnectAsync(cluster.PortOf(2));
+        await client.DeclareAsync("requests");
+        await client.ConsumeAsync("amq.rabbitmq.reply-to", NoAck);
+        await client.PublishAsync("", "requests", [1], Encode((short)0x0200, "amq.rabbitmq.reply-to"));
+        string address = Encoding.ASCII.GetString((await client.GetAsync("requests")).Properties[3..]);
+
+        Assert.Equal(1, (await Exchanges.PublishAsync(new("", address), token: Token)).Count);
+        Assert.Equal(Method.BasicDeliver, (await client.ReadAsync()).Method);
     }
 
     [Fact]
@@ -71,7 +96,7 @@ public sealed class AdminPublishTests(AmqpCluster cluster) : IClassFixture<AmqpC
         await Exchanges.DeclareAsync(new("inner", "fanout", Internal: true), token: Token);
         (PublishRequest Message, ErrorCode Code, string Text)[] cases =
         [
-            (new("", "full"), ErrorCode.PolicyViolation, "refused"),
+            (new("", "full"), ErrorCode.PolicyViolation, "refused the message"),
             (new("inner"), ErrorCode.InvalidRequest, "internal"),
             (new("typo"), ErrorCode.UnknownTopicOrPartition, "no exchange"),
             (new("", VirtualHost: "typo"), ErrorCode.UnknownTopicOrPartition, "vhost"),

@@ -48,6 +48,10 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
         global::Amqp.Session session = await cluster.ConnectAsync(2, "billing\n€");
         ConnectionDescription listed = await FindAsync(new(ClientId: "billing\n€"));
         Assert.Equal((ConnectionDescription.Amqp, 2), (listed.Protocol, listed.Broker));
+        global::Amqp.Framing.Source dynamic = new() { Dynamic = true };
+        _ = new global::Amqp.ReceiverLink(session, "replies", dynamic, null);
+        await AmqpCluster.UntilAsync(async () =>
+            (await Connections.CloseAsync(listed.Id, validateOnly: true, Token)).ExclusiveQueues == 1);
 
         await Connections.CloseAsync(listed.Id, token: Token);
 
@@ -60,11 +64,17 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
     [InlineData("client_id", true)]
     [InlineData("broker", true)]
     [InlineData("age", false)]
+    [InlineData("idle", true)]
     public async Task Pages_of_all_brokers_have_each_connection_once_and_in_order(string sort, bool descending)
     {
         List<global::Amqp.Session> sessions = [];
         for (int i = 0; i < 10; i++)
+        {
+            // The response to the second session shows that the broker has read the client's last frame.
             sessions.Add(await cluster.ConnectAsync((i % 3) + 1, $"paged-{sort}-{i}"));
+            await new global::Amqp.Session(sessions[i].Connection).CloseAsync();
+        }
+
         ListConnectionsRequest request = new($"PAGED-{sort}", Sort: sort, Descending: descending);
         await AmqpCluster.UntilAsync(async () => (await Connections.ListAsync(request, Token)).Total == 10);
         ConnectionPage whole = await Connections.ListAsync(request, Token);
@@ -74,8 +84,13 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
             page = await Connections.ListAsync(request with { After = page?.Next, Limit = 3 }, Token);
 
         Assert.Equal(whole.Items.Select(each => each.Id), paged);
-        long[] values = [.. whole.Items.Select(each =>
-            sort switch { "broker" => each.Broker, "age" => -each.ConnectedAt, _ => each.ClientId![^1] })];
+        long[] values = [.. whole.Items.Select(each => sort switch
+        {
+            "broker" => each.Broker,
+            "age" => -each.ConnectedAt,
+            "idle" => each.IdleMs - each.AgeMs - each.ConnectedAt,
+            _ => each.ClientId![^1],
+        })];
         Assert.Equal(descending ? values.OrderDescending() : values.Order(), values);
         await Task.WhenAll(sessions.Select(each => each.Connection.CloseAsync()));
     }
@@ -97,6 +112,23 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
             var refusal = await Assert.ThrowsAsync<RequestException>(() => connections.CloseAsync(id, token: Token));
             Assert.Equal(ErrorCode.ResourceNotFound, refusal.Code);
         }
+    }
+
+    [Fact]
+    public async Task Below_level_12_other_brokers_report_their_Kafka_clients_and_the_list_says_that_it_is_partial()
+    {
+        await using var older = new AmqpCluster { Size = 2, Settings = { ["metadata.founding.level"] = "11" } };
+        await older.InitializeAsync();
+        await older.Brokers.CreateTopicAsync("both", 2, Token);
+        await older.Client.Partitions.ListOffsetsAsync(
+            [new("both", 0), new("both", 1)], StartPosition.Latest, token: Token);
+        ConnectionClient connections = older.Client.ClientConnections;
+
+        ConnectionPage page = await connections.ListAsync(token: Token);
+
+        string id = page.Items.First(each => each.Broker == Assert.Single(page.Unavailable)).Id;
+        var refusal = await Assert.ThrowsAsync<RequestException>(() => connections.CloseAsync(id, token: Token));
+        Assert.Contains("finalize", refusal.Message);
     }
 
     [Theory]

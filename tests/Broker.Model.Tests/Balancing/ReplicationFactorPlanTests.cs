@@ -21,8 +21,8 @@ public sealed class ReplicationFactorPlanTests
     [Fact]
     public void A_draining_broker_gets_no_replica()
     {
-        Assert.DoesNotContain(new BrokerId(6), Plan(5, [[1]], draining: 6).Moves[0].To);
-        Assert.Contains("only 5", Plan(6, [[1]], draining: 6).Obstacle);
+        Assert.DoesNotContain(new BrokerId(6), Plan(5, [[1]], unavailable: 6).Moves[0].To);
+        Assert.Contains("only 5", Plan(6, [[1]], unavailable: 6).Obstacle);
         Assert.Contains("only 6", Plan(int.MaxValue, [[1]]).Obstacle);
     }
 
@@ -40,20 +40,24 @@ public sealed class ReplicationFactorPlanTests
     public void Lagging_replicas_and_those_that_share_a_rack_are_dropped_first(int factor, int lagging, string kept) =>
         Assert.Equal(kept, string.Join(',', Plan(factor, [[1, 2, 3, 5]], lagging: lagging).Moves[0].To));
 
+    [Fact]
+    public void A_broker_in_maintenance_keeps_the_only_replica_of_its_rack() =>
+        Assert.Equal("1,3,5", string.Join(',', Plan(3, [[1, 2, 3, 5]], unavailable: 5).Moves[0].To));
+
     private static int RackOf(BrokerId broker) => (broker.Value - 1) / 2;
 
     private static (List<PlannedMove> Moves, string? Obstacle) Plan(
-        int factor, int[][] replicas, int draining = 0, int lagging = 0, long freeBytes = -1)
+        int factor, int[][] replicas, int unavailable = 0, int lagging = 0, long freeBytes = -1)
     {
         ReplicaLayout layout = new(
             [
                 .. from id in Enumerable.Range(1, 6)
-                   let use = id == draining ? BrokerUse.Unavailable : BrokerUse.Active
+                   let use = id == unavailable ? BrokerUse.Unavailable : BrokerUse.Active
                    select new BrokerSpec(new(id), $"rack{RackOf(new(id))}", use) { FreeBytes = freeBytes },
             ],
             replicas.Select((ids, i) => new PartitionSpec(new("t", i), [.. ids.Select(id => new BrokerId(id))], 100)),
             BalanceLimits.Default);
-        string? obstacle = ReplicationFactorPlan.Run(layout, "t", factor, (_, id) => id.Value == lagging ? 1 : 0);
+        string? obstacle = ReplicationFactorPlan.Run(layout, "t", factor, (_, id) => id.Value == lagging ? 2 : 0);
         return (layout.Moves(), obstacle);
     }
 }

@@ -19,11 +19,19 @@ namespace Broker.Cli.Commands.Setup;
 /// </summary>
 internal static class SetupRoutes
 {
-    /// <summary>The memory for the syntax tree, the resources and the changes.</summary>
-    private const int MemoryPerFileByte = 48;
+    /// <summary>The memory for the syntax tree.</summary>
+    private const int MemoryPerFileByte = 32;
+
+    /// <summary>The memory for a declared resource and its change.</summary>
+    private const int MemoryPerResource = 2 << 10;
 
     /// <summary>The memory for a topic's configs, including those that it inherits.</summary>
     private const int MemoryPerTopic = 8 << 10;
+
+    private static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>A run can take a core for seconds.</summary>
+    private static readonly SemaphoreSlim OneAtATime = new(1);
 
     public static void Map(IEndpointRouteBuilder api)
     {
@@ -34,16 +42,22 @@ internal static class SetupRoutes
             .WithSummary("Return the plan for the setup file in the body, as `broker apply --format json` prints it");
     }
 
-    internal static Task<IResult> ExportAsync(ApiCall call, string? prefix, string? only) => RunAsync(call, async () =>
+    internal static Task<IResult> ExportAsync(ApiCall call, string? prefix, string? only)
     {
-        await call.ReserveAsync(MemoryOf(call, fileBytes: 0));
-        SetupExport export = await SetupExport.ReadAsync(call.Client, ScopeOf(prefix, only), call.Token);
-        string notes = string.Concat(export.Notes.Select(note => $"# note: {PlainText.Line(note)}\n"));
-        return Results.Text(notes + YamlOutput.Of(export.ToDocument()), "application/yaml", Encoding.UTF8);
-    });
+        call.RequireCluster(AclOperation.Describe);
+        return RunAsync(call, fileBytes: 0, async () =>
+        {
+            SetupExport export = await SetupExport.ReadAsync(call.Client, ScopeOf(prefix, only), call.Token);
+            string notes = string.Concat(export.Notes.Select(note => $"# note: {PlainText.Line(note)}\n"));
+            return Results.Text(notes + YamlOutput.Of(export.ToDocument()), "application/yaml", Encoding.UTF8);
+        });
+    }
 
-    internal static Task<IResult> PlanAsync(ApiCall call, string? prefix, string? only, bool? prune) =>
-        RunAsync(call, async () =>
+    internal static async Task<IResult> PlanAsync(ApiCall call, string? prefix, string? only, bool? prune)
+    {
+        call.RequireCluster(AclOperation.Describe);
+        string text = await ReadFileAsync(call);
+        return await RunAsync(call, text.Length, async () =>
         {
             PlanOptions options = new()
             {
@@ -52,23 +66,30 @@ internal static class SetupRoutes
                 Caller = call.UserName,
                 ReadsPasswords = false,
             };
-            string text = await ReadFileAsync(call);
-            await call.ReserveAsync(MemoryOf(call, text.Length));
-            var file = SetupFile.Parse("file", text, maxExpandedSize: 2 * JsonBody.MaxAdminBytes);
+            var file = SetupFile.Parse("file", text, FileLimits.InBroker);
+            call.Reserve((long)MemoryPerResource * file.ResourceCount);
             SetupPlan plan = await SetupPlan.CreateAsync(call.Client, file, options, call.Token);
             return Results.Text(Json.Line(PlanOutput.ToJson(plan)), JsonBody.MediaType, Encoding.UTF8);
         });
+    }
 
-    private static async Task<IResult> RunAsync(ApiCall call, Func<Task<IResult>> route)
+    private static async Task<IResult> RunAsync(ApiCall call, int fileBytes, Func<Task<IResult>> route)
     {
-        call.RequireCluster(AclOperation.Describe);
+        if (!await OneAtATime.WaitAsync(TurnTimeout, call.Token))
+            throw ProblemException.Overloaded("This broker is exporting or planning another setup file.");
         try
         {
+            long topics = call.Node.Cluster!.Image.Topics.Count;
+            await call.ReserveAsync(((long)MemoryPerFileByte * fileBytes) + (MemoryPerTopic * topics));
             return await route();
         }
         catch (UsageException mistakes)
         {
             throw ProblemException.Invalid(mistakes.Message, "Correct the file or the scope, and try again.");
+        }
+        finally
+        {
+            OneAtATime.Release();
         }
     }
 
@@ -78,9 +99,6 @@ internal static class SetupRoutes
         await body.ReceiveAdminAsync(anyType: true);
         return ConfigText.Decode(body.Bytes.ToArray());
     }
-
-    private static long MemoryOf(ApiCall call, int fileBytes) =>
-        ((long)MemoryPerFileByte * fileBytes) + ((long)MemoryPerTopic * call.Node.Cluster!.Image.Topics.Count);
 
     private static SetupScope ScopeOf(string? prefix, string? only) =>
         ScopeOptions.Parse(prefix?.Split(',', StringSplitOptions.TrimEntries) ?? [], only is null ? [] : [only]);

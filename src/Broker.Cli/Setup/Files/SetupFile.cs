@@ -15,12 +15,16 @@ internal sealed partial class SetupFile
     private static readonly string[] Keys =
         [.. ResourceKinds.All.Select(kind => kind.Section), .. FileRules.Fields.Select(field => field.Name)];
 
-    private SetupFile(string path) => Path = path;
+    private readonly FileLimits _limits;
+
+    private SetupFile(string path, FileLimits limits) => (Path, _limits) = (path, limits);
 
     public string Path { get; }
 
     /// <summary>Only the sections that the file has.</summary>
     public Dictionary<ResourceKind, Section> Sections { get; } = [];
+
+    public int ResourceCount => Sections.Values.Sum(section => section.Resources.Count);
 
     public FileRules Rules { get; } = new();
 
@@ -50,17 +54,20 @@ internal sealed partial class SetupFile
     public static string? ReadText(Stream input, int maxBytes) =>
         SmallFile.Read(input, maxBytes) is { } bytes ? ConfigText.Decode(bytes) : null;
 
-    /// <param name="maxExpandedSize">Characters and values together, with every alias of YAML expanded.</param>
-    public static SetupFile Parse(string path, string text, int maxExpandedSize = MaxBytes)
+    /// <param name="limits">By default, those of the CLI.</param>
+    public static SetupFile Parse(string path, string text, FileLimits? limits = null)
     {
-        (SetupFile file, Problems problems) = (new(path), new(path));
+        limits ??= FileLimits.InCli;
+        (SetupFile file, Problems problems) = (new(path, limits), new(path));
         try
         {
             text = text.Replace("\r\n", "\n").Replace('\r', '\n').Replace("\n\uFEFF", "\n").Trim('\uFEFF', '\u001A');
             text = CodeFence().Replace(text, "");
-            List<Node> documents = ParseDocuments(path, text, maxExpandedSize);
+            List<Node> documents = ParseDocuments(path, text, limits.ExpandedSize);
             if (text.AsSpan().TrimStart() is not ['{' or '/', ..] || !documents.Exists(DefinitionsImport.Recognizes))
                 documents.ForEach(document => file.Read(document, problems));
+            else if (!limits.AllowsImport)
+                problems.Add(1, "these are RabbitMQ's definitions; run `broker apply` to see their plan");
             else if (documents is [var definitions])
                 (file.Import = new(file, problems)).Read(definitions);
             else
@@ -132,6 +139,9 @@ internal sealed partial class SetupFile
                 else
                     declared.Add(each.Name, each);
             }
+
+            if (ResourceCount > _limits.Resources)
+                throw new SyntaxException(node.Line, $"more than {_limits.Resources} resources; run `broker apply`");
         }
     }
 }

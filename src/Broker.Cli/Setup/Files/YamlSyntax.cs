@@ -132,6 +132,7 @@ internal sealed partial class YamlSyntax
     private List<Member> ReadMembers(int depth)
     {
         List<Member> members = [], merged = [];
+        HashSet<string>? earlier = null;
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             // A merge adds no level, so a chain of them may be of any length.
@@ -145,7 +146,7 @@ internal sealed partial class YamlSyntax
                 continue;
             }
 
-            HashSet<string> earlier = [.. merged.Select(member => member.Key)];
+            earlier ??= [];
             foreach (Node source in value.Items ?? [value])
             {
                 List<Member> added = source.Members ?? throw new SyntaxException(key.Line, "<< needs a mapping");

@@ -5,7 +5,7 @@ namespace Broker.Protocol.Admin.Replicas;
 /// <summary>The admin operations for a topic's replication factor.</summary>
 public static class ReplicationOperations
 {
-    /// <summary>Starts all reassignments that the change needs, or none.</summary>
+    /// <summary>Checks all reassignments, and starts them together. After an error, repeat it.</summary>
     public static AdminOperation<SetReplicationRequest, ReplicationChange> Set { get; } =
         new("SetReplicationFactor", Json.SetReplicationRequest, Json.ReplicationChange) { IsIdempotent = true };
 

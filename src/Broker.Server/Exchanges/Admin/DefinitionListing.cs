@@ -15,7 +15,7 @@ namespace Broker.Server.Exchanges.Admin;
 internal sealed class DefinitionListing(
     TopologyLog log, Authorizer authorizer, Func<CancellationToken, Task<Func<string, string, ExchangeRates>?>> survey)
 {
-    /// <summary>A generated name lets a user write to the queue, so few may see it.</summary>
+    /// <summary>A generated name lets a user write to the queue, so only its creator and operators see it.</summary>
     public static bool Sees(Authorizer authorizer, in CallContext call, QueueDeclaration queue) =>
         queue.IsTransient && TopologyNames.IsReserved(queue.Name)
             ? queue.Principal == $"{call.Principal}"

@@ -69,7 +69,7 @@ internal sealed class MessagePublisher(
         TopologySession session = await (message.Exchange == ""
             ? topology.OpenAsync(call, request.VirtualHost)
             : topology.OpenForAdminAsync(call, request.VirtualHost));
-        RouteTarget[] targets = session.Route(message.Exchange, message.RoutingKey, headers, message);
+        RouteTarget[] targets = flow.Value.Route(session, message, headers, isFinal: false);
         if (publishes)
         {
             CallContext brief = call with { Timeout = call.Timeout / 4 };
@@ -105,6 +105,7 @@ internal sealed class MessagePublisher(
             Transit = flow.Value.Unwritten,
             Guard = work => _ = outcome.GuardAsync(work),
         };
+        MessageChannel channel = flow.Value.Connect(client, session, static () => { }).OpenChannel(outcome);
         new Serial().Post(() => client.Guard(PublishOnChannelAsync()));
         if (!await outcome.IsAccepted.WithinAsync(call.Timeout * 0.7, time, call.Cancellation))
         {
@@ -113,16 +114,15 @@ internal sealed class MessagePublisher(
                 "A destination has not stored the message yet, and may still do so; see 'broker cluster health'.");
         }
 
-        return await outcome.IsAccepted
-            ? !outcome.IsReturned
-            : throw new AdminException(
-                ErrorCode.PolicyViolation,
-                "A destination refused the message, because it is full, unavailable or validates schemas. "
-                + "Other destinations may have stored it.");
+        if (await outcome.IsAccepted)
+            return !outcome.IsReturned;
+        RouteError cause = channel.LastRefusal!;
+        string result = cause.MayHaveSucceeded ? "did not confirm" : "refused";
+        throw new AdminException(
+            cause.Code, $"A destination {result} the message, and any others may have stored it. {cause.Message}");
 
         async Task PublishOnChannelAsync()
         {
-            MessageChannel channel = flow.Value.Connect(client, session, static () => { }).OpenChannel(outcome);
             try
             {
                 channel.SelectConfirms();

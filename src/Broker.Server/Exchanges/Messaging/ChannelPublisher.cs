@@ -31,6 +31,9 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
 
     public bool Confirms { get; set; }
 
+    /// <summary>The cause of the latest negative confirm, for which AMQP has no field.</summary>
+    public RouteError? LastRefusal { get; set; }
+
     /// <summary>The messages of a client that has left are repeated only while they keep no others waiting.</summary>
     public bool MayRetry => !connection.Flow.Router.Leaders.Stopping.IsCancellationRequested
         && !(_isClosed && connection.Window.IsBudgetFull);
@@ -64,18 +67,9 @@ internal sealed class ChannelPublisher(MessageConnection connection, IChannelSin
         return new(message, headers, BasicRecord.Write(message, stored, connection.Topology.MessageKey), isMandatory);
     }
 
-    /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>
-    /// <param name="isFinal">False if a transaction is going to route it again.</param>
-    public RouteTarget[] Route(PendingMessage pending, bool isFinal = true)
-    {
-        (string exchange, string key, _, _) = pending.Message;
-        RouteTarget[] targets = connection.Flow.FullTeams.Exclude(
-            connection.Topology.Route(exchange, key, pending.Headers, pending.Message), OriginOf(pending), isFinal);
-        if (exchange != "" || ReplyAddress.Resolve(connection.Topology.VirtualHost, key) is not { } reply)
-            return targets;
-        QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };
-        return [.. targets, new(null, queue, IsByName: true)];
-    }
+    /// <inheritdoc cref="MessageFlow.Route"/>
+    public RouteTarget[] Route(PendingMessage pending, bool isFinal = true) =>
+        connection.Flow.Route(connection.Topology, pending.Message, pending.Headers, isFinal);
 
     public MessageOrigin OriginOf(PendingMessage pending) =>
         new(connection.Topology.Caller, connection.Topology.VirtualHost, pending.Message.Exchange);

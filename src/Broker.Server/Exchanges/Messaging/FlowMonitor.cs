@@ -38,7 +38,7 @@ internal sealed partial class FlowMonitor(ExchangeTraffic traffic, TimeProvider 
 
     public void Count(FlowEvent kind) => Interlocked.Increment(ref _counts[(int)kind]);
 
-    /// <summary>Counts a message that has entered an exchange, and has so many destinations.</summary>
+    /// <summary>Also counts the message, and its copies, for the rates of its exchange.</summary>
     public void Count(FlowEvent kind, string host, string exchange, int copies)
     {
         Count(kind);

@@ -34,6 +34,9 @@ internal sealed class MessageChannel
     public MessageChannel(MessageConnection connection, IChannelSink sink, Action<MessageChannel> closed) =>
         (_connection, _sink, _closed, _publisher) = (connection, sink, closed, new(connection, sink));
 
+    /// <inheritdoc cref="ChannelPublisher.LastRefusal"/>
+    public RouteError? LastRefusal => _publisher.LastRefusal;
+
     private ChannelTransaction Transaction =>
         _transaction ?? throw new ReplyException(ReplyCode.PreconditionFailed, "channel is not transactional");
 

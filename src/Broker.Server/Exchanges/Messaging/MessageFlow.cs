@@ -1,3 +1,6 @@
+using Broker.Metadata.Exchanges;
+using Broker.Metadata.Fields;
+using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Transient;
@@ -26,6 +29,20 @@ internal sealed record MessageFlow(
     /// of any size, so it does not limit many connections. Nothing that waits for this budget counts in it.
     /// </summary>
     public required MemoryBudget LargeMessages { get; init; }
+
+    /// <summary>Authorizes a message. A direct reply's target has a declaration that is not stored.</summary>
+    /// <param name="headers">For routing, so including <c>BCC</c>.</param>
+    /// <param name="isFinal">False if the message is going to be routed again.</param>
+    public RouteTarget[] Route(TopologySession topology, BasicMessage message, FieldTable headers, bool isFinal)
+    {
+        (string exchange, string key, _, _) = message;
+        MessageOrigin origin = new(topology.Caller, topology.VirtualHost, exchange);
+        RouteTarget[] targets = FullTeams.Exclude(topology.Route(exchange, key, headers, message), origin, isFinal);
+        if (exchange != "" || ReplyAddress.Resolve(topology.VirtualHost, key) is not { } reply)
+            return targets;
+        QueueDeclaration queue = new("", key) { Id = reply.Id, Topic = reply.Name, Owner = reply.Owner!.Value };
+        return [.. targets, new(null, queue, IsByName: true)];
+    }
 
     /// <param name="changed">Called when the connection may have become or ceased to be full or blocked.</param>
     public MessageConnection Connect(ClientContext client, TopologySession topology, Action changed) =>

@@ -129,7 +129,7 @@ internal sealed class Outbox(ChannelPublisher owner, MessageConnection connectio
         bool isConfirmed = message.Confirm is not null;
         if (!isExpected && !isConfirmed && !IsPermanent(error) && owner.MayRetry)
             return true;
-        message.IsRefused = true;
+        (message.IsRefused, owner.LastRefusal) = (true, error);
         if (error.Code == ErrorCode.MessageTooLarge || !(isExpected || isConfirmed))
             owner.Fail(ReplyException.Of(error.Code, $"cannot write to '{target.Name}': {error.Message}"));
         return false;

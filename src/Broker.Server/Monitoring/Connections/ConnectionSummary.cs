@@ -7,10 +7,8 @@ namespace Broker.Server.Monitoring.Connections;
 /// <param name="Principal">Null until the client has authenticated.</param>
 /// <param name="ClientId">The client id of the latest request.</param>
 /// <param name="Software">The name and version of the client library, if it sent them.</param>
-/// <param name="IdleMs">The time since the latest request or response.</param>
 internal sealed record ConnectionSummary(
-    string Listener, string Address, string? Principal, string? ClientId, string? Software, long IdleMs,
-    int RequestsInFlight)
+    string Listener, string Address, string? Principal, string? ClientId, string? Software, int RequestsInFlight)
 {
     private const int MaxTextLength = 256;
 
@@ -20,6 +18,10 @@ internal sealed record ConnectionSummary(
 
     [JsonRequired]
     public long AgeMs { get; init; }
+
+    /// <summary>The time since the latest request or response.</summary>
+    [JsonRequired]
+    public long IdleMs { get; init; }
 
     [JsonIgnore]
     public string Protocol { get; init; } = ConnectionDescription.Kafka;

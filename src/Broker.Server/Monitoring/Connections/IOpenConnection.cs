@@ -3,10 +3,13 @@ namespace Broker.Server.Monitoring.Connections;
 /// <summary>A client connection of any protocol, as operators see it. All members are thread-safe.</summary>
 internal interface IOpenConnection
 {
-    /// <summary>Those that end with it.</summary>
+    /// <summary>The exclusive or temporary queues that are deleted when it ends.</summary>
     int ExclusiveQueues => 0;
 
-    /// <summary>The registry sets its id and age.</summary>
+    /// <summary>The timestamp of the client's latest request or frame.</summary>
+    long LastActive { get; }
+
+    /// <summary>The registry sets its id, age and idle time.</summary>
     ConnectionSummary Describe();
 
     /// <summary>Closes it after the responses to the work in flight.</summary>

@@ -25,6 +25,15 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
             ? new(value)
             : null;
 
+    /// <summary>Filters, sorts and pages one broker's connections.</summary>
+    public static ConnectionPage PageOf(
+        BrokerId broker, string idPrefix, IEnumerable<ConnectionSummary> open, ListConnectionsRequest request)
+    {
+        ConnectionDescription[] matches =
+            [.. open.Where(each => Matches(each, request)).Select(each => Describe(broker, idPrefix, each))];
+        return ConnectionOrder.PageOf(matches, request, matches.Length, hasMore: false);
+    }
+
     /// <summary>Lists a connection until the result is disposed.</summary>
     public IDisposable Add(IOpenConnection connection)
     {
@@ -37,16 +46,8 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
     }
 
     /// <summary>Leaves out the tunnels.</summary>
-    public ConnectionPage List(ListConnectionsRequest request)
-    {
-        ConnectionDescription[] matches =
-        [
-            .. from each in Summaries()
-               where !each.IsTunnel && Matches(each, request)
-               select InfoOf(each),
-        ];
-        return ConnectionOrder.PageOf(matches, request, matches.Length, hasMore: false);
-    }
+    public ConnectionPage List(ListConnectionsRequest request) =>
+        PageOf(self, _idPrefix, Summaries().Where(each => !each.IsTunnel), request);
 
     public ConnectionReport ListKafka(ConnectionQuery query)
     {
@@ -67,7 +68,8 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
             return null;
         }
 
-        ClosedConnection closed = new(InfoOf(summary), EffectOf(summary.Protocol), entry.Connection.ExclusiveQueues);
+        ClosedConnection closed =
+            new(Describe(self, _idPrefix, summary), EffectOf(summary.Protocol), entry.Connection.ExclusiveQueues);
         if (!request.ValidateOnly)
             _ = CloseAsync(entry);
         return closed;
@@ -82,12 +84,18 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
     private static string EffectOf(string protocol) => protocol switch
     {
         ConnectionDescription.Amqp091 => "Its unacknowledged messages are delivered again, and its transactions roll "
-            + "back. An auto-delete queue that loses its last consumer is deleted.",
+            + "back. Messages that it publishes without confirms may be lost. An auto-delete queue that loses its last "
+            + "consumer is deleted.",
         ConnectionDescription.Amqp => "Its unsettled messages are delivered again, and its transactions roll back. "
             + "Its temporary queues and non-durable subscriptions are deleted.",
         ConnectionDescription.Kafka => "Its requests in flight are completed first. The client stays in its group.",
         _ => "Its requests have five seconds to finish. The locks of its jobs stay until they expire.",
     } + " Most clients connect again at once.";
+
+    private static ConnectionDescription Describe(BrokerId broker, string idPrefix, ConnectionSummary each) => new(
+        idPrefix + each.Id.ToString(CultureInfo.InvariantCulture), broker.Value, each.Protocol, each.Listener,
+        each.Address, each.Principal, each.ClientId, each.Software, each.VirtualHost, each.ConnectedAt, each.AgeMs,
+        each.IdleMs, each.RequestsInFlight);
 
     private async Task CloseAsync(Entry entry)
     {
@@ -100,17 +108,19 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
 
     private IEnumerable<ConnectionSummary> Summaries() => _open.Values.Where(each => !each.IsClosing).Select(SummaryOf);
 
-    private ConnectionSummary SummaryOf(Entry entry) => entry.Connection.Describe() with
+    // The age less the idle time is a sort key, so it must not change while the client is silent.
+    private ConnectionSummary SummaryOf(Entry entry)
     {
-        Id = entry.Number,
-        ConnectedAt = entry.ConnectedAt,
-        AgeMs = (long)time.GetElapsedTime(entry.Opened).TotalMilliseconds,
-    };
-
-    private ConnectionDescription InfoOf(ConnectionSummary each) => new(
-        _idPrefix + each.Id.ToString(CultureInfo.InvariantCulture), self.Value, each.Protocol, each.Listener,
-        each.Address, each.Principal, each.ClientId, each.Software, each.VirtualHost, each.ConnectedAt, each.AgeMs,
-        each.IdleMs, each.RequestsInFlight);
+        long activeMs = (long)time.GetElapsedTime(entry.Opened, entry.Connection.LastActive).TotalMilliseconds;
+        long ageMs = (long)time.GetElapsedTime(entry.Opened).TotalMilliseconds;
+        return entry.Connection.Describe() with
+        {
+            Id = entry.Number,
+            ConnectedAt = entry.ConnectedAt,
+            AgeMs = ageMs,
+            IdleMs = ageMs - activeMs,
+        };
+    }
 
     private sealed record Entry(OpenConnections Owner, long Number, IOpenConnection Connection) : IDisposable
     {

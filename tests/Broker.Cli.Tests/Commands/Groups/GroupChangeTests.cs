@@ -25,6 +25,22 @@ public sealed class GroupChangeTests(CliFixture cli)
     }
 
     [Fact]
+    public async Task The_dry_run_of_a_deletion_fails_while_a_member_reads_the_topic()
+    {
+        string topic = await cli.NewTopicAsync();
+        (await cli.PipeAsync("a\n", "produce", topic)).Success();
+        await using BrokerClient client = await cli.Cluster.ConnectAsync(Token);
+        await client.Groups.ResetAsync(topic, [new(new(topic, 0), null, new(0))], Token);
+        await using var member = client.CreateConsumer<byte[], byte[]>(new() { GroupId = topic });
+        member.Subscribe(topic);
+        await member.ReadAsync(Token).FirstAsync(Token);
+
+        CliResult result = await cli.RunAsync("group", "delete-offsets", topic, "--topic", topic, "--dry-run");
+
+        Assert.Contains("GROUP_SUBSCRIBED_TO_TOPIC", result.Error);
+    }
+
+    [Fact]
     public async Task A_config_is_set_and_reset()
     {
         const string Name = "consumer.session.timeout.ms";

@@ -92,6 +92,10 @@ public sealed class SetupRoutesTests : IAsyncLifetime
         string bomb = "x-0: &a0 [x, x]\n" + string.Concat(
             Enumerable.Range(1, 12).Select(i => $"x-{i}: &a{i} [*a{i - 1}, *a{i - 1}, *a{i - 1}, *a{i - 1}]\n"));
         Assert.Contains("more than 2 MiB", await SendAsync(400, "setup/plan", bomb));
+        string acls = "x-a: &a {operations: [Read, Write, Describe, Delete], topic: t, group: g}\nacls:\n"
+            + string.Concat(Enumerable.Range(0, 4000).Select(i => $"  - {{<<: *a, principal: 'User:{i}'}}\n"));
+        Assert.Contains("more than 20000 resources", await SendAsync(400, "setup/plan", acls));
+        Assert.Contains("RabbitMQ's", await SendAsync(400, "setup/plan", """{"rabbit_version":"4.2","policies":[]}"""));
         Assert.Contains("file:2:", await SendAsync(400, "setup/plan", "topics:\n  - {name: a, partitons: 2}"));
         Assert.Contains("declares nothing", await SendAsync(400, "setup/plan", ""));
         Assert.Contains("start of a name", await SendAsync(400, "setup/plan?prune=true&prefix=", "topics: []"));

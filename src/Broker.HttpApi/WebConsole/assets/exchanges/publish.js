@@ -29,7 +29,7 @@ function routeView({ destinations, count }, isPublished, pages) {
     const hidden = count - destinations.length;
     return h("div.stack", { key: "route", role: "status" },
         count === 0
-            ? h("p.warn", {}, `No binding matches, so the message ${isPublished ? "was" : "would be"} dropped.`)
+            ? h("p.warn", {}, `The message has no destination, so it ${isPublished ? "was" : "would be"} dropped.`)
             : h("strong", {}, `${isPublished ? "Published" : "It would go"} to ${plural(count, "destination")}.`),
         destinations.length > 0 && pages.view(destinations, page => table(page, each => page.indexOf(each), [
             ["Destination", each => [badge(each.type), " ", each.name], "name"],

@@ -128,7 +128,7 @@ export class PagedList {
         const nothing = this.#query.search ? empty("No matches", "Try a shorter search.") : whenEmpty;
         return loaded(this.poll, ({ items, total, next, page, unavailable = [] }) => [
             unavailable.length > 0
-                && failure(`This list may be incomplete: no response from broker ${unavailable.join(", ")}.`),
+                && failure(`This list may be incomplete: no full report from broker ${unavailable.join(", ")}.`),
             h("div.stack", {}, total > 0 ? view(items) : nothing),
             pager(page, total, target => {
                 this.#cursors = [...this.#cursors.slice(0, page), ...next ? [next] : []].slice(0, target);
