@@ -25,6 +25,4 @@ internal sealed class ListedConnection(ConnectionHost host) : IOpenConnection
     }
 
     public void Close() => host.ForceClose("An operator closed the connection.");
-
-    public void Abort() => host.Abort();
 }

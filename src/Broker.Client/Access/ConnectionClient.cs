@@ -28,7 +28,7 @@ public sealed class ConnectionClient : IConnectionClient
     }
 
     /// <summary>
-    /// Closes a connection after its requests in flight, or after five seconds. Its client may connect again. Needs
+    /// Closes a connection after its requests in flight, without waiting for that. Its client may connect again. Needs
     /// Alter on the cluster, or Describe for a dry run.
     /// </summary>
     /// <param name="id">A <see cref="ConnectionDescription.Id"/>.</param>

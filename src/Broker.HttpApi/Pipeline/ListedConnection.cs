@@ -13,7 +13,14 @@ namespace Broker.HttpApi.Pipeline;
 /// <summary>Shows an HTTP connection to operators, from its first authenticated request on. Thread-safe.</summary>
 internal sealed class ListedConnection(ConnectionContext socket, TimeProvider time) : IOpenConnection
 {
+    /// <summary>A stream of records never ends by itself.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
+    private readonly CancellationToken _closed = socket.ConnectionClosed;
+    private readonly IConnectionLifetimeNotificationFeature _closing =
+        socket.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+
     private ConnectionSummary _latest = null!;
     private OpenConnections? _registry;
     private IDisposable? _entry;
@@ -52,9 +59,18 @@ internal sealed class ListedConnection(ConnectionContext socket, TimeProvider ti
             return _latest with { Protocol = ConnectionDescription.Http, RequestsInFlight = _inFlight };
     }
 
-    public void Close() => socket.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+    public void Close()
+    {
+        _closing.RequestClose();
+        _ = AbortLaterAsync();
+    }
 
-    public void Abort() => socket.Abort(new ConnectionAbortedException("An operator closed the connection."));
+    private async Task AbortLaterAsync()
+    {
+        await Task.Delay(Grace, time);
+        if (!_closed.IsCancellationRequested)
+            socket.Abort(new ConnectionAbortedException("An operator closed the connection."));
+    }
 
     /// <param name="registry">The server outlives a run of the broker, so it may differ between requests.</param>
     private void Update(OpenConnections registry, ConnectionSummary request)
@@ -69,6 +85,6 @@ internal sealed class ListedConnection(ConnectionContext socket, TimeProvider ti
             (_registry, _entry) = (registry, entry = registry.Add(this));
         }
 
-        socket.ConnectionClosed.UnsafeRegister(static listed => ((IDisposable)listed!).Dispose(), entry);
+        _closed.UnsafeRegister(static listed => ((IDisposable)listed!).Dispose(), entry);
     }
 }

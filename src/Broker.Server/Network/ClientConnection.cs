@@ -91,8 +91,6 @@ public sealed class ClientConnection : IDisposable, IOpenConnection
 
     void IOpenConnection.Close() => Stop();
 
-    void IOpenConnection.Abort() => CutOff("an operator closed it");
-
     ConnectionSummary IOpenConnection.Describe() => new(
         _session.Client.Listener,
         _session.Client.Address,

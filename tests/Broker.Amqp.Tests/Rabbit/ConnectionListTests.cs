@@ -43,6 +43,31 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
     }
 
     [Fact]
+    public async Task A_client_gets_its_confirm_and_its_close_frame_although_the_disk_is_slow()
+    {
+        await using var single = new AmqpCluster { Size = 1 };
+        await single.InitializeAsync();
+        using RawClient client = await ConnectAsync(single.PortOf(1));
+        await client.DeclareAsync("slow");
+        await client.CallAsync(Method.ConfirmSelect, NoBits);
+        await client.PublishAsync("", "slow", [1]);
+        Assert.Equal(Method.BasicAck, (await client.ReadAsync()).Method);
+        ConnectionClient connections = single.Client.ClientConnections;
+        string id = Assert.Single((await connections.ListAsync(new(Protocol: "amqp-0-9-1"), Token)).Items).Id;
+
+        using (single.Brokers[1].HangDisk())
+        {
+            await client.PublishAsync("", "slow", [2]);
+            await client.OpenChannelAsync(2);
+            await connections.CloseAsync(id, token: Token);
+            await Task.Delay(TimeSpan.FromSeconds(6), Token);
+        }
+
+        Assert.Equal(Method.BasicAck, (await client.ReadAsync()).Method);
+        Assert.Equal(320, (await client.ReadAsync()).Code);
+    }
+
+    [Fact]
     public async Task An_AMQP_1_0_client_is_listed_by_its_container_and_closed()
     {
         global::Amqp.Session session = await cluster.ConnectAsync(2, "billing\n€");

@@ -12,9 +12,6 @@ internal interface IOpenConnection
     /// <summary>The registry sets its id, age and idle time.</summary>
     ConnectionSummary Describe();
 
-    /// <summary>Closes it after the responses to the work in flight.</summary>
+    /// <summary>Takes no more requests, and closes it after the work in flight, or that work's timeout.</summary>
     void Close();
-
-    /// <summary>Closes its socket at once.</summary>
-    void Abort();
 }

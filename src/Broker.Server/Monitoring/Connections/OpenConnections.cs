@@ -8,9 +8,6 @@ namespace Broker.Server.Monitoring.Connections;
 /// <summary>The client connections of all protocols on this broker. Thread-safe.</summary>
 internal sealed class OpenConnections(BrokerId self, TimeProvider time)
 {
-    /// <summary>A client that does not read its last responses is cut off after this time.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
-
     private readonly ConcurrentDictionary<long, Entry> _open = [];
 
     /// <summary>Differs between the runs of a broker, so that an old id cannot close a new connection.</summary>
@@ -71,7 +68,11 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
         ClosedConnection closed =
             new(Describe(self, _idPrefix, summary), EffectOf(summary.Protocol), entry.Connection.ExclusiveQueues);
         if (!request.ValidateOnly)
-            _ = CloseAsync(entry);
+        {
+            entry.IsClosing = true;
+            entry.Connection.Close();
+        }
+
         return closed;
     }
 
@@ -96,15 +97,6 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
         idPrefix + each.Id.ToString(CultureInfo.InvariantCulture), broker.Value, each.Protocol, each.Listener,
         each.Address, each.Principal, each.ClientId, each.Software, each.VirtualHost, each.ConnectedAt, each.AgeMs,
         each.IdleMs, each.RequestsInFlight);
-
-    private async Task CloseAsync(Entry entry)
-    {
-        entry.IsClosing = true;
-        entry.Connection.Close();
-        await Task.Delay(Grace, time);
-        if (_open.ContainsKey(entry.Number))
-            entry.Connection.Abort();
-    }
 
     private IEnumerable<ConnectionSummary> Summaries() => _open.Values.Where(each => !each.IsClosing).Select(SummaryOf);
 
