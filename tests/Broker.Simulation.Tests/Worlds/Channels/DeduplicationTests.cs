@@ -79,8 +79,9 @@ public sealed class DeduplicationTests
         {
             for (; sends; await world.DelayAsync(client.Id, 40))
             {
-                foreach (string id in (string[])[$"{count++}", $"{random.Next(count)}"])
-                    await client.Channel.PublishAsync(MessageOf(id), mandatory: true);
+                await client.Channel.PublishAsync(MessageOf($"{count++}"), mandatory: true);
+                await client.Channel.PublishAsync(
+                    MessageOf($"{random.Next(count)}") with { Body = "repeat"u8.ToArray() }, mandatory: true);
             }
 
             return true;
@@ -92,9 +93,15 @@ public sealed class DeduplicationTests
 
         world.Until(() => reader.Received.Count >= count);
         world.World.RunFor(TimeSpan.FromSeconds(5));
+
+        // A failover can lose an acknowledgement. The first copy is then delivered again, and must be marked.
+        HashSet<string> seen = [];
         Assert.Equal(
             Enumerable.Range(0, count).Select(each => $"{each}"),
-            reader.Received.Select(each => ChannelClient.Show(each).TrimEnd('*')));
+            from delivery in reader.Received
+            let body = ChannelClient.Show(delivery).TrimEnd('*')
+            where seen.Add(body) || !delivery.IsRedelivered
+            select body);
     });
 
     [Fact]

@@ -90,13 +90,11 @@ public sealed class StaleDiskTests : IDisposable
         Stale.Start();
         World.RunFor(TimeSpan.FromMilliseconds(delayMs));
         Assert.Equal(0, Stale.Resets);
-        int frames = 0;
         World.Metadata.CutOff(Lagging.Id);
-        World.Network.FrameSent = (from, to, _) => frames += (from, to) == (Intact.Id, Lagging.Id) ? 1 : 0;
         Link(Lagging, Intact, World.Network.Mend);
 
         // The real metadata quorum uses the connection, so the handshake comes first.
-        _routed.Until(() => frames > 3);
+        _routed.Until(() => Lagging.Node!.Host!.Mesh.SessionWith(Intact.Id) is not null);
         World.Metadata.Mend();
         World.RunFor(TimeSpan.FromSeconds(20));
 

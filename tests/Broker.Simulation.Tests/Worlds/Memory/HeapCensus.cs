@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
@@ -14,6 +15,9 @@ internal sealed class HeapCensus
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private const int HeaderBytes = 16;
+    private const string Registrations = "CancellationToken registrations";
+
+    private static readonly ConcurrentDictionary<FieldInfo, string> Names = [];
 
     private readonly Dictionary<object, Reference?> _found = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<Type, Layout> _layouts = [];
@@ -38,6 +42,10 @@ internal sealed class HeapCensus
     public IEnumerable<string> PathsTo(string field) =>
         _found.Values.Where(each => each?.Name == field).Select(each => $"{each}");
 
+    // The compiler calls the field of a property or parameter <Name>Suffix.
+    private static string NameOf(FieldInfo field) => Names.GetOrAdd(
+        field, static each => $"{each.DeclaringType!.Name}.{each.Name.TrimStart('<').Split('>')[0]}");
+
     private static int SizeOf(Type type) => type.IsValueType ? RuntimeHelpers.SizeOf(type.TypeHandle) : IntPtr.Size;
 
     private void Add(object found, Reference? from)
@@ -55,9 +63,12 @@ internal sealed class HeapCensus
                 Follow(element, value, from);
         }
 
+        // The registrations of a token are a linked list, which would be split among the fields that reach it.
         bool isOurs = type.Namespace?.StartsWith("Broker.", StringComparison.Ordinal) == true;
+        if (type.DeclaringType == typeof(CancellationTokenSource) && from?.Name != Registrations)
+            from = new Reference(Registrations, from);
         foreach (FieldInfo field in LayoutOf(type).References)
-            Follow(field.FieldType, field.GetValue(holder), isOurs ? new Reference(field, from) : from);
+            Follow(field.FieldType, field.GetValue(holder), isOurs ? new Reference(NameOf(field), from) : from);
     }
 
     private void Follow(Type declared, object? value, Reference? from)
@@ -96,11 +107,8 @@ internal sealed class HeapCensus
 
     private sealed record Layout(FieldInfo[] References, int Bytes);
 
-    private sealed record Reference(FieldInfo Field, Reference? From)
+    private sealed record Reference(string Name, Reference? From)
     {
-        // The compiler calls the field of a property or parameter <Name>Suffix.
-        public string Name => $"{Field.DeclaringType!.Name}.{Field.Name.TrimStart('<').Split('>')[0]}";
-
         public override string ToString() => From is null ? Name : $"{From} > {Name}";
     }
 }
