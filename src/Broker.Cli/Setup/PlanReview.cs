@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Broker.Client;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
@@ -10,6 +11,9 @@ internal static class PlanReview
     /// <summary>Each deletion of a queue takes a lookup on the brokers, and a request has a timeout.</summary>
     private const int DeletionsPerRequest = 500;
 
+    /// <summary>Half of the limit on an admin request. The rest is for the changes that every request has.</summary>
+    private const int BytesPerRequest = 128 << 10;
+
     public static async Task AddAsync(SetupPlan plan)
     {
         List<(Change Change, ProposedChange Proposal)> all = [];
@@ -19,15 +23,48 @@ internal static class PlanReview
                 all.Add((change, proposal));
         }
 
-        // Changes of configs depend on each other, and so do those of access.
+        // Changes of configs depend on the new defaults, and ACLs on the new teams and virtual hosts. A default is
+        // reviewed without the overrides of later requests, which can only add to its losses.
+        HashSet<Change> reviewed = [];
         foreach (var same in all.GroupBy(each => each.Proposal.Action))
         {
-            foreach (var batch in same.Chunk(same.Key == ProposedChange.Delete ? DeletionsPerRequest : all.Count))
+            var isShared = same.ToLookup(each => each.Proposal.Kind is ProposedChange.Broker
+                || each.Proposal is { Action: ProposedChange.Create, Acl: null });
+            bool shares = isShared[true].Sum(each => SizeOf(each.Proposal)) < BytesPerRequest / 2;
+            foreach (var part in Split(shares ? isShared[false] : same))
             {
+                (Change Change, ProposedChange Proposal)[] batch = [.. shares ? isShared[true] : [], .. part];
                 foreach (((Change change, _), ChangeReview review) in batch.Zip(await ReviewAsync(plan, batch)))
-                    Add(plan, change, review);
+                {
+                    if (reviewed.Add(change))
+                        Add(plan, change, review);
+                }
             }
         }
+    }
+
+    private static int SizeOf(ProposedChange proposal) =>
+        JsonSerializer.SerializeToUtf8Bytes(new([proposal]), ProtectionOperations.Review.Request).Length;
+
+    /// <summary>Returns at least one part, which may be empty.</summary>
+    private static IEnumerable<List<(Change, ProposedChange)>> Split(IEnumerable<(Change, ProposedChange)> all)
+    {
+        (List<(Change, ProposedChange)> part, int bytes) = ([], 0);
+        foreach ((Change change, ProposedChange proposal) in all)
+        {
+            int size = SizeOf(proposal);
+            bool isFull = proposal.Action == ProposedChange.Delete && part.Count == DeletionsPerRequest;
+            if (part.Count > 0 && (isFull || bytes + size > BytesPerRequest))
+            {
+                yield return part;
+                (part, bytes) = ([], 0);
+            }
+
+            part.Add((change, proposal));
+            bytes += size;
+        }
+
+        yield return part;
     }
 
     private static async Task<IReadOnlyList<ChangeReview>> ReviewAsync(

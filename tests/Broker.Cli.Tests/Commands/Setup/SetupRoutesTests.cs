@@ -59,6 +59,20 @@ public sealed class SetupRoutesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_plan_that_exceeds_one_dry_run_has_the_warnings_of_its_last_change()
+    {
+        string file = "acls:\n"
+            + string.Concat(Enumerable.Range(0, 2999).Select(i =>
+                $"  - {{principal: 'User:u{i}', operations: [Read], topic: t}}\n"))
+            + "  - {principal: 'User:z', operations: [Read], group: 'misplaced*'}\n";
+
+        JsonArray changes = JsonNode.Parse(await SendAsync(200, "setup/plan", file))!["changes"]!.AsArray();
+
+        Assert.Equal(3000, changes.Count);
+        Assert.Contains("misplaced", $"{Assert.Single(changes, each => each!["warnings"]!.AsArray().Count > 0)}");
+    }
+
+    [Fact]
     public async Task A_file_learns_nothing_about_the_files_and_variables_of_the_broker()
     {
         string file = $"users: [{{name: a, passwordFile: '{typeof(SetupRoutesTests).Assembly.Location}'}}, "
@@ -100,7 +114,7 @@ public sealed class SetupRoutesTests : IAsyncLifetime
         Assert.Contains("declares nothing", await SendAsync(400, "setup/plan", ""));
         Assert.Contains("start of a name", await SendAsync(400, "setup/plan?prune=true&prefix=", "topics: []"));
         Assert.Contains("queues", await SendAsync(400, "setup?only=typo"));
-        await SendAsync(413, "setup/plan", new string('#', (1 << 20) + 1));
+        Assert.Contains("broker apply", await SendAsync(413, "setup/plan", new string('#', (1 << 20) + 1)));
     }
 
     private async Task<string> SendAsync(
