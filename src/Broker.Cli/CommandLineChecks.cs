@@ -16,9 +16,13 @@ internal static class CommandLineChecks
                 throw new UsageException($"unknown option {token.Value}; see --help, or put -- before such a name");
         }
 
-        // It also converts any number to an enum.
         foreach (OptionResult option in parsed.CommandResult.Children.OfType<OptionResult>())
         {
+            // After an empty shell variable, it takes the next option for the value, and so would make a real change.
+            if (option.Tokens.FirstOrDefault(each => each.Value is "--dry-run" or "--plan") is { } swallowed)
+                throw new UsageException($"{option.Option.Name} has no value before {swallowed.Value}");
+
+            // It also converts any number to an enum.
             object? value = option.GetValueOrDefault<object>();
             foreach (Enum choice in (value as Array ?? new[] { value }).OfType<Enum>())
             {

@@ -100,7 +100,7 @@ public sealed class AccessTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Expect(Rows.Locator("td:first-child a"))
             .ToHaveTextAsync(["shop.mail", "shop.mail.dlq", "shop.orders", "shop.billing", "shop.mail"]);
         await Expect(Field("Main").GetByRole(AriaRole.Link))
-            .ToHaveTextAsync(["Overview", "Topics", "Groups", "Queues", "Exchanges", "Schemas"]);
+            .ToHaveTextAsync(["Overview", "Topics", "Groups", "Queues", "Exchanges", "Trace", "Schemas"]);
         await Expect(Page.GetByRole(AriaRole.Alert)).ToHaveCountAsync(0);
         await ScreenshotAsync("home");
         await Link("shop.orders").ClickAsync();

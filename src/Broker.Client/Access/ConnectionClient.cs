@@ -33,14 +33,16 @@ public sealed class ConnectionClient : IConnectionClient
     /// </summary>
     /// <param name="id">A <see cref="ConnectionDescription.Id"/>.</param>
     /// <param name="validateOnly">Returns the effects, and closes nothing.</param>
+    /// <param name="force">Also closes one with exclusive or temporary queues, whose messages are discarded.</param>
     /// <param name="token">Cancels the wait.</param>
     /// <exception cref="RequestException"><see cref="ErrorCode.ResourceNotFound"/> if it has ended.</exception>
     public async Task<ClosedConnection> CloseAsync(
-        string id, bool validateOnly = false, CancellationToken token = default)
+        string id, bool validateOnly = false, bool force = false, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(id);
         const string Failed = "cannot close the connection";
-        return await _admin.Operations.TryRunAsync(ConnectionOperations.Close, new(id, validateOnly), Failed, token)
+        CloseConnectionRequest request = new(id, validateOnly, force);
+        return await _admin.Operations.TryRunAsync(ConnectionOperations.Close, request, Failed, token)
             .ConfigureAwait(false) ?? throw ApacheKafka.OrOlder(Failed, TooOld);
     }
 }

@@ -9,5 +9,6 @@ public interface IConnectionClient
     Task<ConnectionPage> ListAsync(ListConnectionsRequest? request = null, CancellationToken token = default);
 
     /// <inheritdoc cref="ConnectionClient.CloseAsync"/>
-    Task<ClosedConnection> CloseAsync(string id, bool validateOnly = false, CancellationToken token = default);
+    Task<ClosedConnection> CloseAsync(
+        string id, bool validateOnly = false, bool force = false, CancellationToken token = default);
 }

@@ -14,7 +14,7 @@ internal static class ConnectionEndpoints
         routes.MapGet("/connections", ListAsync)
             .WithName("listAllConnections").WithSummary("List the client connections of all protocols and brokers");
         routes.MapDelete("/connections/{id}", CloseAsync)
-            .WithName("closeConnection").WithSummary("Close a client connection; dryRun only reports the effects");
+            .WithName("closeConnection").WithSummary("Close a connection; one with exclusive queues needs force");
     }
 
     internal static Task<ConnectionPage> ListAsync(
@@ -23,6 +23,6 @@ internal static class ConnectionEndpoints
         ConnectionOperations.List,
         new(search, user, clientId, protocol, broker, sort ?? "user", descending == true, after, Paging.SizeOf(limit)));
 
-    internal static Task<ClosedConnection> CloseAsync(ApiCall call, string id, bool? dryRun) =>
-        call.RunAsync(ConnectionOperations.Close, new(id, dryRun == true));
+    internal static Task<ClosedConnection> CloseAsync(ApiCall call, string id, bool? dryRun, bool? force) =>
+        call.RunAsync(ConnectionOperations.Close, new(id, dryRun == true, force == true));
 }

@@ -18,7 +18,8 @@ public static class FieldJson
         }
         catch (Exception invalid) when (invalid is ArgumentException or InvalidOperationException)
         {
-            throw new FormatException($"The arguments are invalid. {invalid.Message}");
+            throw new FormatException(
+                "The arguments or headers are invalid: a name has at most 255 bytes, and text must be valid Unicode.");
         }
 
         throw new FormatException($"Arguments nest at most {FieldTable.MaxDepth} levels deep.");

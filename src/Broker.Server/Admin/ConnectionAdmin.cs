@@ -109,6 +109,14 @@ internal sealed partial class ConnectionAdmin(
                 ErrorCode.ResourceNotFound, $"There is no connection {AuditLog.Quote(request.Id)}; it may have ended.");
         }
 
+        if (request is { ValidateOnly: false, Force: false } && closed.ExclusiveQueues > 0)
+        {
+            throw new AdminException(
+                ErrorCode.InvalidRequest,
+                $"Closing it deletes its {closed.ExclusiveQueues} exclusive or temporary queue(s) and their messages; "
+                + "use the force option if you intend that.");
+        }
+
         if (!request.ValidateOnly)
         {
             ConnectionDescription client = closed.Connection;

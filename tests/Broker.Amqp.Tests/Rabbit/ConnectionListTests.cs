@@ -28,9 +28,10 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
         ConnectionDescription listed = await FindAsync(new(Protocol: "amqp-0-9-1", Broker: broker));
         Assert.Equal(("User:ANONYMOUS", "/", "127.0.0.1"), (listed.Principal, listed.VirtualHost, listed.Address));
 
-        Assert.Equal(1, (await Connections.CloseAsync(listed.Id, validateOnly: true, Token)).ExclusiveQueues);
+        Assert.Equal(1, (await Connections.CloseAsync(listed.Id, validateOnly: true, token: Token)).ExclusiveQueues);
+        Assert.Equal(ErrorCode.InvalidRequest, await RefusalAsync(listed.Id));
         Assert.Equal(Method.QueueDeclareOk, (await client.DeclareAsync($"held{broker}")).Method);
-        await Connections.CloseAsync(listed.Id, token: Token);
+        await Connections.CloseAsync(listed.Id, force: true, token: Token);
 
         Reply close = await client.ReadAsync();
         Assert.Equal((320, true), (close.Code, close.Text.Contains("operator", StringComparison.Ordinal)));
@@ -76,9 +77,9 @@ public sealed class ConnectionListTests(AmqpCluster cluster) : IClassFixture<Amq
         global::Amqp.Framing.Source dynamic = new() { Dynamic = true };
         _ = new global::Amqp.ReceiverLink(session, "replies", dynamic, null);
         await AmqpCluster.UntilAsync(async () =>
-            (await Connections.CloseAsync(listed.Id, validateOnly: true, Token)).ExclusiveQueues == 1);
+            (await Connections.CloseAsync(listed.Id, validateOnly: true, token: Token)).ExclusiveQueues == 1);
 
-        await Connections.CloseAsync(listed.Id, token: Token);
+        await Connections.CloseAsync(listed.Id, force: true, token: Token);
 
         await AmqpCluster.UntilAsync(() => Task.FromResult(session.Connection.IsClosed));
         Assert.Equal("amqp:connection:forced", $"{session.Connection.Error.Condition}");

@@ -27,15 +27,8 @@ internal sealed class CloseConnectionCommand : ClientCommand
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         (string id, bool closes) = (parsed.GetRequiredValue(_id), !parsed.GetValue(_dryRun));
-        ClosedConnection result = await client.ClientConnections.CloseAsync(id, validateOnly: true, token);
-        if (closes && result.ExclusiveQueues > 0 && !parsed.GetValue(_force))
-        {
-            throw new UsageException($"closing it deletes its {result.ExclusiveQueues} exclusive queue(s) and their "
-                + "messages; add --force if you intend that");
-        }
-
-        if (closes)
-            result = await client.ClientConnections.CloseAsync(id, token: token);
+        ClosedConnection result =
+            await client.ClientConnections.CloseAsync(id, !closes, parsed.GetValue(_force), token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {
             Json.Print(new JsonObject
@@ -49,7 +42,7 @@ internal sealed class CloseConnectionCommand : ClientCommand
         }
 
         ListConnectionsCommand.Print([result.Connection]);
-        string queues = result.ExclusiveQueues > 0 ? $", with {result.ExclusiveQueues} exclusive queue(s)" : "";
+        string queues = result.ExclusiveQueues > 0 ? $", deleting {result.ExclusiveQueues} queue(s)" : "";
         Console.WriteLine($"{(closes ? "closed" : "would close")} connection {id}{queues}. {result.Effect}");
     }
 }

@@ -82,7 +82,7 @@ internal sealed class PublishCommand : ClientCommand
         int hidden = route.Count - route.Destinations.Count;
         Console.WriteLine(route.Count == 0
             ? $"the message has no destination, so it {(isDryRun ? "would be" : "was")} dropped; "
-                + "`broker exchange describe` shows the bindings"
+                + "`broker vhost describe` shows the queues and bindings"
             : $"{(isDryRun ? "would publish" : "published")} to {route.Count} destination(s)"
                 + (hidden > 0 ? $", of which this user may not describe {hidden}" : ""));
     }

@@ -85,7 +85,7 @@ internal static class SetupRoutes
         }
         catch (UsageException mistakes)
         {
-            throw ProblemException.Invalid(mistakes.Message, "Correct the file or the scope, and try again.");
+            throw ProblemException.Invalid(mistakes.Message, "Correct the file, the scope or your permissions.");
         }
         finally
         {
@@ -96,7 +96,16 @@ internal static class SetupRoutes
     private static async Task<string> ReadFileAsync(ApiCall call)
     {
         using var body = new JsonBody(call);
-        await body.ReceiveAdminAsync(anyType: true);
+        try
+        {
+            await body.ReceiveAdminAsync(anyType: true);
+        }
+        catch (ProblemException large) when (large.Status == StatusCodes.Status413PayloadTooLarge)
+        {
+            // A part of a file would plan to prune the rest.
+            throw new ProblemException(large.Status, large.Code, large.Message, "Run 'broker apply' for this file.");
+        }
+
         return ConfigText.Decode(body.Bytes.ToArray());
     }
 

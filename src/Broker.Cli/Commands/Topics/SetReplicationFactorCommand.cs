@@ -14,7 +14,7 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
 
     private readonly Argument<string> _topic = CommonOptions.Topic();
     private readonly Argument<int> _factor = new("factor") { Description = "The number of replicas per partition" };
-    private readonly Option<bool> _plan = new("--plan") { Description = "Print the plan and change nothing" };
+    private readonly Option<bool> _plan = new("--plan", "--dry-run") { Description = "Only print the plan" };
 
     private readonly Option<bool> _noWait = new("--no-wait")
     {

@@ -54,7 +54,7 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
         return new([.. rest.Take(query.Limit)], matches.Length, rest.Length > query.Limit);
     }
 
-    /// <summary>Null if this broker has no such connection.</summary>
+    /// <summary>Null if there is no such connection. Without force, one with exclusive queues stays open.</summary>
     public ClosedConnection? Close(CloseConnectionRequest request)
     {
         if (!request.Id.StartsWith(_idPrefix, StringComparison.Ordinal)
@@ -67,7 +67,7 @@ internal sealed class OpenConnections(BrokerId self, TimeProvider time)
 
         ClosedConnection closed =
             new(Describe(self, _idPrefix, summary), EffectOf(summary.Protocol), entry.Connection.ExclusiveQueues);
-        if (!request.ValidateOnly)
+        if (!request.ValidateOnly && (request.Force || closed.ExclusiveQueues == 0))
         {
             entry.IsClosing = true;
             entry.Connection.Close();

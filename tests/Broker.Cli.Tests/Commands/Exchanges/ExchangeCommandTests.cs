@@ -53,6 +53,7 @@ public sealed class ExchangeCommandTests(CliFixture cli)
         const string Publish = "exchange publish amq.topic --body hello --header n=1 --key";
 
         Assert.Contains("would publish to 1", (await RunAsync($"{Publish} cli.a --dry-run")).Success());
+        Assert.Equal(2, (await RunAsync($"{Publish} cli.a --message-id --dry-run")).Code);
         Assert.Contains(topic, (await RunAsync($"{Publish} cli.a")).Success());
 
         Assert.Equal("hello\n", (await RunAsync($"consume {topic} --from earliest -e")).Success());

@@ -40,7 +40,7 @@ async function close({ id, clientId, principal, address }, refresh) {
         action: "Close connection",
         confirmed: () => true,
         submit: async () => {
-            await send("DELETE", route);
+            await send("DELETE", withQuery(route, { force: review.exclusiveQueues > 0 }));
             toast("Closed the connection");
             return refresh();
         },
