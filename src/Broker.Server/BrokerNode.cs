@@ -85,7 +85,7 @@ public sealed class BrokerNode
         _clock = new ClusterClock(environment.Time, environment.SkippedTime);
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(
-            options.Id, options.DiskStallTimeout, environment.Time, environment.Scheduler,
+            options.Id, options.DiskStallTimeout, _clock.Ticks, environment.Scheduler,
             environment.Loggers.CreateLogger("Broker.Storage"));
         _environment = _environment with { Files = new MonitoredFileSystem(environment.Files, Disk.Activity) };
         _shutdown = new ControlledShutdown(new ShutdownOptions(), environment.Time);

@@ -106,7 +106,7 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         mesh.Deliver(_router);
         mesh.Observe(this);
         Action tick = environment.Scheduler.Metered("ticker", Tick);
-        _ticker = environment.Time.CreateTimer(_ => tick(), null, options.Tick, options.Tick);
+        _ticker = (environment.Ticks ?? environment.Time).CreateTimer(_ => tick(), null, options.Tick, options.Tick);
     }
 
     /// <summary>Raised by the group's owner when a replica's status changes. Handlers must not block.</summary>

@@ -14,6 +14,9 @@ public sealed record ReplicaHostEnvironment
 
     public required TimeProvider Time { get; init; }
 
+    /// <summary>Creates the ticker, which may then share its wake-ups. Default: <see cref="Time"/>.</summary>
+    public TimeProvider? Ticks { get; init; }
+
     /// <summary>Used only in the host's constructor.</summary>
     public required Random Random { get; init; }
 

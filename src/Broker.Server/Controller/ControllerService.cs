@@ -118,7 +118,7 @@ internal sealed class ControllerService
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(_timings.Tick, _time);
+        using var timer = new PeriodicTimer(_timings.Tick, TickClock.Of(_time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
             if (_decisions.Leads)

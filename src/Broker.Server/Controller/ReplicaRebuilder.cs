@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Configuration;
 using Broker.Server.Controller.Messages;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Controller;
@@ -47,7 +48,7 @@ internal sealed class ReplicaRebuilder(
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(Pause, time);
+        using var timer = new PeriodicTimer(Pause, TickClock.Of(time));
         while (await timer.WaitForNextTickAsync(cancellation))
         {
             if (options().IsOn && decisions.Leads)

@@ -25,6 +25,9 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
     private volatile bool _isDemoted;
     private volatile int _demotions;
 
+    /// <summary>The clock of its samples, if that is not the exact one.</summary>
+    public TimeProvider? Ticks { get; init; }
+
     /// <summary>Whether this broker may demote itself. It reports that it is slow either way.</summary>
     public required Func<bool> IsEnabled { get; init; }
 
@@ -57,7 +60,7 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
             (long began, TimeSpan cpuTime) = (time.GetTimestamp(), CpuTimePerCore());
             while (time.GetElapsedTime(began) < SpeedAssessment.Window)
             {
-                await Task.Delay(DiskAssessment.SampleInterval, time, stopping);
+                await Task.Delay(DiskAssessment.SampleInterval, Ticks ?? time, stopping);
                 peers.Sample();
             }
 

@@ -7,6 +7,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Liveness;
 using Broker.Server.Health;
+using Broker.Server.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Server.Monitoring;
@@ -57,7 +58,7 @@ internal sealed partial class LinkMonitor(
     {
         for (string? logged = null; ;)
         {
-            await Task.Delay(Interval, time, cancellation);
+            await Task.Delay(Interval, TickClock.Of(time), cancellation);
             _samplesBroken = Links.Where(IsBroken).ToImmutableSortedDictionary(
                 link => link.Peer, link => Math.Min(_samplesBroken.GetValueOrDefault(link.Peer) + 1, SamplesToReport));
             string? problem = DescribeIsolation() ?? DescribeBroken();

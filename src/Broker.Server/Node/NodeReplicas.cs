@@ -13,6 +13,7 @@ using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Reconciliation;
+using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Ending;
 using Broker.Server.Transactions.Verifying;
@@ -221,6 +222,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Mesh = parts.Peers.Mesh,
             Scheduler = environment.Scheduler,
             Time = environment.Time,
+            Ticks = TickClock.Of(environment.Time),
             Random = new Random(environment.Random.Next()),
             Loggers = environment.Loggers,
             NewMeter = environment.NewMeter,

@@ -3,6 +3,7 @@ using Broker.Protocol.Records;
 using Broker.Server.Configuration;
 using Broker.Server.Health;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -57,7 +58,7 @@ internal sealed class NodeStorage : IDisposable
                 _rootReserve = DiskReserve.Open(environment.Files, Root, options.DiskReserveBytes);
             Usage = new DiskUsage(
                 environment.Files, directory.Volumes, directory.LogVolumes, _rootReserve ?? DiskReserve.None,
-                environment.Scheduler, environment.Time);
+                environment.Scheduler, TickClock.Of(environment.Time));
 
             // A replay holds the whole journal in memory.
             long maxBytes = Math.Min(options.JournalBytes, HeapShare.Journal.BytesOf(options.Resources));

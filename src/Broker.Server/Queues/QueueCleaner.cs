@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Queues;
 
@@ -25,7 +26,7 @@ internal sealed class QueueCleaner(
     public async Task RunAsync(CancellationToken token)
     {
         TimeSpan interval = checkInterval < MaxInterval ? checkInterval : MaxInterval;
-        using var timer = new PeriodicTimer(interval, resources.Deadlines.Time);
+        using var timer = new PeriodicTimer(interval, TickClock.Of(resources.Deadlines.Time));
         while (await timer.WaitForNextTickAsync(token))
         {
             foreach (ShareReplica done in _running.Where(each => each.Value.IsCompleted).Select(each => each.Key))

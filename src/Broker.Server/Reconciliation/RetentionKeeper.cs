@@ -51,7 +51,7 @@ internal sealed class RetentionKeeper(
     public async Task RunAsync(CancellationToken cancellation)
     {
         int steps = (int)Math.Clamp(options.RetentionCheckInterval.TotalSeconds, 1, MaxStepsPerCheck);
-        using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, time);
+        using var timer = new PeriodicTimer(options.RetentionCheckInterval / steps, TickClock.Of(time));
         for (long step = 1; await timer.WaitForNextTickAsync(cancellation); step++)
             await StepAsync(isCheck: step % steps == 0, cancellation);
     }

@@ -15,6 +15,7 @@ using Broker.Server.Routing.Writing;
 using Broker.Server.Security;
 using Broker.Server.Services;
 using Broker.Server.Services.Access;
+using Broker.Server.Timing;
 using Broker.Storage;
 
 namespace Broker.Server.Routing;
@@ -106,7 +107,7 @@ internal sealed class Router(PeerLanes lanes, TunnelPool tunnels) : IRouter
         {
             while (true)
             {
-                await Task.Delay(SweepInterval, time, stop);
+                await Task.Delay(SweepInterval, TickClock.Of(time), stop);
                 Producers.Expire(Leaders.Cluster.Image);
                 tunnels.CloseIdle();
                 await TemporaryQueues.SweepAsync(stop).OrCancelledAsync(stop);

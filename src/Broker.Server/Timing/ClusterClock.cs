@@ -18,6 +18,9 @@ internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped 
     private readonly DateTimeOffset _origin = system.GetUtcNow();
     private volatile State _state = new(default, TimeSpan.Zero);
 
+    /// <summary>For periodic work, which needs no exact timer.</summary>
+    public TickClock Ticks { get; } = new(system);
+
     public TimeSpan Uptime => system.GetElapsedTime(_started);
 
     public DateTimeOffset SystemNow => system.GetUtcNow();

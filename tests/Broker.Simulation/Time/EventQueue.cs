@@ -43,6 +43,9 @@ public sealed class EventQueue
 
     public long Executed { get; private set; }
 
+    /// <summary>Counts the timers that are created after it is set.</summary>
+    public TimerCensus? Census { get; set; }
+
     /// <summary>Nothing will happen any more.</summary>
     public bool IsOver { get; set; }
 

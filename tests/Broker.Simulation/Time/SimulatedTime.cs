@@ -15,7 +15,7 @@ public sealed class SimulatedTime(EventQueue queue, Life life) : TimeProvider
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var timer = new Timer(queue, life, callback, state);
+        var timer = new Timer(queue, life, queue.Census?.Count(callback) ?? callback, state);
         timer.Change(dueTime, period);
         return timer;
     }

@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Controller.Liveness;
 
@@ -89,7 +90,7 @@ internal sealed class LivenessMonitor(
     {
         while (true)
         {
-            await Task.Delay(Interval, time, cancellation);
+            await Task.Delay(Interval, TickClock.Of(time), cancellation);
             Sample();
         }
     }

@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Partitions;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Controller.Membership;
 
@@ -40,7 +41,7 @@ internal sealed partial class LeadershipAnnouncer(
         Serve(_begun);
         for (long round = 0; ; round++)
         {
-            await Task.Delay(Interval, time, cancellation);
+            await Task.Delay(Interval, TickClock.Of(time), cancellation);
             (Leadership[] ended, Leadership[] begun) = Find(isFirst: round == 0);
             await Waiting.AllAsync(
                 [UpdateAsync(_ended, ended, round, cancellation), UpdateAsync(_begun, begun, round, cancellation)]);

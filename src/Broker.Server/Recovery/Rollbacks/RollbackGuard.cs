@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Health;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Timing;
 using Broker.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -177,7 +178,7 @@ internal sealed partial class RollbackGuard
     {
         while (true)
         {
-            await Task.Delay(Interval, _time, stopping);
+            await Task.Delay(Interval, TickClock.Of(_time), stopping);
             await RecordAsync().OrCancelledAsync(stopping);
         }
     }
