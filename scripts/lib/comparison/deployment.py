@@ -15,6 +15,7 @@ from .clients import Clients
 from .rig import Rig, child
 
 ROUND_TRIP_MICROSECONDS = 2000
+LISTENERS = {"amqp": ["amqp.bind"], "listeners": ["amqp.bind", "schema.registry.bind"]}
 Config = dict[str, Any]
 
 
@@ -94,9 +95,9 @@ def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterat
             stack.enter_context(delayed(rig, configs))
         if kind == "one-core":
             stack.enter_context(one_core())
-        if kind == "amqp":
+        for key in LISTENERS.get(kind, []):
             for config, port in zip(configs, unused_ports(configs, len(configs)), strict=True):
-                config["amqp.bind"] = f"127.0.0.1:{port}"
+                config[key] = f"127.0.0.1:{port}"
         for broker, config in zip(cluster.brokers.values(), configs, strict=True):
             Path(broker.config_file).write_text(json.dumps(config))
         stack.callback(cluster.kill)

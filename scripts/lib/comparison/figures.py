@@ -9,6 +9,7 @@ UNITS = {
     "worst_gap_ms": "ms worst", "sdk_gap_ms": "ms median (SDK)", "sdk_worst_gap_ms": "ms worst (SDK)",
     "sdk_spread": "× worst to median (SDK)", "replicas": "replicas", "idle_percent": "% CPU idle",
     "degraded_percent": "% CPU with a broker down", "steal_percent": "% steal",
+    "cpu_ms": "ms CPU/s", "wake_ups": "wake-ups/s",
 }
 SYSTEMS = {"current": "Broker", "baseline": "baseline", "stream": "RabbitMQ stream", "quorum": "RabbitMQ quorum queue",
            "kafka": "Kafka"}
@@ -53,6 +54,9 @@ ROWS = [
     *rows("java-like", msgs_s=1, cpu_us=0.8),
     *rows("lz4", mb_s=None),
     *rows("zstd", mb_s=None),
+    *rows("idle", cpu_ms=0.2, wake_ups=0.2),
+    *rows("idle-clients", cpu_ms=0.2, wake_ups=0.2),
+    *rows("trickle", p50_ms=1, p99_ms=1, cpu_us=None),
     *rows("paced-1", p50_ms=1, p99_ms=1, cpu_us=1, steal_percent=None),
     *rows("paced-100", p50_ms=None, p99_ms=1, cpu_us=1, steal_percent=None),
     *rows("paced-1000", p50_ms=None, p99_ms=None, cpu_us=None),

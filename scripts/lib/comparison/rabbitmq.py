@@ -11,13 +11,15 @@ from pathlib import Path
 
 from brokers import ClusterError, free_ports, wait_for
 
-from . import amqp
+from . import amqp, amqp091
 from .rig import Figures, Rig, child
+from .usage import idle
 
 LOOPBACK_ONLY = "-kernel inet_dist_use_interface {127,0,0,1}"
 BOTH = ["stream", "quorum"]
-QUEUE_TYPES = {"bulk-1": BOTH, "paced-1": BOTH, "read-1": BOTH, "slow-paced-1": ["quorum"], "queue": ["quorum"],
-               "amqp": ["quorum"], "failover": ["quorum"]}  # failover leaves a node down
+# In the order in which they run: idle needs an empty cluster, and failover leaves a node down.
+QUEUE_TYPES = {"idle": ["quorum"], "idle-clients": ["quorum"], "bulk-1": BOTH, "paced-1": BOTH, "read-1": BOTH,
+               "slow-paced-1": ["quorum"], "queue": ["quorum"], "amqp": ["quorum"], "failover": ["quorum"]}
 
 
 class Node:
@@ -70,6 +72,9 @@ class RabbitCluster:
 
     def measure(self, workload: str, queue_type: str) -> Figures:
         rig = self._rig
+        if workload in ("idle", "idle-clients"):
+            with amqp091.idle_consumers(self.port) if workload == "idle-clients" else contextlib.nullcontext():
+                return idle(rig, self.pids)
         records = rig.records(800_000 if queue_type == "stream" else 60_000)
         if workload in ("bulk-1", "read-1"):
             if queue_type not in self._bulk:

@@ -1,9 +1,10 @@
-"""The CPU time and memory of server processes."""
+"""The CPU time, wake-ups and memory of server processes."""
 
+import contextlib
 import time
 from pathlib import Path
 
-from .rig import Figures
+from .rig import Figures, Rig
 
 
 def cpu_seconds(pids: list[int]) -> float:
@@ -24,6 +25,24 @@ def largest_resident_mib(pids: list[int]) -> float:
         return sum(int(line.split()[1]) for line in lines if line.startswith(("RssAnon:", "RssShmem:")))
 
     return max(map(kib, pids)) / 1024
+
+
+def wake_ups(pids: list[int]) -> dict[Path, int]:
+    """How often each thread has blocked."""
+    counts = {}
+    for status in (status for pid in pids for status in Path(f"/proc/{pid}/task").glob("*/status")):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has exited
+            counts[status] = int(status.read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
+    return counts
+
+
+def idle(rig: Rig, pids: list[int]) -> Figures:
+    """The cost per second of all processes together, once elections have ended and Raft groups hibernate."""
+    time.sleep(4 + rig.seconds(6))
+    before, meter, seconds = wake_ups(pids), CpuMeter(pids), rig.seconds(10)
+    time.sleep(seconds)
+    return {"cpu_ms": 1e3 * meter.seconds / seconds,
+            "wake_ups": sum(count - before.get(thread, 0) for thread, count in wake_ups(pids).items()) / seconds}
 
 
 class CpuMeter:

@@ -14,12 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 from brokers import ClusterError, wait_for
 
-from . import amqp
+from . import amqp, amqp091
 from .clients import UNBATCHED, Clients
 from .deployment import Deployment
 from .failover import failover
 from .rig import RECORD_BYTES, Figures, child
-from .usage import CpuMeter, largest_resident_mib
+from .usage import CpuMeter, idle, largest_resident_mib
 
 Workload = Callable[[Deployment], Figures]
 SMALL_BATCHES = "-X batch.size=16384"
@@ -233,6 +233,11 @@ def amqp_queue(brokers: Deployment) -> Figures:
     return amqp.end_to_end(brokers.rig, f"amqp://{leader.config['amqp.bind']}", "jobs")
 
 
+def idle_clients(brokers: Deployment) -> Figures:
+    with amqp091.idle_consumers(int(brokers.cluster[1].config["amqp.bind"].split(":")[1])):
+        return idle(brokers.rig, brokers.pids)
+
+
 def start(brokers: Deployment) -> Figures:
     return {"seconds": brokers.start_seconds, "mib": largest_resident_mib(brokers.pids),
             "file_mb": os.path.getsize(brokers.executable) / 1e6}
@@ -265,6 +270,7 @@ PORTABLE: dict[str, Callable[[Clients], Figures]] = {
     "batch-16k": lambda brokers: brokers.produce(brokers.topic(12), 200_000, SMALL_BATCHES),
     "unbatched": lambda brokers: brokers.produce(brokers.topic(12), 60_000, UNBATCHED),
     "java-like": java_like,
+    "trickle": lambda brokers: brokers.paced(1, 100),
     "paced-1": lambda brokers: brokers.paced(1, 1000),
     "paced-100": lambda brokers: brokers.paced(100, 2000),
     "read-1": lambda brokers: read(brokers, 1),
@@ -307,10 +313,12 @@ CLUSTERS: dict[str, dict[str, Workload]] = {
         "slow-paced-100": lambda brokers: slow_disk(brokers, "paced-100"),
         "slow-batch-16k": lambda brokers: slow_disk(brokers, "batch-16k"),
     },
+    "idle": {"idle": lambda brokers: idle(brokers.rig, brokers.pids)},
+    "listeners": {"idle-clients": idle_clients},
     "amqp": {"amqp": amqp_queue},
     "failover": {"failover": failover},
     "restart": {"restart": restart},
 }
 WORKLOADS = [name for workloads in CLUSTERS.values() for name in workloads]
-WITHOUT_WARM_UP = {"start", "cold", "amqp", "failover", "restart"}
+WITHOUT_WARM_UP = {"start", "cold", "idle", "idle-clients", "amqp", "failover", "restart"}
 FIRST_ROUND_ONLY = {"failover", "restart"}

@@ -8,8 +8,6 @@ import argparse
 import http.client
 import json
 import os
-import socket
-import struct
 import subprocess
 import tempfile
 import time
@@ -18,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from brokers import Cluster, ClusterError
-from comparison import programs, rabbitmq
+from comparison import amqp091, programs, rabbitmq
 from comparison.rig import Rig
 from comparison.usage import cpu_seconds, largest_resident_mib
 
@@ -40,35 +38,9 @@ def create_queues(address: str, names: Iterable[str]) -> None:
 
 
 def declare_quorum_queues(port: int, names: Iterable[str]) -> None:
-    """Speaks just enough AMQP 0-9-1."""
-    def short(text: str) -> bytes:
-        return bytes([len(text)]) + text.encode()
-
-    def long(data: bytes) -> bytes:
-        return struct.pack(">I", len(data)) + data
-
-    def send(channel: int, kind: int, method: int, arguments: bytes) -> None:
-        stream.write(struct.pack(">BH", 1, channel) + long(struct.pack(">HH", kind, method) + arguments) + b"\xce")
-
-    def expect(kind: int, method: int) -> bytes:
-        stream.flush()
-        frame = stream.read(struct.unpack(">3xI", stream.read(7))[0] + 1)
-        if struct.unpack_from(">HH", frame) != (kind, method):
-            raise ClusterError(f"RabbitMQ refused a request: {frame[:200]!r}")
-        return frame[4:-1]
-
-    with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection, connection.makefile("rwb") as stream:
-        stream.write(b"AMQP\0\0\x09\x01")
-        expect(10, 10)
-        send(0, 10, 11, long(b"") + short("PLAIN") + long(b"\0guest\0guest") + short("en_US"))
-        send(0, 10, 31, expect(10, 30)[:6] + bytes(2))  # no heartbeats
-        send(0, 10, 40, short("/") + bytes(2))
-        expect(10, 41)
-        send(1, 20, 10, bytes(1))
-        expect(20, 11)
+    with amqp091.connect(port) as connection:
         for name in names:
-            send(1, 50, 10, bytes(2) + short(name) + b"\x02" + long(short("x-queue-type") + b"S" + long(b"quorum")))
-            expect(50, 11)
+            connection.declare_quorum_queue(name)
 
 
 def measure(system: str, pids: list[int], create: Callable[[Iterable[str]], None], options: argparse.Namespace) -> None:
