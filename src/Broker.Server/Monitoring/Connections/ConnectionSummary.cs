@@ -8,12 +8,18 @@ namespace Broker.Server.Monitoring.Connections;
 /// <param name="ClientId">The client id of the latest request.</param>
 /// <param name="Software">The name and version of the client library, if it sent them.</param>
 internal sealed record ConnectionSummary(
-    string Listener, string Address, string? Principal, string? ClientId, string? Software, int RequestsInFlight)
+    string Listener,
+    string Address,
+    string? Principal,
+    string? ClientId,
+    string? Software,
+    [property: JsonPropertyOrder(1)] int RequestsInFlight)
 {
     private const int MaxTextLength = 256;
 
     /// <summary>Counts from 1 in each run of the broker.</summary>
     [JsonRequired]
+    [JsonPropertyOrder(-1)]
     public long Id { get; init; }
 
     [JsonRequired]
