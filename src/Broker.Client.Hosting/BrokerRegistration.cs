@@ -113,6 +113,7 @@ public static class BrokerRegistration
         AddPart(client => client.Quotas);
         AddPart(client => client.Teams);
         AddPart(client => client.Protections);
+        AddPart(client => client.ClientConnections);
         AddPart(client => client.Exchanges);
         AddPart(client => client.BrokerConfigs);
         AddPart(client => client.Draining);
