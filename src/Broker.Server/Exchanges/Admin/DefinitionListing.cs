@@ -96,12 +96,12 @@ internal sealed class DefinitionListing(
         ExchangeDeclaration exchange, Func<string, string, ExchangeRates>? ratesOf) => new(
         exchange.Name, exchange.Type, exchange.VirtualHost, exchange.IsDurable, exchange.IsAutoDelete,
         exchange.IsInternal, FieldJson.FromTable(exchange.Arguments))
-    {
-        IsBuiltIn = exchange.IsBuiltIn,
-        AppliedPolicies = EffectiveSettings.StatusOf(exchange.Applied),
-        Settings = EffectiveSettings.Of(exchange),
-        Rates = ratesOf?.Invoke(exchange.VirtualHost, exchange.Name),
-    };
+        {
+            IsBuiltIn = exchange.IsBuiltIn,
+            AppliedPolicies = EffectiveSettings.StatusOf(exchange.Applied),
+            Settings = EffectiveSettings.Of(exchange),
+            Rates = ratesOf?.Invoke(exchange.VirtualHost, exchange.Name),
+        };
 
     private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue) => new(
         queue.Name, queue.VirtualHost, queue.IsDurable, queue.IsAutoDelete, FieldJson.FromTable(queue.Arguments),
