@@ -6,7 +6,7 @@ namespace Broker.Cli;
 /// <summary>Rejects, for every command, the mistakes that the parser accepts.</summary>
 internal static class CommandLineChecks
 {
-    public static void Validate(ParseResult parsed)
+    public static void Validate(ParseResult parsed, string[] args)
     {
         // The parser takes an unknown option for an argument: `topic create --typo` would create that topic.
         Token[] unescaped = [.. parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)];
@@ -16,11 +16,19 @@ internal static class CommandLineChecks
                 throw new UsageException($"unknown option {token.Value}; see --help, or put -- before such a name");
         }
 
+        string[] dryRuns =
+        [
+            .. parsed.CommandResult.Command.Options.Where(each => each.Name is "--dry-run" or "--plan")
+                .SelectMany(each => each.Aliases.Append(each.Name)).Intersect(args),
+        ];
         foreach (OptionResult option in parsed.CommandResult.Children.OfType<OptionResult>())
         {
             // After an empty shell variable, it takes the next option for the value, and so would make a real change.
-            if (option.Tokens.FirstOrDefault(each => each.Value is "--dry-run" or "--plan") is { } swallowed)
-                throw new UsageException($"{option.Option.Name} has no value before {swallowed.Value}");
+            if (option.Tokens.FirstOrDefault(each => dryRuns.Contains(each.Value)) is { Value: var next })
+            {
+                string name = option.Option.Name;
+                throw new UsageException($"{name} has no value before {next}; if that is the value, use {name}={next}");
+            }
 
             // It also converts any number to an enum.
             object? value = option.GetValueOrDefault<object>();

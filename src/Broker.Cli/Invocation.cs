@@ -46,7 +46,7 @@ internal static class Invocation
         try
         {
             if (parsed.Errors.Count == 0 && parsed.Action == parsed.CommandResult.Command.Action)
-                CommandLineChecks.Validate(parsed);
+                CommandLineChecks.Validate(parsed, args);
             int code = await parsed.InvokeAsync(configuration);
             return parsed.Errors.Count > 0 ? Misused : code;
         }

@@ -54,6 +54,8 @@ public sealed class ExchangeCommandTests(CliFixture cli)
 
         Assert.Contains("would publish to 1", (await RunAsync($"{Publish} cli.a --dry-run")).Success());
         Assert.Equal(2, (await RunAsync($"{Publish} cli.a --message-id --dry-run")).Code);
+        Assert.Equal(3, (await RunAsync($"{Publish}=--dry-run")).Code);
+        Assert.Equal(3, (await RunAsync($"{Publish} --plan")).Code);
         Assert.Contains(topic, (await RunAsync($"{Publish} cli.a")).Success());
 
         Assert.Equal("hello\n", (await RunAsync($"consume {topic} --from earliest -e")).Success());
