@@ -99,7 +99,7 @@ internal sealed partial class ImageAudit(QuorumOptions options, QuorumEnvironmen
         }
 
         // Hashing a large image must not stall the peer connection's reader.
-        await Task.Yield();
+        await PoolThread.EnterAsync();
         Lazy<ulong>? hash;
         lock (_gate)
             hash = _recent.FirstOrDefault(recent => recent.Index == index).Hash;

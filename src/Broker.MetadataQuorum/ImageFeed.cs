@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 using Broker.Model;
 
@@ -18,21 +19,15 @@ internal sealed class ImageFeed(int keptBytes)
     private IMetadataSubscriber[] _subscribers = [];
     private TaskCompletionSource _changed = NewSignal();
     private ClusterImage _image = ClusterImage.Empty;
-    private MetadataLeadership _leadership = MetadataLeadership.None;
+    private volatile StrongBox<MetadataLeadership> _leadership = new(MetadataLeadership.None);
     private long _leaderTerm;
     private long _tailAfter;
     private int _tailBytes;
 
     public ClusterImage Image => Volatile.Read(ref _image);
 
-    public MetadataLeadership Leadership
-    {
-        get
-        {
-            lock (_gate)
-                return _leadership;
-        }
-    }
+    /// <summary>Takes no lock, so that an I/O thread never waits while a large entry is applied.</summary>
+    public MetadataLeadership Leadership => _leadership.Value;
 
     /// <summary>The highest term with a known leader. A failed candidate can have a higher one.</summary>
     public long LeaderTerm => Volatile.Read(ref _leaderTerm);
@@ -53,7 +48,7 @@ internal sealed class ImageFeed(int keptBytes)
         {
             _subscribers = [.. _subscribers, subscriber];
             subscriber.Loaded(_image);
-            subscriber.LeadershipChanged(_leadership);
+            subscriber.LeadershipChanged(Leadership);
         }
     }
 
@@ -104,10 +99,10 @@ internal sealed class ImageFeed(int keptBytes)
     {
         lock (_gate)
         {
-            if (leadership == _leadership || overtaken.IsCancellationRequested)
+            if (leadership == Leadership || overtaken.IsCancellationRequested)
                 return;
 
-            _leadership = leadership;
+            _leadership = new(leadership);
             if (leadership.Leader != BrokerId.None)
                 Volatile.Write(ref _leaderTerm, Math.Max(_leaderTerm, leadership.Term));
             foreach (IMetadataSubscriber subscriber in _subscribers)

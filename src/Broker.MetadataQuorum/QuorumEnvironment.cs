@@ -9,9 +9,31 @@ public sealed record QuorumEnvironment(
 {
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>For periodic work, which needs no exact timer. Default: <see cref="Time"/>.</summary>
+    public TimeProvider Ticks { get => field ?? Time; init; }
+
+    /// <summary>Resumes an await on the thread that sees the event of a stream or a tick.</summary>
+    public SynchronizationContext? NetworkContext { get; init; }
+
     internal ILogger Log { get; } = Loggers.CreateLogger("Broker.MetadataQuorum");
 
     internal Task<Exception> Failed => _failed.Task;
+
+    /// <summary>Starts an async method that never blocks, and so needs no hand-off to the thread pool.</summary>
+    internal T StartOnNetwork<T>(Func<T> start)
+        where T : Task
+    {
+        SynchronizationContext? outer = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(NetworkContext);
+        try
+        {
+            return start();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(outer);
+        }
+    }
 
     internal void Fail(Exception reason)
     {

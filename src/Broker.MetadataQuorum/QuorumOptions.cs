@@ -41,6 +41,9 @@ public sealed record QuorumOptions(
     /// <summary>Receives the log's disk operations, including the flushes that DotNext performs itself.</summary>
     public DiskActivity? DiskActivity { get; init; }
 
+    /// <summary>The broker's shared tick, for periodic work.</summary>
+    public TimeProvider? Ticks { get; init; }
+
     /// <summary>The incarnation with which this broker registers. It changes when the vote journal is lost.</summary>
     public Incarnation Registered { get; init; } = Incarnation;
 

@@ -54,8 +54,12 @@ public sealed partial record BrokerEnvironment
         IFileSystem files, TimeProvider time, Random random, ILoggerFactory loggers) =>
         async (options, channel, fatal, cancellation) =>
         {
-            var quorum = await MetadataQuorum.MetadataQuorum.OpenAsync(
-                options, new QuorumEnvironment(channel, files, time, random, loggers), cancellation);
+            var environment = new QuorumEnvironment(channel, files, time, random, loggers)
+            {
+                Ticks = options.Ticks ?? time,
+                NetworkContext = RunQueueContext.Instance,
+            };
+            var quorum = await MetadataQuorum.MetadataQuorum.OpenAsync(options, environment, cancellation);
             _ = TellFailureAsync(quorum, fatal);
             return quorum;
         };

@@ -82,7 +82,10 @@ public sealed class BrokerNode
             environment.Loggers,
             new PartitionNames(() => Cluster?.Image ?? ClusterImage.Empty),
             environment.SummarizesLogs ? new LogBursts(environment.Time) : null);
-        _clock = new ClusterClock(environment.Time, environment.SkippedTime);
+        _clock = new ClusterClock(environment.Time, environment.SkippedTime)
+        {
+            Ticks = new(environment.Scheduler.WithNetworkTimers(environment.Time)),
+        };
         _environment = environment with { PeerNetwork = Security.PeerNetwork, Loggers = _loggers, Time = _clock };
         Disk = new DiskMonitor(
             options.Id, options.DiskStallTimeout, _clock.Ticks, environment.Scheduler,
@@ -335,7 +338,11 @@ public sealed class BrokerNode
         _metadataChannel = peers.Channel;
         NodeLog.JoiningMetadata(_logger, _options.Id);
         QuorumOptions quorum =
-            QuorumSetup.For(_options, directory, storage.RootReserve) with { DiskActivity = Disk.Activity };
+            QuorumSetup.For(_options, directory, storage.RootReserve) with
+            {
+                DiskActivity = Disk.Activity,
+                Ticks = _clock.Ticks,
+            };
 
         // The wait for the other voters never ends if the site is lost, and a failover must interrupt it.
         IMetadataLog log = await UnlessFailedAsync(

@@ -19,7 +19,7 @@ internal sealed class ImageResponses(ImageFeed feed)
         long wanted = feed.Image.Index;
 
         // The caller is the reader of a peer connection.
-        await Task.Yield();
+        await PoolThread.EnterAsync();
         await _turn.WaitAsync(cancellation);
         try
         {

@@ -113,7 +113,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
                 gate.ThrowIfSuspended();
                 stream = await environment.Channel.OpenAsync(voter, stopping);
                 _cannotOpen = false;
-                await PingUntilTakenAsync(stream, stopping);
+                await environment.StartOnNetwork(() => PingUntilTakenAsync(stream, stopping));
             }
             catch (Exception e)
             {
@@ -138,7 +138,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
                 TimeSpan roundTrip = await PingAsync(stream, stopping);
                 Offer(spare, roundTrip, isNew: !isCounted);
                 isCounted = true;
-                await Task.WhenAny(spare.Taken.Task, Task.Delay(PingInterval, environment.Time, stopping));
+                await Task.WhenAny(spare.Taken.Task, Task.Delay(PingInterval, environment.Ticks, stopping));
             }
             while (TryReclaim(spare));
         }
@@ -160,7 +160,7 @@ internal sealed class VoterLink(BrokerId voter, QuorumOptions options, QuorumEnv
         Task exchange = ExchangeAsync(stream, abort.Token);
         for (int step = 0; step < TimeoutSteps; step++)
         {
-            if (await exchange.EndsWithinAsync(PingTimeout / TimeoutSteps, environment.Time))
+            if (await exchange.EndsWithinAsync(PingTimeout / TimeoutSteps, environment.Ticks))
             {
                 await exchange;
                 return environment.Time.GetElapsedTime(start);

@@ -20,6 +20,9 @@ internal static class VoterWire
     public static ReadOnlyMemory<byte> Ping { get; } =
         new byte[] { Synchronize, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0x7F };
 
+    /// <summary>DotNext's response to a ping if it has no commit index. No voter reads its content.</summary>
+    public static ReadOnlyMemory<byte> Pong { get; } = new byte[ResponseSize];
+
     public static bool IsVote(ReadOnlySpan<byte> request) => request is [Vote, ..];
 
     public static bool IsElection(ReadOnlySpan<byte> request) => request is [Vote or PreVote, ..];

@@ -178,7 +178,7 @@ internal sealed class LocalVoter : IAsyncDisposable
     // The gate keeps this apart from a voter that is starting or stopping, which would miss the change.
     private async Task AdoptAsync()
     {
-        await Task.Yield();
+        await PoolThread.EnterAsync();
         VoterList roll = _roll;
         await _gate.WaitAsync();
         try
@@ -235,7 +235,7 @@ internal sealed class LocalVoter : IAsyncDisposable
 
     private async Task LeaveAsync()
     {
-        await Task.Yield();
+        await PoolThread.EnterAsync();
         await _gate.WaitAsync();
         try
         {

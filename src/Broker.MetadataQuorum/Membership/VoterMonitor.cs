@@ -38,7 +38,7 @@ internal sealed class VoterMonitor(
             {
                 await SurveyAsync(stopping);
                 LogObstacle();
-                await Task.Delay(10 * options.RetryDelay, environment.Time, stopping);
+                await Task.Delay(10 * options.RetryDelay, environment.Ticks, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

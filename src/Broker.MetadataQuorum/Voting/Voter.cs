@@ -65,7 +65,7 @@ internal sealed class Voter : IAsyncDisposable
         files.WriteAgain();
         _renewal = new ImageRenewal(_machine, options, environment);
         _log = OpenLog(files);
-        var connector = new VoterConnector(Links, Gate, environment.Time, () => _cluster!.Leads);
+        var connector = new VoterConnector(Links, Gate, environment.Ticks, () => _cluster!.Leads);
         _cluster = new RaftNode(
             EngineOptions.Cluster(options, environment, _voters, _listener, connector, _stopping.Token))
         {
@@ -146,7 +146,7 @@ internal sealed class Voter : IAsyncDisposable
 
     public void Accept(BrokerId peer, Stream stream)
     {
-        var inbound = new InboundStream(stream, peer, Links.Scale * _options.RequestTimeout, _environment.Time);
+        var inbound = new InboundStream(stream, peer, Links.Scale * _options.RequestTimeout, _environment);
         if (Gate.IsSuspended)
             inbound.Dispose();
         else
@@ -312,7 +312,7 @@ internal sealed class Voter : IAsyncDisposable
             };
 
             // The append can block its thread on the disk, which must not be the caller's.
-            await Task.Yield();
+            await PoolThread.EnterAsync();
             await _cluster.ReplicateAsync(entry, cancellation);
             _news.Committed();
         }

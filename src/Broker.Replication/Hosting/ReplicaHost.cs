@@ -106,7 +106,8 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
         mesh.Deliver(_router);
         mesh.Observe(this);
         Action tick = environment.Scheduler.Metered("ticker", Tick);
-        _ticker = (environment.Ticks ?? environment.Time).CreateTimer(_ => tick(), null, options.Tick, options.Tick);
+        _ticker = RunQueueContext.Start(() => environment.Ticks.CreateTimer(
+            _ => tick(), null, options.Tick, options.Tick));
     }
 
     /// <summary>Raised by the group's owner when a replica's status changes. Handlers must not block.</summary>
@@ -407,12 +408,9 @@ public sealed class ReplicaHost : IPeerObserver, IAsyncDisposable
             new ElectionHistory(_environment.Time),
             new LockedRandom(_environment.Random.Next()),
             _options.SpareLinger,
-            _environment.Time);
-        return new OwnerLoop(name, _environment.Scheduler, parts, Fail)
-        {
-            IsStarting = _options.HasStartupPhase,
-            ManyAwake = _options.EarlyHibernationThreshold,
-        };
+            _environment.Ticks,
+            _options.EarlyHibernationThreshold);
+        return new OwnerLoop(name, _environment.Scheduler, parts, Fail) { IsStarting = _options.HasStartupPhase };
     }
 
     private Task DrainAsync(Func<Replica, bool> isSelected, CancellationToken token) => _transfers.DrainAsync(

@@ -14,8 +14,8 @@ public sealed record ReplicaHostEnvironment
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>Creates the ticker, which may then share its wake-ups. Default: <see cref="Time"/>.</summary>
-    public TimeProvider? Ticks { get; init; }
+    /// <summary>Creates the ticker and the lingers, with fewer wake-ups. Default: <see cref="Time"/>.</summary>
+    public TimeProvider Ticks { get => field ?? Time; init; }
 
     /// <summary>Used only in the host's constructor.</summary>
     public required Random Random { get; init; }

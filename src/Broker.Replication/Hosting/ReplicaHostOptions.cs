@@ -33,7 +33,10 @@ public sealed record ReplicaHostOptions
     /// <summary>The number of owner loops; 0 means one per processor.</summary>
     public int OwnerLoops { get; init; }
 
-    /// <summary>With more groups awake on a loop than this, new leaders without writes hibernate early.</summary>
+    /// <summary>
+    /// With more groups awake on a loop than this, new leaders without writes hibernate early. The loss of a peer wakes
+    /// twice as many hibernating groups at a time.
+    /// </summary>
     internal int EarlyHibernationThreshold { get; init; } = 256;
 
     /// <summary>Loops that write and flush, with threads for small appends, bulk writes and the journal.</summary>

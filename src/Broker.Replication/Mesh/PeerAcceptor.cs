@@ -116,9 +116,10 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         {
             Handshake.Hello? hello = await GreetAsync(connection);
             if (hello is { Lane: PeerLane.Metadata, From: { } peer })
-                handedOver = HandOver(peer, connection, directory.Streams);
+                handedOver = HandOver(peer, connection.DetachPolledStream, directory.Streams);
             else if (hello is { Lane: PeerLane.Tunnel, From: { } opener })
-                handedOver = HandOver(opener, connection, context.IsOfThisCluster(opener) ? directory.Tunnels : null);
+                handedOver = context.IsOfThisCluster(opener)
+                    && HandOver(opener, connection.DetachStream, directory.Tunnels);
             else if (hello is { Lane: PeerLane.Routing })
                 await directory.RoutingLanes!(connection);
             else if (hello is { Lane: PeerLane.Relay, From: { } origin } && context.IsOfThisCluster(origin))
@@ -287,12 +288,12 @@ internal sealed class PeerAcceptor(PeerMeshContext context, PeerDirectory direct
         return new(showsCluster ? context.Self.Cluster : ClusterId.Empty, context.Self.Broker, default, default);
     }
 
-    private static bool HandOver(PeerIdentity peer, IPeerConnection connection, Action<PeerIdentity, Stream>? streams)
+    private static bool HandOver(PeerIdentity peer, Func<Stream> detach, Action<PeerIdentity, Stream>? streams)
     {
         if (streams is null)
             return false;
 
-        streams(peer, connection.DetachStream());
+        streams(peer, detach());
         return true;
     }
 

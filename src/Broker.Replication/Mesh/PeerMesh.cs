@@ -228,7 +228,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
     {
         (IPeerConnection connection, PeerIdentity peer) =
             await new PeerDialer(_context).DialAsync(broker, address, PeerLane.Metadata, token);
-        return (peer, Track(peer.Broker, connection.DetachStream()));
+        return (peer, Track(peer.Broker, connection.DetachPolledStream()));
     }
 
     /// <summary>Accepts connections of the tunnel lane from now on. The receiver disposes the stream.</summary>

@@ -9,7 +9,7 @@ namespace Broker.Replication;
 /// may run at a time. Both fail with <see cref="SocketException"/> or <see cref="ObjectDisposedException"/>.
 /// The work after a wait is charged to the loop that began the operation.
 /// </summary>
-public sealed class PolledSocket : IDisposable
+public sealed class PolledSocket : IDisposable, IPolled
 {
     /// <summary>Up to this size, copying segments together costs less than pinning each for a gathered send.</summary>
     private const int MaxJoinedBytes = 16 << 10;
@@ -158,7 +158,9 @@ public sealed class PolledSocket : IDisposable
         CloseGracefully();
     }
 
-    internal void Notify(bool isReadable, bool isWritable, bool hasEnded)
+    void IPolled.Notify(bool isReadable, bool isWritable, bool hasEnded) => Notify(isReadable, isWritable, hasEnded);
+
+    private void Notify(bool isReadable, bool isWritable, bool hasEnded)
     {
         if (hasEnded)
             _hasEnded = true;

@@ -11,10 +11,12 @@ namespace Broker.Replication;
 internal sealed class PolledStream(PolledSocket socket) : DuplexStream
 {
     private readonly List<ArraySegment<byte>> _segment = [default];
+    private volatile bool _isDisposed;
 
     [AsyncMethodBuilder(typeof(PooledTaskBuilder<>))]
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token = default)
     {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         try
         {
             return await socket.ReceiveAsync(buffer, token);
@@ -28,6 +30,7 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
     [AsyncMethodBuilder(typeof(PooledTaskBuilder))]
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken token = default)
     {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
         token.ThrowIfCancellationRequested();
         _segment[0] = MemoryMarshal.TryGetArray(buffer, out ArraySegment<byte> array) ? array : buffer.ToArray();
         try
@@ -52,6 +55,7 @@ internal sealed class PolledStream(PolledSocket socket) : DuplexStream
     // A reset could discard the last write, such as the response after which a tunnel closes.
     protected override void Dispose(bool disposing)
     {
+        _isDisposed = true;
         if (disposing)
             socket.ShutDownAndClose();
         base.Dispose(disposing);

@@ -11,7 +11,6 @@ namespace Broker.Replication;
 /// </summary>
 internal sealed class SocketPoller
 {
-    private const int CloseOnExec = 0x80000;
     private const int AddOperation = 1;
     private const int DeleteOperation = 2;
     private const uint Readable = 0x1;
@@ -27,9 +26,10 @@ internal sealed class SocketPoller
     private static SocketPoller? _shared;
     private static object? _starting;
 
-    private readonly ConcurrentDictionary<long, PolledSocket> _sockets = new();
+    private readonly ConcurrentDictionary<long, IPolled> _watched = new();
+    private readonly ConcurrentDictionary<long, PolledTimer> _timers = new();
     private readonly RunQueue?[] _threads = new RunQueue?[ThreadCount];
-    private readonly int _epoll = LinuxCalls.EpollCreate(CloseOnExec);
+    private readonly int _epoll = LinuxCalls.EpollCreate(LinuxCalls.CloseOnExec);
     private long _lastKey;
 
     private SocketPoller()
@@ -48,22 +48,27 @@ internal sealed class SocketPoller
     public static SocketPoller Shared => LazyInitializer.EnsureInitialized(ref _shared, ref _starting, () => new());
 
     /// <summary>Returns the key for <see cref="Remove"/>. Keys are never reused, unlike descriptors.</summary>
-    /// <exception cref="SocketException">The kernel cannot watch another socket.</exception>
-    public long Add(int descriptor, PolledSocket socket)
+    /// <exception cref="SocketException">The kernel cannot watch another descriptor.</exception>
+    public long Add(int descriptor, IPolled owner)
     {
         long key = Interlocked.Increment(ref _lastKey);
-        _sockets[key] = socket;
-        if (Control(AddOperation, descriptor, key) == 0)
-            return key;
+        _watched[key] = owner;
+        if (Control(AddOperation, descriptor, key) != 0)
+        {
+            _watched.TryRemove(key, out _);
+            throw new SocketException((int)SocketError.NoBufferSpaceAvailable);
+        }
 
-        _sockets.TryRemove(key, out _);
-        throw new SocketException((int)SocketError.NoBufferSpaceAvailable);
+        if (owner is PolledTimer timer)
+            _timers[key] = timer;
+        return key;
     }
 
     /// <summary>The first call for a key must precede the closing of its descriptor.</summary>
     public void Remove(int descriptor, long key)
     {
-        if (_sockets.TryRemove(key, out _))
+        _timers.TryRemove(key, out _);
+        if (_watched.TryRemove(key, out _))
             _ = Control(DeleteOperation, descriptor, key);
     }
 
@@ -99,11 +104,18 @@ internal sealed class SocketPoller
 
     private void Dispatch(ReadOnlySpan<byte> events)
     {
+        // More events are waiting, and Raft's tick must not queue behind thousands of busy clients.
+        if (events.Length == MaxEvents * EventSize)
+        {
+            foreach ((_, PolledTimer timer) in _timers)
+                timer.Notify(isReadable: true, isWritable: false, hasEnded: false);
+        }
+
         for (; !events.IsEmpty; events = events[EventSize..])
         {
             uint mask = MemoryMarshal.Read<uint>(events);
-            if (_sockets.TryGetValue(MemoryMarshal.Read<long>(events[(EventSize - 8)..]), out PolledSocket? socket))
-                socket.Notify((mask & Readable) != 0, (mask & Writable) != 0, (mask & Ended) != 0);
+            if (_watched.TryGetValue(MemoryMarshal.Read<long>(events[(EventSize - 8)..]), out IPolled? owner))
+                owner.Notify((mask & Readable) != 0, (mask & Writable) != 0, (mask & Ended) != 0);
         }
     }
 

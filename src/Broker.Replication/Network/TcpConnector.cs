@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Broker.Model;
+using Broker.Storage;
 
 namespace Broker.Replication;
 
@@ -97,7 +98,11 @@ internal sealed class TcpConnector(Func<string, Task<IPAddress[]>> resolve)
         try
         {
             PeerSockets.Configure(socket);
-            await socket.ConnectAsync(endPoint, token);
+            if (HostPlatform.UsesPortableIo)
+                await socket.ConnectAsync(endPoint, token);
+            else
+                await PolledConnect.ConnectAsync(socket, endPoint, token);
+
             // Dialling an unused port in the ephemeral range can connect a socket to itself.
             return Equals(socket.LocalEndPoint, socket.RemoteEndPoint)
                 ? throw new SocketException((int)SocketError.ConnectionRefused)

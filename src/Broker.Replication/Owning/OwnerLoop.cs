@@ -24,6 +24,8 @@ internal sealed class OwnerLoop : IDisposable
     private readonly Lock _gate = new();
     private readonly ILoop _loop;
     private readonly PeerOutbox _outbox;
+    private readonly PeerEvents _peerEvents;
+    private readonly int _manyAwake;
     private readonly Action<Exception> _fatal;
     private readonly SortedDictionary<PartitionId, GroupOwner> _groups = [];
     private readonly List<GroupOwner> _ticked = [];
@@ -41,6 +43,8 @@ internal sealed class OwnerLoop : IDisposable
     {
         (_outbox, Beats, Elections, Random) = (parts.Outbox, parts.Beats, parts.Elections, parts.Random);
         Linger = new SpareLinger(parts.SpareLinger, parts.Time, Wake);
+        _manyAwake = parts.ManyAwake;
+        _peerEvents = new PeerEvents(DeliverPeerEvent, 2 * Math.Max(_manyAwake, 2), Beats.TimeoutTicks);
         _fatal = fatal;
         _loop = scheduler.CreateLoop(name, LoopKind.Pool, Round);
     }
@@ -58,9 +62,6 @@ internal sealed class OwnerLoop : IDisposable
 
     /// <summary>OWNER. While set, new replicas are held: see <see cref="GroupOwner.IsHeld"/>.</summary>
     public bool IsStarting { get; set; }
-
-    /// <inheritdoc cref="ReplicaHostOptions.EarlyHibernationThreshold"/>
-    public int ManyAwake { get; init; } = ReplicaHostOptions.Default.EarlyHibernationThreshold;
 
     /// <summary>The number of consecutive ticks that the loop has not processed. TICKER.</summary>
     public int MissedTicks { get; private set; }
@@ -167,6 +168,7 @@ internal sealed class OwnerLoop : IDisposable
     {
         if (item.Target is { } target)
         {
+            _peerEvents.CatchUp(target);
             target.Deliver(item);
             Touch(target);
             return;
@@ -182,18 +184,18 @@ internal sealed class OwnerLoop : IDisposable
                 PeerLost(item.Peer);
                 break;
             case ReplicaEventKind.Rouse:
-                WakeThose(static (group, _) => group.Rouse(), item.Peer);
+                foreach (GroupOwner group in _groups.Values)
+                {
+                    _peerEvents.CatchUp(group);
+                    WakeWith(group, static (roused, _) => roused.Rouse(), item.Peer);
+                }
+
                 break;
             case ReplicaEventKind.StartupCompleted:
                 IsStarting = false;
                 break;
             default:
-                foreach (GroupOwner group in _groups.Values)
-                {
-                    group.Deliver(item);
-                    Touch(group);
-                }
-
+                _peerEvents.Add(item, _groups.Values, Beats.HearsAnyPeer);
                 break;
         }
     }
@@ -206,21 +208,31 @@ internal sealed class OwnerLoop : IDisposable
             return;
 
         _returning.RemoveAll(earlier => earlier.Broker == peer);
-        _returning.Add(new ReturningPeer(peer, _groups.Values, Beats.TimeoutTicks));
+        _returning.Add(new ReturningPeer(peer, _groups.Values, _peerEvents, Beats.TimeoutTicks));
         _returning[^1].WakeNext(Touch);
     }
 
-    private void PeerLost(BrokerId peer) => WakeThose((group, lost) => group.PeerLost(lost, Beats.SilenceOf), peer);
+    private void PeerLost(BrokerId peer) =>
+        _peerEvents.Add(ReplicaEvent.PeerLost(peer), _groups.Values, Beats.HearsAnyPeer);
 
-    private void WakeThose(Action<GroupOwner, BrokerId> wake, BrokerId peer)
+    private void DeliverPeerEvent(GroupOwner group, ReplicaEvent item)
     {
-        foreach (GroupOwner group in _groups.Values)
+        if (item.Kind == ReplicaEventKind.PeerLost)
         {
-            bool slept = group.IsAsleep;
-            group.Guard(wake, peer);
-            if ((slept && !group.IsAsleep) || group.Core.HasReady)
-                Touch(group);
+            WakeWith(group, static (woken, peer) => woken.PeerLost(peer, woken.Loop.Beats.SilenceOf), item.Peer);
+            return;
         }
+
+        group.Deliver(item);
+        Touch(group);
+    }
+
+    private void WakeWith(GroupOwner group, Action<GroupOwner, BrokerId> wake, BrokerId peer)
+    {
+        bool slept = group.IsAsleep;
+        group.Guard(wake, peer);
+        if ((slept && !group.IsAsleep) || group.Core.HasReady)
+            Touch(group);
     }
 
     private void TickAll()
@@ -228,6 +240,7 @@ internal sealed class OwnerLoop : IDisposable
         foreach (BrokerId peer in Beats.Tick())
             PeerLost(peer);
 
+        _peerEvents.WakeNext();
         _now++;
         for (int i = 0; i < ReleasedPerTick && _held.TryPeek(out var next) && (!IsStarting || _now >= next.Until); i++)
         {
@@ -241,7 +254,7 @@ internal sealed class OwnerLoop : IDisposable
         {
             try
             {
-                group.Core.SleepsEarly = _ticked.Count > ManyAwake;
+                group.Core.SleepsEarly = _ticked.Count > _manyAwake;
                 if (!group.HasFailed && group.Tick())
                     Touch(group);
             }

@@ -14,6 +14,8 @@ internal sealed class PeerHeartbeats(int electionTicks, Func<BrokerId, int>? gra
 
     public int TimeoutTicks => electionTicks;
 
+    public bool HearsAnyPeer => _peers.Exists(peer => IsHeard(peer.Broker));
+
     public void Heard(BrokerId broker)
     {
         if (Find(broker) is not { } peer)

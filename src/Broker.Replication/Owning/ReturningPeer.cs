@@ -7,7 +7,8 @@ namespace Broker.Replication;
 /// once, their ticks and heartbeats would take the CPU time that it needs to catch up. OWNER only.
 /// </summary>
 /// <param name="timeoutTicks">The next batch wakes after this long even without responses.</param>
-internal sealed class ReturningPeer(BrokerId broker, IEnumerable<GroupOwner> groups, int timeoutTicks)
+internal sealed class ReturningPeer(
+    BrokerId broker, IEnumerable<GroupOwner> groups, PeerEvents events, int timeoutTicks)
 {
     public const int BatchSize = 512;
 
@@ -25,6 +26,7 @@ internal sealed class ReturningPeer(BrokerId broker, IEnumerable<GroupOwner> gro
             || each.Group.Core.Progress(broker) is not { } progress || progress.HeardAt >= each.WokenAt);
         while (_woken.Count < BatchSize && _waiting.TryDequeue(out GroupOwner? group))
         {
+            events.CatchUp(group);
             group.Guard(static (woken, peer) => woken.Core.PeerReturned(peer), broker);
             _woken.Add((group, group.Core.Now));
             settle(group);

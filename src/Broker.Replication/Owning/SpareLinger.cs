@@ -7,7 +7,7 @@ namespace Broker.Replication;
 /// wake and flush once per linger, not once per write. A commit that is late without them ends the linger at once, and
 /// repeated late commits suspend it. See docs/decisions/0070. OWNER only.
 /// </summary>
-internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wake) : IDisposable
+internal sealed class SpareLinger : IDisposable
 {
     /// <summary>With fewer timely commits than this between two late ones, the pause doubles.</summary>
     private const int MinTimelyCommits = 50;
@@ -15,7 +15,10 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
     private readonly List<(ILingeringGroup Group, LogIndex Index, long Timestamp)> _held = [];
-    private ITimer? _timer;
+    private readonly TimeSpan _linger;
+    private readonly TimeProvider _time;
+    private readonly Action _wake;
+    private readonly ITimer? _timer;
     private volatile bool _hasExpired;
 
     /// <summary>How many of the leading held appends are committed.</summary>
@@ -26,7 +29,17 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
     private long _pausedAt;
     private TimeSpan _pause;
 
-    public bool IsEnabled => linger > TimeSpan.Zero;
+    public SpareLinger(TimeSpan linger, TimeProvider time, Action wake)
+    {
+        (_linger, _time, _wake) = (linger, time, wake);
+        if (IsEnabled)
+        {
+            _timer = RunQueueContext.Start(
+                () => time.CreateTimer(_ => Expire(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+        }
+    }
+
+    public bool IsEnabled => _linger > TimeSpan.Zero;
 
     /// <summary>
     /// Returns whether to hold back the group's entries up to the index. If so, a later <see cref="EndRound"/> calls
@@ -34,16 +47,15 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
     /// </summary>
     public bool TryHold(ILingeringGroup group, LogIndex index)
     {
-        long now = time.GetTimestamp();
-        bool isBusy = _lastAppend is { } last && time.GetElapsedTime(last, now) < linger / 2;
+        long now = _time.GetTimestamp();
+        bool isBusy = _lastAppend is { } last && _time.GetElapsedTime(last, now) < _linger / 2;
         _lastAppend = now;
         if (_held.Count == 0)
         {
-            if (!isBusy || time.GetElapsedTime(_pausedAt, now) < _pause)
+            if (!isBusy || _time.GetElapsedTime(_pausedAt, now) < _pause)
                 return false;
-            _timer ??= time.CreateTimer(_ => Expire(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _hasExpired = false;
-            _timer.Change(linger, Timeout.InfiniteTimeSpan);
+            _timer?.Change(_linger, Timeout.InfiniteTimeSpan);
         }
 
         _held.Add((group, index, now));
@@ -56,13 +68,14 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
         if (_held.Count == 0)
             return;
 
-        long now = time.GetTimestamp();
-        bool isLate = _committed < _held.Count && time.GetElapsedTime(_held[_committed].Timestamp, now) > linger / 4;
+        long now = _time.GetTimestamp();
+        bool isLate = _committed < _held.Count
+            && _time.GetElapsedTime(_held[_committed].Timestamp, now) > _linger / 4;
         for (; _committed < _held.Count && _held[_committed].Group.IsCommitted(_held[_committed].Index); _committed++)
             _timelyCommits++;
         if (isLate)
             Pause(now);
-        else if (!_hasExpired && time.GetElapsedTime(_held[0].Timestamp, now) < linger)
+        else if (!_hasExpired && _time.GetElapsedTime(_held[0].Timestamp, now) < _linger)
             return;
 
         // Settling a group can append, and hold, further entries.
@@ -76,7 +89,7 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
 
     private void Pause(long now)
     {
-        TimeSpan longer = _pause < MaxPause / 2 ? (2 * _pause) + linger : MaxPause;
+        TimeSpan longer = _pause < MaxPause / 2 ? (2 * _pause) + _linger : MaxPause;
         (_pausedAt, _pause) = (now, _timelyCommits < MinTimelyCommits ? longer : TimeSpan.Zero);
         _timelyCommits = 0;
     }
@@ -84,7 +97,7 @@ internal sealed class SpareLinger(TimeSpan linger, TimeProvider time, Action wak
     private void Expire()
     {
         _hasExpired = true;
-        wake();
+        _wake();
     }
 }
 

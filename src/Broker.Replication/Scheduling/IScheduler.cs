@@ -15,6 +15,12 @@ public interface IScheduler
     Action Metered(string kind, Action work) => work;
 
     /// <summary>
+    /// The same time, but a timer that is created in the <see cref="RunQueueContext"/> may fire on an I/O thread. Its
+    /// callback must not block, and it must be disposed.
+    /// </summary>
+    TimeProvider WithNetworkTimers(TimeProvider time) => time;
+
+    /// <summary>
     /// Reports a change in the number of threads that are blocked on a disk. Some may belong to the thread pool, which
     /// must then run others in their place.
     /// </summary>

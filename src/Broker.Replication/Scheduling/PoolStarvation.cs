@@ -1,8 +1,8 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// Decides when the thread pool needs more threads. The ticker shares the pool with long work, such as a scrape of many
-/// partitions, and the runtime adds a thread only after peers have missed this broker's heartbeats. Not thread-safe.
+/// Decides when the thread pool needs more threads. The metadata quorum shares the pool with long work, such as a
+/// scrape of many partitions, and the runtime adds a thread only after peers have missed heartbeats. Not thread-safe.
 /// </summary>
 internal sealed class PoolStarvation
 {

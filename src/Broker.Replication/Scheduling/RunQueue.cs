@@ -35,6 +35,9 @@ internal sealed class RunQueue
 
     public bool IsAlive => _thread.IsAlive;
 
+    /// <summary>The turns that have begun. Any thread may read it.</summary>
+    public long Turns { get; private set; }
+
     /// <summary>Counts the turns of a pool thread. The watchdog disposes it after the thread has ended.</summary>
     public LoopMeter PoolMeter { get; } = new("pool");
 
@@ -59,6 +62,7 @@ internal sealed class RunQueue
     /// <summary>Collects posted work until <see cref="FinishTurn"/>. Turns do not nest.</summary>
     public void BeginTurn()
     {
+        Turns++;
         _outer = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(RunQueueContext.Instance);
         Volatile.Write(ref _turnEnd, Stopwatch.GetTimestamp() + TurnLength);

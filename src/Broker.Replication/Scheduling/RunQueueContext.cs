@@ -6,15 +6,16 @@ namespace Broker.Replication;
 /// </summary>
 public sealed class RunQueueContext : SynchronizationContext
 {
-    internal static readonly RunQueueContext Instance = new();
-
     private RunQueueContext()
     {
     }
 
-    /// <summary>Starts an async method in this context, unless the caller has one, as the simulator does.</summary>
+    public static RunQueueContext Instance { get; } = new();
+
+    /// <summary>
+    /// Starts an async method or a timer in this context, unless the caller has one, as the simulator does.
+    /// </summary>
     public static T Start<T>(Func<T> start)
-        where T : Task
     {
         SynchronizationContext? outer = Current;
         SetSynchronizationContext(outer ?? Instance);

@@ -12,6 +12,12 @@ internal static class StallWatchdog
 {
     private const int IntervalMs = 20;
 
+    /// <summary>A stall of a nearly idle process delays few requests, and heartbeats have this much time.</summary>
+    private const int IdleIntervalMs = 100;
+
+    /// <summary>Several times the turns that heartbeats cause.</summary>
+    private const int IdleTurnsPerSecond = 200;
+
     private static readonly Lock PoolGate = new();
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(5);
 
@@ -51,25 +57,31 @@ internal static class StallWatchdog
     private static void Run()
     {
         var starvation = new PoolStarvation();
-        long sampledAt = 0;
+        (long sampledAt, long sampledTurns, bool isIdle) = (0, 0, false);
         while (true)
         {
             if (_poller is { } poller && poller.IsStalled(Tolerance))
                 poller.PollForPool(IntervalMs);
             else
-                Thread.Sleep(IntervalMs);
+                Thread.Sleep(isIdle ? IdleIntervalMs : IntervalMs);
 
+            (long turns, bool hasStall) = (0, false);
             foreach (RunQueue queue in _queues)
             {
+                turns += queue.Turns;
+                hasStall |= queue.HasOverrun(TimeSpan.Zero);
                 if (queue.HasOverrun(Tolerance))
                     queue.MoveToPool();
             }
 
             // Polling returns early.
-            if (Stopwatch.GetElapsedTime(sampledAt).TotalMilliseconds < IntervalMs)
+            TimeSpan elapsed = Stopwatch.GetElapsedTime(sampledAt);
+            if (elapsed.TotalMilliseconds < IntervalMs)
                 continue;
-            sampledAt = Stopwatch.GetTimestamp();
-            int change = starvation.Sample(ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount);
+            long pending = ThreadPool.PendingWorkItemCount;
+            isIdle = !hasStall && pending == 0 && turns - sampledTurns < IdleTurnsPerSecond * elapsed.TotalSeconds;
+            (sampledAt, sampledTurns) = (Stopwatch.GetTimestamp(), turns);
+            int change = starvation.Sample(pending, ThreadPool.CompletedWorkItemCount);
             if (change != 0)
                 AddPoolThreads(change);
         }

@@ -26,6 +26,8 @@ public sealed class ThreadScheduler : IScheduler
         };
     }
 
+    public TimeProvider WithNetworkTimers(TimeProvider time) => PolledClock.For(time);
+
     public void CompensateBlockedThreads(int change) => StallWatchdog.AddPoolThreads(change);
 
     public void UseNetworkThreads(int count) => SocketPoller.ThreadCount = Math.Max(1, count);

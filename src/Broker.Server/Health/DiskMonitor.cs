@@ -81,8 +81,8 @@ internal sealed partial class DiskMonitor(
         var session = new Session(isStopping);
         lock (_gate)
             _session = session;
-        using ITimer timer = time.CreateTimer(
-            _ => Sample(session), null, DiskAssessment.SampleInterval, DiskAssessment.SampleInterval);
+        using ITimer timer = RunQueueContext.Start(() => time.CreateTimer(
+            _ => Sample(session), null, DiskAssessment.SampleInterval, DiskAssessment.SampleInterval));
         try
         {
             await await Waiting.FirstAsync(run(), session.Abandoned.Task);

@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Health;
 using Broker.Server.Monitoring;
@@ -58,7 +59,7 @@ internal static class NodeDisk
             () => speed.IsDemoted ? 1 : 0);
         parts.Metrics.Meter.Counter("broker.demotions", "Times that this broker was demoted.", () => speed.Demotions);
         if (disk.IsEnabled)
-            work.Add(speed.RunAsync);
+            work.Add(stopping => RunQueueContext.Start(() => speed.RunAsync(stopping)));
     }
 
     public static void Observe(DiskMonitor disk, BrokerMeter meter)

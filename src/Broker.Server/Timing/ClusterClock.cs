@@ -19,7 +19,7 @@ internal sealed class ClusterClock(TimeProvider system, Func<TimeSpan>? skipped 
     private volatile State _state = new(default, TimeSpan.Zero);
 
     /// <summary>For periodic work, which needs no exact timer.</summary>
-    public TickClock Ticks { get; } = new(system);
+    public TickClock Ticks { get; init; } = new(system);
 
     public TimeSpan Uptime => system.GetElapsedTime(_started);
 

@@ -1,13 +1,19 @@
+using Broker.Replication;
+
 namespace Broker.Server.Timing;
 
 /// <summary>
 /// Fires the periodic work of one broker from one timer, so that it shares a wake-up (decision 0127). A timer fires at
-/// the tick that is nearest to its time, up to half a tick early or late, so this clock is not for timeouts. A timer
-/// whose time is no multiple of the tick is an ordinary one. Thread-safe.
+/// the nearest <see cref="Tick"/> or <see cref="SlowTick"/>, and so up to half of that early or late. A timer whose
+/// time is no multiple of the tick is exact. The callback of a timer that was created in the
+/// <see cref="RunQueueContext"/> runs on an I/O thread, and that of any other on the thread pool. Thread-safe.
 /// </summary>
 internal sealed class TickClock(TimeProvider time) : TimeProvider
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Timers of a multiple of this fire together, so that they share the pool's wake-ups.</summary>
+    public static readonly TimeSpan SlowTick = 10 * Tick;
 
     private static readonly SynchronizationContext Pool = new();
 
@@ -18,6 +24,7 @@ internal sealed class TickClock(TimeProvider time) : TimeProvider
 
     /// <summary>Runs from the first armed timer until a tick finds none.</summary>
     private ITimer? _ticker;
+    private long _lastSlowTick = time.GetTimestamp();
 
     public override long TimestampFrequency => time.TimestampFrequency;
 
@@ -50,10 +57,12 @@ internal sealed class TickClock(TimeProvider time) : TimeProvider
                 return !timer.IsDisposed;
             (timer.Since, timer.Wait, timer.Period) = (time.GetTimestamp(), dueTime, period);
             _armed.Insert(period == Tick ? 0 : _armed.Count, timer);
-            _ticker ??= time.CreateTimer(static self => ((TickClock)self!).Fire(), this, Tick, Tick);
+            _ticker ??= RunQueueContext.Start(StartTicker);
             return true;
         }
     }
+
+    private ITimer StartTicker() => time.CreateTimer(static self => ((TickClock)self!).Fire(), this, Tick, Tick);
 
     private void Fire()
     {
@@ -68,17 +77,21 @@ internal sealed class TickClock(TimeProvider time) : TimeProvider
 
             // Elapsed time decides, so a burst of ticks after a starved thread pool does not shorten a wait.
             long now = time.GetTimestamp();
+            if (time.GetElapsedTime(_lastSlowTick, now) >= SlowTick - (Tick / 2))
+                _lastSlowTick = now;
             for (int i = 0; i < _armed.Count; i++)
             {
                 TickTimer timer = _armed[i];
-                if (timer.Period != Tick && time.GetElapsedTime(timer.Since, now) < timer.Wait - (Tick / 2))
+                if (!IsDue(timer, now))
                     continue;
                 (timer.Since, timer.Wait) = (now, timer.Period);
                 if (timer.Period <= TimeSpan.Zero)
                     _armed.RemoveAt(i--);
 
                 // A callback that blocks must not delay the others.
-                if (first is null)
+                if (timer.MayBlock && SynchronizationContext.Current is RunQueueContext)
+                    Pool.Post(timer.Callback, timer.State);
+                else if (first is null)
                     first = timer;
                 else
                     (SynchronizationContext.Current ?? Pool).Post(timer.Callback, timer.State);
@@ -88,11 +101,21 @@ internal sealed class TickClock(TimeProvider time) : TimeProvider
         first?.Callback(first.State);
     }
 
+    private bool IsDue(TickTimer timer, long now)
+    {
+        TimeSpan left = timer.Wait - time.GetElapsedTime(timer.Since, now);
+        return timer.Wait.Ticks % SlowTick.Ticks == 0
+            ? _lastSlowTick == now && left <= SlowTick / 2
+            : timer.Period == Tick || left <= Tick / 2;
+    }
+
     private sealed class TickTimer(TickClock clock, SendOrPostCallback callback, object? state) : ITimer
     {
         public SendOrPostCallback Callback => callback;
 
         public object? State => state;
+
+        public bool MayBlock { get; } = SynchronizationContext.Current is not RunQueueContext;
 
         public bool IsDisposed { get; private set; }
 

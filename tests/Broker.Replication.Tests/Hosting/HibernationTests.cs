@@ -46,6 +46,34 @@ public sealed class HibernationTests
     }
 
     [Fact]
+    [Trait("Tier", "Default")]
+    public async Task After_a_kill_the_leaderless_groups_wake_before_those_that_lost_a_follower()
+    {
+        const int Groups = 60;
+        await using TestCluster cluster = await TestCluster.StartAsync(
+            Sleepy with { Host = Sleepy.Host with { OwnerLoops = 1, EarlyHibernationThreshold = 1 } }, Groups);
+        await AllSleepAsync(cluster, Groups);
+        TestBroker killed = cluster.Brokers.MaxBy(broker => broker.Host.Replicas.Count(each => each.Status.IsLeader))!;
+        Replica[] others = [.. cluster.Brokers.Except([killed]).SelectMany(broker => broker.Host.Replicas)];
+        HashSet<Replica> leaders = [.. others.Where(replica => replica.Status.IsLeader)];
+        var changed = new ConcurrentQueue<string>();
+        foreach (TestBroker broker in cluster.Brokers.Except([killed]))
+        {
+            broker.Host.StatusChanged += replica =>
+            {
+                if (replica.Status.IsLeader)
+                    changed.Enqueue(leaders.Contains(replica) ? "shrank" : "elected");
+            };
+        }
+
+        await killed.KillAsync();
+
+        await Eventually.BecomesTrue(
+            () => others.Count(replica => replica is { IsAsleep: true, Status.InSync.Length: 2 }) == Groups);
+        Assert.Equal(["elected", "shrank"], changed.Distinct());
+    }
+
+    [Fact]
     public async Task A_linearizable_read_of_a_sleeping_group_is_answered()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(Sleepy);

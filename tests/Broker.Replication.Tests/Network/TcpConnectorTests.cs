@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Broker.Model;
+using Broker.Storage;
 using Xunit;
 
 namespace Broker.Replication.Tests.Network;
@@ -48,6 +50,35 @@ public sealed class TcpConnectorTests : IDisposable
         _lookup = Task.FromResult<IPAddress[]>([Dead, Live]);
 
         await ConnectAsync();
+    }
+
+    [Fact]
+    public async Task No_poller_keeps_watching_a_connected_socket()
+    {
+        Assert.SkipWhen(HostPlatform.UsesPortableIo, "Portable I/O uses the runtime's poller.");
+        _lookup = Task.FromResult<IPAddress[]>([Live]);
+
+        using Socket socket = await _connector.ConnectAsync(_peer, TestContext.Current.CancellationToken);
+
+        // An epoll instance lists the inode of each file that it watches.
+        long inode = long.Parse(
+            File.ReadLines($"/proc/self/fdinfo/{socket.Handle}").Single(line => line.Contains("ino:"))[4..],
+            CultureInfo.InvariantCulture);
+        Assert.True(socket.Connected);
+        Assert.DoesNotContain(
+            Directory.GetFiles("/proc/self/fdinfo").Select(ReadIfOpen), info => info.Contains($" ino:{inode:x} "));
+
+        static string ReadIfOpen(string path)
+        {
+            try
+            {
+                return File.ReadAllText(path);
+            }
+            catch (IOException)
+            {
+                return "";
+            }
+        }
     }
 
     public void Dispose()

@@ -1,3 +1,4 @@
+using Broker.Replication;
 using Broker.Server.Timing;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -28,6 +29,40 @@ public sealed class TickClockTests
 
         Assert.Equal(["a100", "b100", "c150", "a200"], _fired.OrderBy(each => each[1..]).ThenBy(each => each));
         Assert.Equal(1, _time.Timers);
+    }
+
+    [Fact]
+    public void Slow_timers_fire_together_at_the_nearest_half_second()
+    {
+        using ITimer first = Create("a", Ms(500), Ms(500));
+        Advance(200);
+        using ITimer early = Create("b", Ms(1000), Ms(1000));
+        Advance(100);
+        using ITimer late = Create("c", Ms(1000), Never);
+
+        Advance(1700);
+
+        Assert.Equal(["a1000", "a1500", "a2000", "a500", "b1000", "b2000", "c1500"], _fired.Order());
+    }
+
+    [Fact]
+    public async Task Only_a_timer_of_the_run_queue_context_runs_on_the_thread_of_the_tick()
+    {
+        TaskCompletionSource<SynchronizationContext?> blocking = new(), prompt = new();
+        SynchronizationContext? outer = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        using ITimer first = CreateReporting(blocking);
+        SynchronizationContext.SetSynchronizationContext(RunQueueContext.Instance);
+        using ITimer second = CreateReporting(prompt);
+
+        _time.Advance(Ms(50));
+        SynchronizationContext.SetSynchronizationContext(outer);
+
+        Assert.True(prompt.Task.IsCompleted);
+        Assert.Null(await blocking.Task);
+
+        ITimer CreateReporting(TaskCompletionSource<SynchronizationContext?> context) =>
+            _clock.CreateTimer(_ => context.SetResult(SynchronizationContext.Current), null, Ms(50), Never);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Broker.Simulation.Time;
 public sealed class TimerCensus
 {
     /// <summary>These types create timers for their callers.</summary>
-    private static readonly string[] Helpers = ["Waiting", "Pulse", "Tickers", "SteppedLoop"];
+    private static readonly string[] Helpers = ["Waiting", "Pulse", "Tickers", "SteppedLoop", "RunQueueContext"];
 
     public SortedDictionary<string, int> Fired { get; } = [];
 

@@ -1,5 +1,6 @@
 using Broker.Metadata;
 using Broker.Server.Routing.Calls;
+using Broker.Server.Timing;
 
 namespace Broker.Server.Queues.Routing;
 
@@ -45,7 +46,7 @@ internal sealed class LeaderWatch
 
             if (leaders.Cluster.Image.Level >= FeatureLevel.QueueSemantics)
                 Array.ForEach(members, static member => member.ClaimLocks());
-            await Task.Delay(LeaderCheckInterval, leaders.Deadlines.Time, CancellationToken.None);
+            await Task.Delay(LeaderCheckInterval, TickClock.Of(leaders.Deadlines.Time), CancellationToken.None);
         }
     }
 }

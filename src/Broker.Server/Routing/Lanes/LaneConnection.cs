@@ -65,7 +65,8 @@ internal sealed class LaneConnection(TimeProvider time)
     /// <summary>Runs until the lane ends for any reason, and disposes the connection.</summary>
     public async Task RunAsync(IPeerConnection connection, ILaneEnd end)
     {
-        using ITimer timer = time.CreateTicker(() => Tick(end), TickInterval);
+        using ITimer timer =
+            RunQueueContext.Start(() => TickClock.Of(time).CreateTicker(() => Tick(end), TickInterval));
         Task sending = RunQueueContext.Start(() => SendAsync(connection));
         Task receiving = RunQueueContext.Start(() => ReceiveAsync(connection, end));
         await Closed;

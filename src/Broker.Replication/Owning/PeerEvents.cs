@@ -1,0 +1,82 @@
+namespace Broker.Replication;
+
+/// <summary>
+/// Delivers the events of peers' sessions to the groups of one owner loop. Hibernating groups get them a limited number
+/// at a time, the followers of that peer first. If thousands woke at once, their ticks and heartbeats would delay every
+/// election. OWNER only.
+/// </summary>
+/// <param name="deliver">Delivers one event to one group, and has the group settled.</param>
+/// <param name="maxWoken">How many groups may be awake because of the events.</param>
+/// <param name="timeoutTicks">A group that stays awake counts for this long.</param>
+internal sealed class PeerEvents(Action<GroupOwner, ReplicaEvent> deliver, int maxWoken, int timeoutTicks)
+{
+    /// <summary>The events that some group has not received yet, in order. All are about the same peer.</summary>
+    private readonly List<ReplicaEvent> _events = [];
+
+    /// <summary>Those groups, each with the index of its first undelivered event.</summary>
+    private readonly Dictionary<GroupOwner, int> _deferred = [];
+
+    /// <summary>The order in which they wake. It may still hold groups that have caught up.</summary>
+    private readonly Queue<GroupOwner> _followers = new();
+    private readonly Queue<GroupOwner> _others = new();
+    private readonly List<(GroupOwner Group, long WokenAt)> _woken = [];
+
+    /// <param name="hearsAnyPeer">Whether the heartbeats of some broker still arrive.</param>
+    public void Add(in ReplicaEvent item, IReadOnlyCollection<GroupOwner> groups, bool hearsAnyPeer)
+    {
+        // The leaders of a broker that may be isolated must not be slow to step down.
+        bool isUrgent = groups.Count <= maxWoken || !hearsAnyPeer
+            || (_events is [var first, ..] && first.Peer != item.Peer);
+        _events.Add(item);
+        foreach (GroupOwner group in groups)
+        {
+            bool isNew = _deferred.TryAdd(group, _events.Count - 1);
+            if (isUrgent || !group.IsAsleep)
+                CatchUp(group);
+            else if (isNew)
+                (group.Core.Leader == item.Peer ? _followers : _others).Enqueue(group);
+        }
+
+        WakeNext();
+    }
+
+    /// <summary>Must precede any other event of the group, which may be a message of a newer session.</summary>
+    public void CatchUp(GroupOwner group)
+    {
+        if (_deferred.Count == 0 || !_deferred.Remove(group, out int next))
+            return;
+        for (; next < _events.Count; next++)
+            deliver(group, _events[next]);
+    }
+
+    /// <summary>Call on every tick.</summary>
+    public void WakeNext()
+    {
+        if (_events.Count == 0)
+            return;
+
+        _woken.RemoveAll(each => !each.Group.NeedsTicks || each.Group.Core.Now - each.WokenAt >= timeoutTicks);
+        while (_woken.Count < maxWoken
+            && (_followers.TryDequeue(out GroupOwner? group) || _others.TryDequeue(out group)))
+        {
+            bool slept = group.IsAsleep;
+            CatchUp(group);
+            if (slept && !group.IsAsleep)
+                _woken.Add((group, group.Core.Now));
+        }
+
+        if (_deferred.Count == 0)
+            Reset();
+    }
+
+    private void Reset()
+    {
+        _events.Clear();
+        _woken.Clear();
+        _followers.Clear();
+        _others.Clear();
+        _deferred.TrimExcess();
+        _followers.TrimExcess();
+        _others.TrimExcess();
+    }
+}
