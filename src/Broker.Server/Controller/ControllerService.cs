@@ -3,6 +3,7 @@ using Broker.Metadata;
 using Broker.Metadata.Exchanges;
 using Broker.Metadata.Exchanges.Policies;
 using Broker.Model;
+using Broker.Replication;
 using Broker.Server.Controller.Balancing;
 using Broker.Server.Controller.Membership;
 using Broker.Server.Controller.Messages;
@@ -12,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller;
 
 /// <summary>
-/// The controller on the metadata leader: handles the brokers' requests, tracks their liveness, and commits each tick's
-/// leadership reports as one record. Every broker has one, but it is active only on the metadata leader.
+/// The controller on the metadata leader: handles the brokers' requests, tracks their liveness, and commits their
+/// leadership reports in batches. Every broker has one, but it is active only on the metadata leader.
 /// </summary>
 internal sealed class ControllerService
 {
@@ -26,6 +27,7 @@ internal sealed class ControllerService
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ReportQueue _reports = new();
+    private readonly Wake _due = new();
     private readonly Lock _gate = new();
     private readonly BrokerLiveness _liveness;
     private readonly RunningClock _clock;
@@ -118,11 +120,22 @@ internal sealed class ControllerService
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(_timings.Tick, TickClock.Of(_time));
-        while (await timer.WaitForNextTickAsync(cancellation))
+        using CancellationTokenRegistration stop = cancellation.Register(_due.Set);
+        using ITimer timer = RunQueueContext.Start(() => TickClock.Of(_time).CreateTimer(
+            _ => WakeLeader(), null, _timings.Tick, _timings.Tick));
+        while (true)
         {
+            await _due.WaitAsync();
+            cancellation.ThrowIfCancellationRequested();
             if (_decisions.Leads)
                 await TickAsync(cancellation);
+        }
+
+        // Only the leader needs a pool thread.
+        void WakeLeader()
+        {
+            if (_decisions.Leads)
+                _due.Set();
         }
     }
 
@@ -308,6 +321,8 @@ internal sealed class ControllerService
         }
 
         _reports.Add(heartbeat.Reports);
+        if (heartbeat.Reports.Length is > 0 and <= LeadershipReporter.MaxUrgent)
+            _due.Set();
         Disks.Report(heartbeat.Broker, heartbeat.DiskPercent);
         return new ControllerReply(ControllerStatus.Done) { Index = image.Index };
     }

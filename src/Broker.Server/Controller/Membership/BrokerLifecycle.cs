@@ -18,8 +18,12 @@ internal sealed class BrokerLifecycle(
     TimeProvider time,
     ILogger logger)
 {
+    /// <summary>Limits the metadata entries that a steady trickle of leader changes causes.</summary>
+    public const int MaxBeatsPerTick = 4;
+
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _leaving;
+    private (long Since, int Beats) _burst;
 
     /// <summary>Must not touch the disk.</summary>
     public Func<int> DiskPercent { get; init; } = () => 0;
@@ -102,11 +106,15 @@ internal sealed class BrokerLifecycle(
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
 
-    // Heartbeats are at least a tick apart, and are sent before the interval ends only if there is a report.
+    // A heartbeat is sent before the interval ends only if there is a report. Repeated ones are a tick apart.
     private async Task RestAsync(CancellationToken cancellation)
     {
-        await Task.Delay(timings.Tick, time, cancellation);
-        await reporter.Due.UntilAsync(
-            () => reporter.HasUnsaid, timings.Heartbeat - timings.Tick, time, cancellation);
+        TimeSpan left = timings.Tick - time.GetElapsedTime(_burst.Since);
+        _burst = left > TimeSpan.Zero ? (_burst.Since, _burst.Beats + 1) : (time.GetTimestamp(), 1);
+        if (_burst.Beats >= MaxBeatsPerTick)
+            await Task.Delay(left, time, cancellation);
+        await (reporter.HasUnsaid
+            ? reporter.Due.UntilAsync(() => reporter.IsUrgent, timings.Tick, time, cancellation)
+            : reporter.Due.UntilAsync(() => reporter.HasUnsaid, timings.Heartbeat, time, cancellation));
     }
 }

@@ -14,11 +14,17 @@ internal sealed class LeadershipReporter
     /// <summary>Idle heartbeats between two comparisons of all led partitions with the image.</summary>
     public const int BeatsPerSweep = 10;
 
-    // Heartbeats with changes are up to ten times as frequent, and must not make the sweeps so.
-    private const int WeightOfIdleBeat = 10;
+    // Heartbeats with changes are this many times as frequent at most, and must not make the sweeps so.
+    private const int WeightOfIdleBeat = 10 * BrokerLifecycle.MaxBeatsPerTick;
 
     // A burst, as when a broker returns with thousands of partitions, is spread over several heartbeats.
     internal const int MostPerBeat = 2_000;
+
+    /// <summary>
+    /// Up to this many reports are sent and committed at once, because the creation of a topic may be waiting for them.
+    /// More wait for the controller's tick, so that a failover takes few heartbeats and metadata entries.
+    /// </summary>
+    internal const int MaxUrgent = 16;
 
     private readonly Lock _gate = new();
     private readonly SortedSet<PartitionId> _unsaid = [];
@@ -28,6 +34,7 @@ internal sealed class LeadershipReporter
 
     private readonly Func<PartitionId, LeadershipReport?> _current;
     private int _beats;
+    private bool _hasNew;
 
     /// <param name="current">Returns a partition's current report; null if this broker does not lead it.</param>
     public LeadershipReporter(Func<PartitionId, LeadershipReport?> current) => _current = current;
@@ -47,11 +54,31 @@ internal sealed class LeadershipReporter
         }
     }
 
+    /// <summary>Whether few partitions are waiting for the image, and one of them was not reported yet.</summary>
+    public bool IsUrgent
+    {
+        get
+        {
+            lock (_gate)
+                return _hasNew && _unsaid.Count <= MaxUrgent;
+        }
+    }
+
     /// <summary>The partition's leadership or in-sync replicas have changed on this broker. Thread-safe.</summary>
     public void Changed(PartitionId partition)
     {
-        if (TryAdd(partition))
-            Due.Fire();
+        // A follower has nothing to report, and must not cause a heartbeat.
+        if (_current(partition) is null)
+            return;
+
+        lock (_gate)
+        {
+            if (!TryAdd(partition))
+                return;
+            _hasNew = true;
+        }
+
+        Due.Fire();
     }
 
     /// <summary>
@@ -77,7 +104,7 @@ internal sealed class LeadershipReporter
 
         int left;
         lock (_gate)
-            left = _unsaid.Count;
+            (left, _hasNew) = (_unsaid.Count, false);
 
         ImmutableArray<LeadershipReport>.Builder reports = ImmutableArray.CreateBuilder<LeadershipReport>();
         for (; left > 0 && reports.Count < MostPerBeat; left--)

@@ -3,7 +3,7 @@ using Broker.Metadata;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// Queues leadership reports until the next tick commits them in one record. The queue is bounded by dropping reports,
+/// Queues leadership reports until the controller commits them in one record. The queue is bounded by dropping reports,
 /// which only delays them, because brokers repeat a report until the image agrees.
 /// </summary>
 internal sealed class ReportQueue

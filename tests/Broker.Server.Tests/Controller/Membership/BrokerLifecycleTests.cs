@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication.Tests.Scheduling;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Membership;
+using Broker.Server.Controller.Messages;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -50,16 +51,58 @@ public sealed class BrokerLifecycleTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
     });
 
+    [Theory]
+    [InlineData(LeadershipReporter.MaxUrgent, true)]
+    [InlineData(LeadershipReporter.MaxUrgent + 1, false)]
+    public void Few_new_leaders_are_committed_without_a_tick(int partitions, bool isAtOnce) => OneThread.Run(async () =>
+    {
+        await Bench.RegisterAllAsync();
+        TopicWish spec = ControllerBench.Wish("orders", partitions) with { Assignments = [], Configs = [] };
+        await Bench.Routes[Details.Broker].AskAsync(new CreateTopics([spec], false), TimeSpan.FromSeconds(1), default);
+        TopicId topic = spec.Id;
+        var reporter = new LeadershipReporter(
+            id => new LeadershipReport(id.Topic, id.Index, new Term(1), Details.Broker, [.. ControllerBench.Brokers]));
+        using var stop = new CancellationTokenSource();
+        Task leading = Bench.ServiceOf(new BrokerId(1)).RunAsync(stop.Token);
+        Task running = LifecycleOf(new BrokerWish(default, Details), reporter).RunAsync(stop.Token);
+
+        // The second report follows a heartbeat that the image has not confirmed yet.
+        await ElectAsync(0, 1);
+        await ElectAsync(1, partitions - 1);
+
+        Assert.Equal(isAtOnce ? partitions : 1, Led());
+        for (int tick = 0; tick < 3; tick++)
+        {
+            Bench.Time.Advance(ControllerTimings.Default.Tick);
+            await ElectAsync(0, 0);
+        }
+
+        Assert.Equal(partitions, Led());
+        stop.Cancel();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leading);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+
+        int Led() => Bench.Group.Image.FindTopic(topic)!.Partitions.Count(each => each.Leader == Details.Broker);
+
+        async Task ElectAsync(int first, int count)
+        {
+            foreach (int index in Enumerable.Range(first, count))
+                reporter.Changed(new PartitionId(topic, index));
+            for (int step = 0; step < 100; step++)
+                await Task.Yield();
+        }
+    });
+
     private BrokerRegistered Details => Bench.Details[new BrokerId(2)];
 
     private Task<bool> RunAsync(BrokerWish wish) => Bench.RunAsync(
         Done(LifecycleOf(wish).RunAsync(TestContext.Current.CancellationToken)));
 
-    private BrokerLifecycle LifecycleOf(BrokerWish wish) => new(
+    private BrokerLifecycle LifecycleOf(BrokerWish wish, LeadershipReporter? reporter = null) => new(
         () => wish,
         Bench.Routes[new BrokerId(2)],
         Bench.WatchOf(new BrokerId(2)),
-        new LeadershipReporter(_ => null),
+        reporter ?? new LeadershipReporter(_ => null),
         ControllerTimings.Default,
         Bench.Time,
         NullLogger.Instance);

@@ -16,7 +16,7 @@ public sealed class IdleTimerTests
     private static readonly Dictionary<string, double> Allowed = new()
     {
         ["TickClock"] = 20,
-        ["BrokerLifecycle"] = 4,
+        ["BrokerLifecycle"] = 2,
         ["PeerMesh"] = 1,
         ["PeerDiscovery"] = 1,
         ["ClockSync"] = 0.5,
