@@ -16,6 +16,8 @@ from .rig import Rig, child
 
 ROUND_TRIP_MICROSECONDS = 2000
 LISTENERS = {"amqp": ["amqp.bind"], "listeners": ["amqp.bind", "schema.registry.bind"]}
+# Of the clusters whose clients use TLS.
+PEER_PROTOCOLS = {"tls": "SSL", "client-tls": "PLAINTEXT"}
 Config = dict[str, Any]
 
 
@@ -45,11 +47,11 @@ def unused_ports(configs: list[Config], count: int) -> list[int]:
     return [port for port in free_ports(count + 20) if f':{port}"' not in taken][:count]
 
 
-def secure(rig: Rig, executable: str, folder: Path, configs: list[Config]) -> list[str]:
+def secure(rig: Rig, executable: str, folder: Path, configs: list[Config], peers: str = "SSL") -> list[str]:
     """Returns the clients' settings."""
     rig.run(executable, "tls", "create", folder, *["--broker", "localhost,127.0.0.1"] * len(configs))
     for config in configs:
-        config |= {"listener.security.protocol.map": "client:SSL", "security.inter.broker.protocol": "SSL",
+        config |= {"listener.security.protocol.map": "client:SSL", "security.inter.broker.protocol": peers,
                    "ssl.keystore.location": f"{folder}/broker-{config['broker.id']}.pem",
                    "ssl.truststore.location": f"{folder}/ca.crt"}
     return ["security.protocol=SSL", f"ssl.ca.location={folder}/ca.crt"]
@@ -90,7 +92,8 @@ def deploy(rig: Rig, executable: str, kind: str, workloads: list[str]) -> Iterat
         cluster = Cluster.configure(folder, 3, fresh_ports=True, overrides=overrides)
         cluster.launcher = [*rig.launcher, executable]
         configs = [broker.config for broker in cluster.brokers.values()]
-        settings = secure(rig, executable, folder / "tls", configs) if kind == "tls" else []
+        peers = PEER_PROTOCOLS.get(kind)
+        settings = secure(rig, executable, folder / "tls", configs, peers) if peers else []
         if kind == "rtt":
             stack.enter_context(delayed(rig, configs))
         if kind == "one-core":

@@ -302,6 +302,7 @@ def variants(kind: str, *names: str) -> dict[str, Workload]:
 # By kind of cluster. Each kind gets a new one.
 CLUSTERS: dict[str, dict[str, Workload]] = {
     "plain": {"start": start, "cold": lambda brokers: brokers.produce(brokers.topic(1), 400_000), **PORTABLE},
+    "client-tls": variants("client-tls", "bulk-12"),
     "tls": variants("tls", "bulk-12", "paced-1", "paced-100", "read-12", "mixed", "paced-1000"),
     "rtt": {**variants("rtt", "bulk-12", "paced-1"), "rtt-transactions": lambda brokers: transactions(brokers, 10_000)},
     "one-core": variants("one-core", "bulk-12", "unbatched", "read-12"),

@@ -1,7 +1,7 @@
 """Measures the cost of queues on three brokers with the heap of a 1 GiB container, and on three RabbitMQ nodes.
 
-Prints the CPU time of all nodes for one creation, first in an empty cluster and then beside QUEUES others, and the
-memory, open files and CPU time of the idle nodes. BROKER_EXECUTABLE replaces the native build of this checkout.
+Prints the time of one creation and the CPU time of all nodes, first in an empty cluster and then beside QUEUES others,
+and the memory, open files and CPU time of the idle nodes. BROKER_EXECUTABLE replaces the native build of this checkout.
 """
 
 import argparse
@@ -48,7 +48,8 @@ def measure(system: str, pids: list[int], create: Callable[[Iterable[str]], None
         began, before = time.monotonic(), cpu_seconds(pids)
         count = action()
         seconds, cpu = time.monotonic() - began, cpu_seconds(pids) - before
-        print(f"{system}, {what}: {count / seconds:.0f}/s, {1000 * cpu / count:.1f} ms of CPU time each", flush=True)
+        print(f"{system}, {what}: {count / seconds:.0f}/s, {1000 * seconds / count:.1f} ms and "
+              f"{1000 * cpu / count:.1f} ms of CPU time each", flush=True)
 
     def sample(prefix: str) -> int:
         create(f"{prefix}-{number}" for number in range(SAMPLE))

@@ -35,10 +35,16 @@ def measure(system: str, rig: Rig, pids: list[int], port: int, rounds: int) -> F
             rig.output(client, "\n")
             return 1000 * (cpu_seconds(pids) - before) / count
 
+    def paced_cpu_us(messages: int) -> float:
+        before = cpu_seconds(pids)
+        load("paced-consumed", messages, "p99_ms")
+        return 1e6 * (cpu_seconds(pids) - before) / rig.records(messages)
+
     # CPU time comes first, before other queues add their background work.
     workloads: dict[str, Callable[[], float]] = {
         "repeated declaration, CPU ms": lambda: cpu_ms("repeated", 5000),
         "temporary queue with one message, CPU ms": lambda: cpu_ms("temporary", 100),
+        "1,000 messages/s, CPU µs per message": lambda: paced_cpu_us(5000),
         "p99 of a confirm at 1,000 messages/s, ms": lambda: load("paced-consumed", 4000, "p99_ms"),
         "one queue, messages/s": lambda: load("end-to-end", 60_000, "msgs_s"),
         "one transient queue, messages/s": lambda: load("transient", 120_000, "msgs_s"),
