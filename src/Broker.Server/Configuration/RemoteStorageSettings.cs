@@ -68,7 +68,7 @@ internal static class RemoteStorageSettings
 
     private static readonly Setting<string> AccessKey = SettingKind.Text(
         "remote.storage.s3.access.key", "", "an access key id, or empty",
-        "Empty: the credentials of the AWS environment, such as an instance or pod role.");
+        "For `gs://`, an HMAC key. Empty: the credentials of the AWS environment, such as an instance or pod role.");
 
     private static readonly Setting<string> SecretKey = SettingKind.Text(
         "remote.storage.s3.secret.key", "", "a secret, or empty", "The secret of that access key.");
@@ -98,6 +98,9 @@ internal static class RemoteStorageSettings
         Url, Endpoint, RequestTimeout, MaxConcurrentRequests, Region, PathStyle, AccessKey, SecretKey, ConnectionString,
         Encryption, KmsKey, EncryptionScope, ConditionalWrites,
     ];
+
+    public static string GoogleNeedsKey =>
+        $"{Url.Key}: Google Cloud Storage needs a service account's HMAC key in {AccessKey.Key} and {SecretKey.Key}.";
 
     public static RemoteStorageOptions Read(SettingValues values) => new()
     {
@@ -146,6 +149,8 @@ internal static class RemoteStorageSettings
                 + "such as https://ACCOUNT.blob.core.windows.net.");
         }
 
+        if (location?.Kind == StoreKind.Google && options.AccessKey is null)
+            errors.Add(GoogleNeedsKey);
         if (location?.Kind == StoreKind.Directory && IsInside(location.Prefix, broker.DataDirectory))
             errors.Add($"{Url.Key}: the directory is inside data.dir; use one that outlives it and all brokers share.");
     }

@@ -7,6 +7,7 @@ internal enum StoreKind
     Directory,
     S3,
     Azure,
+    Google,
 }
 
 /// <summary>A parsed <c>remote.storage.url</c>.</summary>
@@ -15,7 +16,7 @@ internal enum StoreKind
 /// <param name="Prefix">The directory's path, or a key prefix that is empty or ends with a slash.</param>
 internal sealed partial record StoreLocation(StoreKind Kind, string Url, string Bucket, string Prefix)
 {
-    public const string Forms = "s3://bucket/prefix, azure://container/prefix, file:///directory";
+    public const string Forms = "s3://bucket/prefix, gs://bucket/prefix, azure://container/prefix, file:///directory";
 
     /// <summary>Null if the URL is invalid. It cannot hold credentials, so it is safe to log.</summary>
     public static StoreLocation? Parse(string? url)
@@ -24,7 +25,7 @@ internal sealed partial record StoreLocation(StoreKind Kind, string Url, string 
         if (CloudUrl().Match(url) is { Success: true, Groups: var parts })
         {
             return new StoreLocation(
-                parts["scheme"].Value == "s3" ? StoreKind.S3 : StoreKind.Azure,
+                parts["scheme"].Value switch { "s3" => StoreKind.S3, "gs" => StoreKind.Google, _ => StoreKind.Azure },
                 url,
                 parts["bucket"].Value,
                 (parts["prefix"].Value + "/")[1..]);
@@ -36,7 +37,7 @@ internal sealed partial record StoreLocation(StoreKind Kind, string Url, string 
             : null;
     }
 
-    [GeneratedRegex(@"^(?<scheme>s3|azure)://(?<bucket>[a-z0-9][a-z0-9._-]{1,62})"
+    [GeneratedRegex(@"^(?<scheme>s3|gs|azure)://(?<bucket>[a-z0-9][a-z0-9._-]{1,62})"
         + @"(?<prefix>(/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*)\z")]
     private static partial Regex CloudUrl();
 }

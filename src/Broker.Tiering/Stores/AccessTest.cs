@@ -5,6 +5,9 @@ namespace Broker.Tiering.Stores;
 /// <summary>Tries every operation that a broker needs on one temporary object under <c>check/</c>.</summary>
 internal static class AccessTest
 {
+    public const string IgnoresConditions = "ignores conditional writes (If-None-Match), so a second cluster could "
+        + "destroy its data. For Google Cloud Storage, use a gs:// URL. Otherwise upgrade the store";
+
     /// <summary>Whether the store refuses to create an object twice.</summary>
     /// <param name="name">No other process uses it at the same time.</param>
     public static async Task<StoreResult<bool>> HasConditionalWritesAsync(
@@ -32,7 +35,7 @@ internal static class AccessTest
         try
         {
             StoreResult second = await store.CreateAsync(key, data.AsMemory(1), cancellation);
-            Require(!second.IsOk, "ignores conditional writes (If-None-Match), which keep other clusters out");
+            Require(!second.IsOk, IgnoresConditions);
             if (second.Status != StoreStatus.AlreadyExists)
                 second.ThrowIfFailed();
 

@@ -41,6 +41,12 @@ internal static class ObjectStores
     {
         { Kind: StoreKind.Directory } location => new DirectoryStore(location),
         { Kind: StoreKind.S3 } location => new S3Store(location, options),
+        { Kind: StoreKind.Google } location when options is { AccessKey: { } id, SecretKey: { } secret } =>
+            new S3Store(
+                location,
+                options with { Endpoint = options.Endpoint ?? GoogleConditions.Endpoint, Region = "auto" },
+                new GoogleConditions(id, secret)),
+        { Kind: StoreKind.Google } => throw new ConfigurationException([RemoteStorageSettings.GoogleNeedsKey]),
         { Kind: StoreKind.Azure } location => new AzureStore(location, options),
         _ => throw new ConfigurationException(
             [$"remote.storage.url: {(options.IsEnabled ? "invalid" : "not set")}; expected: {StoreLocation.Forms}."]),

@@ -292,8 +292,8 @@ internal sealed partial class StoreOwnership(
         if (!tested.IsOk || TrustsStore)
             return tested.Outcome;
 
-        Refuse($"{store.Url} ignores conditional writes (If-None-Match), so a second cluster could destroy its data. "
-            + "Upgrade the store, or accept that with remote.storage.require.conditional.writes=false");
+        Refuse($"{store.Url} {AccessTest.IgnoresConditions}, or accept the risk with "
+            + "remote.storage.require.conditional.writes=false");
         return NotOwner();
     }
 

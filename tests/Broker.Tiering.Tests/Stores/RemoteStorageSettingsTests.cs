@@ -10,6 +10,7 @@ public sealed class RemoteStorageSettingsTests
     [Theory]
     [InlineData("s3://bucket", "bucket", "")]
     [InlineData("s3://my.bucket/a/b/", "my.bucket", "a/b/")]
+    [InlineData("gs://my_bucket/prod", "my_bucket", "prod/")]
     [InlineData("azure://container/prod", "container", "prod/")]
     [InlineData("file:///mnt/cold%20data/", "", "/mnt/cold data")]
     public void A_url_is_split(string url, string bucket, string prefix) =>
@@ -22,6 +23,7 @@ public sealed class RemoteStorageSettingsTests
     [InlineData("url=file://relative", "remote.storage.url: invalid value")]
     [InlineData("url=file:///data/remote", "inside data.dir")]
     [InlineData("url=azure://container", "Azure needs")]
+    [InlineData("url=gs://bucket", "HMAC key")]
     [InlineData("url=s3://bucket endpoint=http://user:hunter2@host", "remote.storage.endpoint: invalid value")]
     [InlineData("url=s3://bucket s3.secret.key=hunter2", "set both")]
     public void A_mistake_is_explained_without_the_secret(string settings, string error)

@@ -25,12 +25,13 @@ internal sealed class S3Store : ExternalStore
     // The SDK otherwise loads this client by reflection to assume a role, which fails in the native executable.
     static S3Store() => GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(CreateTokenClient);
 
-    public S3Store(StoreLocation location, RemoteStorageOptions options)
+    /// <param name="transport">Null for the SDK's own.</param>
+    public S3Store(StoreLocation location, RemoteStorageOptions options, HttpClientFactory? transport = null)
         : base(location)
     {
         (_bucket, _prefix, _options) = (location.Bucket, location.Prefix, options);
         _usesTls = options.Endpoint?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
-        _client = new(() => Connect(options), LazyThreadSafetyMode.PublicationOnly);
+        _client = new(() => Connect(options, transport), LazyThreadSafetyMode.PublicationOnly);
     }
 
     public override void Dispose()
@@ -122,10 +123,11 @@ internal sealed class S3Store : ExternalStore
 
     private static DateTimeOffset TimeOf(DateTime? time) => new(time.GetValueOrDefault().ToUniversalTime());
 
-    private static AmazonS3Client Connect(RemoteStorageOptions options)
+    private static AmazonS3Client Connect(RemoteStorageOptions options, HttpClientFactory? transport)
     {
         var config = new AmazonS3Config
         {
+            HttpClientFactory = transport,
             MaxErrorRetry = 0,
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,

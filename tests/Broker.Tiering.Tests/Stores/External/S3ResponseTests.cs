@@ -74,13 +74,28 @@ public sealed class S3ResponseTests : IAsyncLifetime
         Assert.Equal(key, _headers.GetValueOrDefault("x-amz-server-side-encryption-aws-kms-key-id"));
     }
 
-    [Fact]
-    public async Task Throttling_outlasts_the_usual_attempts()
+    // Cloudflare R2 and Google Cloud Storage respond with 429 to more than one write per second of the same object.
+    [Theory]
+    [InlineData(503, "SlowDown")]
+    [InlineData(429, "TooManyRequests")]
+    public async Task Throttling_outlasts_the_usual_attempts(int status, string code)
     {
         using IObjectStore store = ObjectStores.Open(
             Options with { RequestTimeout = TimeSpan.FromMinutes(5) }, TimeProvider.System, new Random(1));
-        Fail(ResilientStore.Attempts, 503, "SlowDown");
+        Fail(ResilientStore.Attempts, status, code);
         (await store.PutAsync("k", new byte[1], Token)).ThrowIfFailed();
+    }
+
+    // Cloudflare R2 implements neither chunked signatures nor most of these headers.
+    [Fact]
+    public async Task An_upload_has_only_the_amazon_headers_of_a_plain_signature()
+    {
+        using IObjectStore store = ObjectStores.OpenPlain(Options);
+        (await store.CreateAsync("k", new byte[1], Token)).ThrowIfFailed();
+        Assert.Equal(
+            ["x-amz-content-sha256", "x-amz-date"],
+            _headers.Keys.Select(name => name.ToLowerInvariant()).Where(name => name.Contains("x-amz-")).Order());
+        Assert.DoesNotContain("STREAMING", string.Concat(_headers.Values));
     }
 
     [Fact]
