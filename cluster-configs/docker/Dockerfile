@@ -7,9 +7,9 @@ COPY . .
 RUN scripts/package --only native --output /dist
 
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
-# curl is for health checks. 1654 is the base image's unprivileged user.
+# curl is for health checks. 1654 is the base image's unprivileged user. A user id that the platform assigns has group 0.
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
-    && install -d -o 1654 -g 1654 -m 700 /var/lib/broker \
+    && install -d -o 1654 -g 0 -m 770 /var/lib/broker \
         /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka
 COPY --from=build /dist/broker /usr/local/bin/
 COPY --from=build /dist/LICENSE /dist/THIRD-PARTY-NOTICES.txt /dist/broker.cdx.json /usr/share/doc/broker/

@@ -135,6 +135,13 @@ hooks:
   profileSecret: ""
   podAnnotations: {}
 
+# The ids under which the brokers and the hooks run. The group also owns the volumes.
+runAs:
+  user: 1654
+  group: 1654
+  # Sets neither id, for a cluster that assigns its own, such as OpenShift.
+  assignedByCluster: false
+
 storage:
   size: 100Gi
   # Empty: the cluster's default class.

@@ -59,8 +59,8 @@ write_layer() {
     chmod -R u=rwX,go=rX,a-s root
     chmod 1777 root/tmp
     archive -cf layer.tar -C root .
-    archive -rf layer.tar -C owned --owner="${user%:*}" --group="${user#*:}" --mode=00700 --no-recursion \
-        "${writable[@]/#/./}"
+    # A user id that the platform assigns has group 0.
+    archive -rf layer.tar -C owned --owner="${user%:*}" --group=0 --mode=00770 --no-recursion "${writable[@]/#/./}"
 }
 
 # label NAME VALUE: nothing for an empty value.

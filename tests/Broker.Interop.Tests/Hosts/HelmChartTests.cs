@@ -116,12 +116,13 @@ public sealed class HelmChartTests
     }
 
     [Fact]
-    public async Task A_release_with_empty_volumes_is_restored_and_its_pods_restart()
+    public async Task A_release_with_empty_volumes_and_another_user_id_is_restored_and_its_pods_restart()
     {
         await using KubernetesCluster cluster = await KubernetesCluster.StartAsync();
         var release = new HelmRelease(cluster);
-        await cluster.ShellAsync("install -d -o 1654 -g 1654 bucket");
+        await cluster.ShellAsync("install -d -o 1000680000 -g 0 bucket");
         await release.InstallAsync(
+            "runAs.user=1000680000,runAs.group=0",
             "config.remote.storage.url=file:///bucket",
             "extraEnv[0].name=BROKER__BACKUP_INTERVAL_MS,extraEnv[0].value=01000",
             $"extraVolumes[0].name=bucket,extraVolumes[0].hostPath.path={cluster.Folder}/bucket",

@@ -23,6 +23,9 @@ public sealed class ImageTests : IDisposable
     [Fact]
     public Task The_default_command_serves_TLS_and_clients_use_the_CA_bundle() => CheckAsync("tls");
 
+    [Fact]
+    public Task It_runs_under_a_user_id_that_the_platform_assigns() => CheckAsync("assigned_user");
+
     private async Task CheckAsync(string check)
     {
         Requires.Namespaces();

@@ -51,11 +51,13 @@ table ip ports {
 RULES
 }
 
-# run COMMAND...: without one, the image's own. $variables has more of its environment.
+# run COMMAND...: without one, the image's own. $variables has more of its environment, and $uid replaces its user.
 run() {
-    jq --arg here "$PWD" --arg variables "${variables:-}" --arg command "$(printf '%s\n' "$@")" '
+    jq --arg here "$PWD" --arg variables "${variables:-}" --arg command "$(printf '%s\n' "$@")" \
+        --argjson uid "${uid:-null}" '
         .root.readonly = true | .process.terminal = false | .process.capabilities = {} | del(.process.rlimits)
         | .process.env += [$variables | scan("\\S+")]
+        | if $uid then .process.user = { uid: $uid, gid: 0 } else . end
         | if $command == "" then . else .process.args = ($command | split("\n")) end
         | (.linux.namespaces[] | select(.type == "network")).path = "/run/netns/container"
         | .mounts |= map(select(.destination | startswith("/var/lib") | not))
@@ -102,9 +104,9 @@ check_contents() {
     prints '^uid=1654\(app\) gid=1654' run id
     prints '^JST$' run env TZ=Asia/Tokyo date +%Z
     [ -z "$(find $root -type f -perm /6022)" ]
-    folders=$(grep -A 1 'install -d' "$ROOT/cluster-configs/docker/Dockerfile" | sed 's/.*-m 700//; s/\\//')
+    folders=$(grep -A 1 'install -d' "$ROOT/cluster-configs/docker/Dockerfile" | sed 's/.*-m 770//; s/\\//')
     for word in $folders; do
-        prints '^1654:1654 700$' stat -c '%u:%g %a' "$root$word"
+        prints '^1654:0 770$' stat -c '%u:%g %a' "$root$word"
     done
 
     # Words in the place of a command that name a program of this machine.
@@ -209,6 +211,24 @@ check_tls() {
     cat shared/tls/ca.crt >>bundle/rootfs/etc/ssl/certs/ca-certificates.crt
     await prints secured "${client[@]}"
     await runc exec "$name" curl -fsS https://localhost:8080/health/ready
+    stop
+}
+
+# As on OpenShift: a user that is not in /etc/passwd, with group 0. The root is read-only, so only the volume takes files.
+check_assigned_user() {
+    local uid=1000680000 broker=(runc exec "$name" broker)
+    prints "^uid=$uid gid=0" run id
+    start broker dev --data /var/lib/broker
+    await grep Ctrl-C container.log
+    runc exec "$name" sh -c 'broker topic create kept && echo hello | broker produce kept'
+    prints 'cannot create .*read-only.*--output' "${broker[@]}" debug bundle
+    "${broker[@]}" debug bundle --output /var/lib/broker/bundle.zip
+    stop
+    [ "$(find volume -mindepth 1 -printf '%U\n' | sort -u)" = $uid ]
+
+    start broker dev --data /var/lib/broker
+    await grep Ctrl-C container.log
+    await prints hello "${broker[@]}" consume kept --from beginning --count 1
     stop
 }
 

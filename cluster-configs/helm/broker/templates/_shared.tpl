@@ -55,9 +55,13 @@ nodeSelector: {{ include "broker.textMap" .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 securityContext:
   runAsNonRoot: true
-  runAsUser: 1654
-  runAsGroup: 1654
-  fsGroup: 1654
+  {{- /* An upgrade with --reuse-values from an older chart has no runAs. */}}
+  {{- $ids := .Values.runAs | default dict }}
+  {{- if not $ids.assignedByCluster }}
+  runAsUser: {{ dig "user" 1654 $ids | int64 }}
+  runAsGroup: {{ dig "group" 1654 $ids | int64 }}
+  fsGroup: {{ dig "group" 1654 $ids | int64 }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
 {{- end }}
