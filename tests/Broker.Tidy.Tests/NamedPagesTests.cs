@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using SiteSources;
 using Xunit;
 
 namespace Broker.Tidy.Tests;
@@ -8,12 +9,14 @@ public sealed class NamedPagesTests
 {
     private const string Address = @"(?<file>docs/[\w/-]+\.md)(#(?<anchor>[\w-]+))?";
 
+    private static readonly Dictionary<string, string> Moved = Redirects.Read(Repository.Root);
+
     [Fact]
     public void Pages_that_releases_name_stay_reachable() => Report.None(
         from line in Repository.Read("tests/Broker.Tidy.Tests/released-pages.txt").TrimEnd().Split('\n')
-        where !line.StartsWith('#') && !IsReachable(Regex.Match(line, $"^{Address}( (?<term>.+))?$"))
+        where !line.StartsWith('#') && !IsReachable(Regex.Match(Redirected(line), $"^{Address}( (?<term>.+))?$"))
         select line,
-        "keep a forwarding page with this heading, and the term on the page that it leads to");
+        $"keep the heading and the term, or name their new place in {Redirects.Table}");
 
     [Fact]
     public void Pages_that_the_source_names_exist() => Report.None(
@@ -42,13 +45,14 @@ public sealed class NamedPagesTests
         Report.None(conditions.Where(name => !runbooks.Contains($"`{name}`")), "a condition without a runbook");
     }
 
+    private static string Redirected(string line) => Regex.Replace(line, $"^{Address}", address =>
+        Moved.GetValueOrDefault(address.Value)
+        ?? Moved.GetValueOrDefault(address.Groups["file"].Value, address.Groups["file"].Value) + address.Groups[1]);
+
     private static bool IsReachable(Match mention)
     {
         PageLink link = new(mention.Groups["file"].Value, mention.Groups["anchor"].Value);
-        if (link is not { Exists: true, Page: { } page })
-            return false;
-
-        string text = page.HasMoved ? string.Concat(page.Links.Select(each => each.Page?.Text)) : page.Text;
-        return mention.Groups["term"].Captures.All(term => text.Contains(term.Value, StringComparison.Ordinal));
+        return link is { Exists: true, Page: { } page }
+            && mention.Groups["term"].Captures.All(term => page.Text.Contains(term.Value, StringComparison.Ordinal));
     }
 }

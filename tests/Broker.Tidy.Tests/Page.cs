@@ -7,9 +7,6 @@ internal sealed class Page(string path)
 {
     public string Text { get; } = Repository.Read(path);
 
-    /// <summary>Whether it only forwards readers from an address that a release has named.</summary>
-    public bool HasMoved => Text.StartsWith("# Moved to [", StringComparison.Ordinal);
-
     /// <summary>Its links within the repository.</summary>
     public IEnumerable<PageLink> Links =>
         from link in Regex.Matches(Regex.Replace(Prose, "`[^`\n]*`", ""), @"\]\((?!\w+:)([^)\s#]*)#?([^)\s]*)\)")

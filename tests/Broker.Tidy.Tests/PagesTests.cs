@@ -20,7 +20,7 @@ public sealed partial class PagesTests
     [Fact]
     public void Every_page_is_in_the_index() => Report.None(
         from page in Repository.FilesBelow("docs", "*.md")
-        where page != Index && !new Page(page).HasMoved
+        where page != Index
         let index = page.StartsWith("docs/decisions/", StringComparison.Ordinal) && page != Decisions
             ? Decisions
             : Index
@@ -29,17 +29,9 @@ public sealed partial class PagesTests
         "a page that readers cannot find");
 
     [Fact]
-    public void Links_name_the_current_place_of_a_page() => Report.None(
-        from page in Pages()
-        from link in new Page(page).Links
-        where link.Page is { HasMoved: true }
-        select $"{page} → {link}",
-        "a link to a forwarding page");
-
-    [Fact]
     public void Pages_are_grouped_by_reader() => Report.None(
         from page in Repository.FilesBelow("docs", "*.md")
-        where page != Index && page.Count(letter => letter == '/') == 1 && !new Page(page).HasMoved
+        where page != Index && page.Count(letter => letter == '/') == 1
         select page,
         "a page belongs in start, develop, operate, migrate, reference or internals");
 

@@ -35,15 +35,18 @@ public sealed class SiteSourcesTests : IDisposable
     }
 
     [Fact]
-    public void Every_page_keeps_its_path_on_the_site_including_the_forwarding_pages()
+    public void Every_page_keeps_its_path_on_the_site_and_a_moved_one_redirects()
     {
         new SitePages(Repository.Root, _folder, address: null).Write();
+        Redirects.Write(Repository.Root, _folder);
 
         Report.None(
             Repository.FilesBelow("docs", "*.md")
                 .Where(page => !File.Exists(Path.Combine(_folder, page.Replace("README", "index")))),
             "a page that the site lacks");
-        Assert.Contains("layout: moved", File.ReadAllText($"{_folder}/docs/runbooks.md"));
+        Assert.Contains(
+            """{"#upgrading":"operate/upgrading.html"}[location.hash] ?? "operate/operating.html" + location.hash""",
+            File.ReadAllText($"{_folder}/docs/operating.html"));
     }
 
     private void Write(string path, string text)

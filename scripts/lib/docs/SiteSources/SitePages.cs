@@ -10,19 +10,14 @@ internal sealed class SitePages(string root, string output, string? address)
 
     private readonly HashSet<string> _copied = [];
 
-    public void Write()
-    {
-        // The index leads to every page except those beside it, which forward from old addresses.
-        foreach (string page in Directory.GetFiles(Path.Combine(root, "docs"), "*.md"))
-            Copy(Relative(root, page));
-        Copy("README.md");
-    }
+    /// <summary>The README leads to the manual's index, and that to every page.</summary>
+    public void Write() => Copy("README.md");
+
+    public static string Relative(string folder, string path) => Path.GetRelativePath(folder, path).Replace('\\', '/');
 
     private static bool IsPage(string path) => Path.GetExtension(path) == ".md";
 
     private static bool IsImage(string path) => Path.GetExtension(path) is ".png" or ".svg";
-
-    private static string Relative(string folder, string path) => Path.GetRelativePath(folder, path).Replace('\\', '/');
 
     /// <summary>Returns the full path of the copy.</summary>
     private string Copy(string path)
@@ -47,7 +42,7 @@ internal sealed class SitePages(string root, string output, string? address)
     private string PageOf(string path, string folder)
     {
         string source = Path.Combine(root, path);
-        string text = CodeOrLink.Replace(File.ReadAllText(source), match =>
+        return CodeOrLink.Replace(File.ReadAllText(source), match =>
         {
             // A broken link stays as it is, and docfx reports it with its line.
             string target = Path.GetFullPath(Path.Combine(source, "..", match.Groups["target"].Value));
@@ -59,9 +54,6 @@ internal sealed class SitePages(string root, string output, string? address)
                 ? Relative(folder, Copy(file))
                 : $"{address}/{file}";
         });
-        return text.StartsWith("# Moved to [", StringComparison.Ordinal)
-            ? $"---\n_noindex: true\nlayout: moved\n---\n{text}"
-            : text;
     }
 
     private string ListingOf(string path)
