@@ -26,7 +26,11 @@ internal sealed record QueueRules(Guid Id)
     /// <summary>A full queue refuses new messages, instead of dropping its oldest.</summary>
     public bool Rejects { get; init; }
 
+    /// <summary>The argument <c>x-max-priority</c>; 0 without it.</summary>
     public int MaxPriority { get; init; }
+
+    /// <summary>Such a queue has 32 priorities without an argument, as in RabbitMQ 4.3.</summary>
+    public bool IsQuorum { get; init; }
 
     public long DeduplicationWindowMs { get; init; }
 
@@ -53,6 +57,7 @@ internal sealed record QueueRules(Guid Id)
         MaxBytes = queue.Settings.MaxLengthBytes,
         Rejects = !queue.Settings.DropsHead,
         MaxPriority = queue.Settings.MaxPriority,
+        IsQuorum = queue.Settings.IsQuorum,
         DeduplicationWindowMs = queue.Settings.DeduplicationWindowMs ?? 0,
         MaxDeliveries = queue.Settings.MaxDeliveries,
         HasOwnDeliveryLimit = !queue.Settings["x-delivery-limit"].IsMissing,

@@ -75,10 +75,16 @@ internal sealed class RecordClassifier(ShareGroupConfig config, RecordFilter? fi
             : new(config.HasPriorities ? priority - RecordTraits.DefaultPriority : 0, hash, correlation);
     }
 
-    /// <summary>Only a declared queue has priorities above 9.</summary>
     private int? PriorityOf(ReadOnlySpan<byte> text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-            ? (int)Math.Min(
-                number, config.Rules?.MaxPriority is > 0 and int declared ? declared : RecordTraits.MaxPriority)
+            ? (int)Math.Min(number, HighestPriority())
             : null;
+
+    /// <summary>Only a declared queue has priorities above 9.</summary>
+    private int HighestPriority() => config.Rules switch
+    {
+        { MaxPriority: > 0 and int declared } => declared,
+        { IsQuorum: true } => RecordTraits.MaxQuorumPriority,
+        _ => RecordTraits.MaxPriority,
+    };
 }

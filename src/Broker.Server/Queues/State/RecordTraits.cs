@@ -8,6 +8,7 @@ internal readonly record struct RecordTraits(int Urgency, ulong Group, uint Corr
 {
     public const int DefaultPriority = 4;
     public const int MaxPriority = 9;
+    public const int MaxQuorumPriority = 31;
 
     /// <summary>FNV-1a, but never 0 in its lower half. It is not stored.</summary>
     public static ulong Hash(ReadOnlySpan<byte> id)

@@ -26,6 +26,15 @@ public sealed class QueueArgumentTests : IDisposable
         Assert.Equal("p10 p200 p9 p1 p0 p", _client.Drain("q"));
     }
 
+    [Fact]
+    public void A_quorum_queue_has_32_priorities_without_an_argument_and_a_missing_one_is_4()
+    {
+        _owner.Declare("q", true, ("x-queue-type", "quorum"));
+        foreach (byte? priority in new byte?[] { 3, null, 4, 5, 9, 10, 30, 31, 200 })
+            _client.Send("q", $"p{priority}", new() { Priority = priority });
+        Assert.Equal("p31 p200 p30 p10 p9 p5 p p4 p3", _client.Drain("q"));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -291,15 +300,6 @@ public sealed class QueueArgumentTests : IDisposable
         _client.Send("q", "b");
         _world.Run(_owner.Id, () => _owner.Connection.Topology.UnbindAsync("amq.fanout", default, "full", "", default));
         _client.Expect("a b");
-    }
-
-    [Fact]
-    public void A_quorum_queue_has_priorities_without_an_argument()
-    {
-        _owner.Declare("q", true, ("x-queue-type", "quorum"));
-        foreach (byte? priority in new byte?[] { 0, null, 4, 5, 9, 200 })
-            _client.Send("q", $"p{priority}", new() { Priority = priority });
-        Assert.Equal("p9 p200 p5 p p4 p0", _client.Drain("q"));
     }
 
     [Theory]
