@@ -44,6 +44,9 @@ internal sealed class Redriver(
     /// <summary>Limits the batches in memory.</summary>
     private readonly Turns _batches = new(4);
 
+    /// <summary>Keeps concurrent requests for one waiting dead letter from both finding it waiting.</summary>
+    private readonly Turns _conditionalCopies = new(1);
+
     private RedriveEncoder Encoder => field ??= new(cluster, options, router.Decompression, time);
 
     private BrokerOptions Options => options.At(cluster.Image);
@@ -73,7 +76,8 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: true);
         try
         {
-            RedriveResponse step = await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor));
+            RedriveResponse step =
+                await InTurnAsync(_batches, call, () => MoveAsync(call, session, request, source, cursor));
             return step.Cursor is null && !request.DryRun && await space.FreeAsync(call, request.Group, source.Id)
                 ? step with { IsComplete = false }
                 : step;
@@ -84,7 +88,12 @@ internal sealed class Redriver(
         }
     }
 
-    public async Task<RedriveResponse> CopyAsync(CallContext call, RedriveRecordRequest request)
+    public Task<RedriveResponse> CopyAsync(CallContext call, RedriveRecordRequest request) =>
+        request is { OnlyIfWaiting: true, DryRun: false }
+            ? InTurnAsync(_conditionalCopies, call, () => CheckAndCopyAsync(call, request))
+            : CheckAndCopyAsync(call, request);
+
+    private async Task<RedriveResponse> CheckAndCopyAsync(CallContext call, RedriveRecordRequest request)
     {
         (string group, int partition, long offset) = (request.Group, request.Partition, request.Offset);
         Require(call, request.DryRun ? AclOperation.Describe : AclOperation.Read, Resource.Group(group));
@@ -97,7 +106,7 @@ internal sealed class Redriver(
             throw new AdminException(
                 ErrorCode.ThrottlingQuotaExceeded, $"{call.Principal} exceeded a byte-rate quota.");
 
-        return await InTurnAsync(call, async () =>
+        return await InTurnAsync(_batches, call, async () =>
         {
             // A read at a deleted or aborted offset returns a later record.
             string position = $"{source.Name}-{partition} at offset {offset}";
@@ -328,16 +337,17 @@ internal sealed class Redriver(
         return pause > LongestPause;
     }
 
-    private async Task<RedriveResponse> InTurnAsync(CallContext call, Func<Task<RedriveResponse>> step)
+    private static async Task<RedriveResponse> InTurnAsync(
+        Turns turns, CallContext call, Func<Task<RedriveResponse>> step)
     {
-        await _batches.EnterAsync(call.Cancellation);
+        await turns.EnterAsync(call.Cancellation);
         try
         {
             return await step();
         }
         finally
         {
-            _batches.Leave();
+            turns.Leave();
         }
     }
 
