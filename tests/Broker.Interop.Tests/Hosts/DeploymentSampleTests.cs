@@ -56,6 +56,38 @@ public sealed class DeploymentSampleTests
         Assert.Equal(2, (int)verdict["failover"]![0]!["times"]!);
     }
 
+    // Follows "Replacing a dead host" in the operations manual.
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task A_dead_host_is_replaced_by_one_with_another_name()
+    {
+        using HostNetwork network = await HostNetwork.CreateAsync();
+        using var deployment = new SampleDeployment(network);
+        await StartHostsAsync(deployment, "three-hosts.json", 3);
+        string admin = await deployment.WaitUntilReadyAsync();
+        Task<string> RunAsync(string script) => network.Client.ShellAsync(
+            $"export BROKER_BOOTSTRAP=broker-2:9092 BROKER_PROFILE=$2\n{script}",
+            [Tree.Executable, admin, deployment.Secret("")]);
+        await RunAsync(""" "$1" topic create kept && seq 100 | "$1" produce kept""");
+
+        await deployment.LoseAsync("broker-3");
+        await RunAsync(""" "$1" tls create "$3" --renew --broker 3=broker-3b""");
+        string config = Sample("three-hosts.json").Replace("3@broker-3:", "3@broker-3b:", StringComparison.Ordinal);
+        await StartHostAsync(deployment, "broker-3b", 3, config);
+        await deployment.WaitUntilReadyAsync();
+        await RunAsync(""" "$1" cluster health --watch""");
+        JsonNode quorum = JsonNode.Parse(await RunAsync(""" "$1" cluster voters list --format json"""))!;
+        Assert.Equal([1, 2, 3], quorum["voters"]!.AsArray().Select(voter => (int)voter!["id"]!).Order());
+
+        // Now every majority needs the new host.
+        await deployment.LoseAsync("broker-1");
+        string read = await RunAsync("""
+            "$1" consume kept --from beginning --count 100
+            echo more | "$1" produce kept
+            """);
+        Assert.Equal(Enumerable.Range(1, 100), read.TrimEnd().Split('\n').Select(int.Parse).Order());
+    }
+
     [Fact]
     [Trait("Tier", "Full")]
     public async Task The_Compose_services_form_a_cluster()
@@ -89,19 +121,21 @@ public sealed class DeploymentSampleTests
 
     private static async Task StartHostsAsync(SampleDeployment deployment, string sample, int count)
     {
-        string config = await File.ReadAllTextAsync(Path.Combine(Tree.Root, "cluster-configs", sample));
         await deployment.CreateSecretsAsync(Enumerable.Range(1, count).Select(id => $"broker-{id}"));
         for (int id = 1; id <= count; id++)
-        {
-            await deployment.StartAsync($"broker-{id}", new Dictionary<string, string>
-            {
-                ["broker.json"] = config.Replace("\"broker.id\": 1", $"\"broker.id\": {id}", StringComparison.Ordinal),
-                ["broker.pem"] = Read(deployment, $"broker-{id}.pem"),
-                ["ca.crt"] = Read(deployment, "ca.crt"),
-                ["admin.password"] = Read(deployment, "admin.password"),
-            });
-        }
+            await StartHostAsync(deployment, $"broker-{id}", id, Sample(sample));
     }
+
+    private static Task StartHostAsync(SampleDeployment deployment, string host, int id, string config) =>
+        deployment.StartAsync(host, new Dictionary<string, string>
+        {
+            ["broker.json"] = config.Replace("\"broker.id\": 1", $"\"broker.id\": {id}", StringComparison.Ordinal),
+            ["broker.pem"] = Read(deployment, $"broker-{id}.pem"),
+            ["ca.crt"] = Read(deployment, "ca.crt"),
+            ["admin.password"] = Read(deployment, "admin.password"),
+        });
+
+    private static string Sample(string name) => File.ReadAllText(Path.Combine(Tree.Root, "cluster-configs", name));
 
     private static string Read(SampleDeployment deployment, string name) => File.ReadAllText(deployment.Secret(name));
 }

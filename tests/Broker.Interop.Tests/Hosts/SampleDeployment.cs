@@ -45,6 +45,15 @@ internal sealed class SampleDeployment(HostNetwork network) : IDisposable
         _brokers[^1].Start();
     }
 
+    /// <summary>Kills a host's broker for good.</summary>
+    public async Task LoseAsync(string host)
+    {
+        BrokerProcess broker = _brokers.Single(each => each.Client == $"{host}:9092");
+        await broker.KillAsync();
+        _brokers.Remove(broker);
+        broker.Dispose();
+    }
+
     /// <returns>The administrator's connection profile.</returns>
     public async Task<string> WaitUntilReadyAsync()
     {
