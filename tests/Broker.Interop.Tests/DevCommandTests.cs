@@ -31,14 +31,14 @@ public sealed class DevCommandTests
     [Fact]
     public async Task Told_to_stop_it_does_not_wait_for_others_to_take_over_nor_warn_that_nobody_did()
     {
-        using var dev = new DevProcess(FirstFreePort());
+        using var dev = new DevProcess(FirstFreePort(), "--verbose");
         await dev.UntilUpAsync();
         string printed = await dev.StopAsync();
         Assert.DoesNotContain("Timed out transferring", printed, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_serves_the_metrics_of_all_brokers()
+    public async Task It_serves_the_metrics_of_all_brokers_and_prints_no_color_codes_or_warnings_about_its_stop()
     {
         int port = FirstFreePort();
         using var dev = new DevProcess(port);
@@ -58,7 +58,9 @@ public sealed class DevCommandTests
             }
         });
 
-        Assert.Contains($":{port + HttpPortDistance}/metrics", await dev.StopAsync(), StringComparison.Ordinal);
+        string printed = await dev.StopAsync();
+        Assert.Contains($":{port + HttpPortDistance}/metrics", printed, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\e|is down: process", printed);
     }
 
     // The first of those that follow one another, for clients and for the brokers among themselves; nobody else's.
@@ -95,12 +97,13 @@ public sealed class DevCommandTests
         private readonly Process _process;
         private readonly Task<string> _output;
 
-        public DevProcess(int port)
+        public DevProcess(int port, params string[] flags)
         {
             Bootstrap = $"127.0.0.1:{port}";
-            _process = Process.Start(new ProcessStartInfo(Tree.Executable, ["dev", "--port", $"{port}"])
+            _process = Process.Start(new ProcessStartInfo(Tree.Executable, ["dev", "--port", $"{port}", .. flags])
             {
                 RedirectStandardOutput = true,
+                Environment = { ["TERM"] = "xterm-256color" },
             }) ?? throw new InvalidOperationException("broker dev did not start");
             _output = _process.StandardOutput.ReadToEndAsync(CancellationToken.None);
         }

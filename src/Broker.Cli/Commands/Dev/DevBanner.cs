@@ -1,4 +1,3 @@
-using System.Globalization;
 using Broker.Model;
 using Broker.Testing;
 using Spectre.Console;
@@ -23,20 +22,19 @@ internal static class DevBanner
                 leads ? "metadata leader" : "");
         }
 
-        AnsiConsole.Write(table);
+        AnsiSupport colors = Console.IsOutputRedirected ? AnsiSupport.No : AnsiSupport.Detect;
+        AnsiConsole.Create(new AnsiConsoleSettings { Ansi = colors }).Write(table);
         Console.WriteLine($"Console: http://{http}/");
-        AnsiConsole.WriteLine($"Metrics: http://{http}/metrics");
-        AnsiConsole.WriteLine($"Health:  http://{http}/health/ready");
+        Console.WriteLine($"Metrics: http://{http}/metrics");
+        Console.WriteLine($"Health:  http://{http}/health/ready");
         IEnumerable<HostAndPort> queues = brokers.Select(each => each.Address with { Port = amqp.PortOf(each.Id) });
         Console.WriteLine($"AMQP:    {string.Join(' ', queues.Select(address => $"amqp://{address}"))}");
         Console.WriteLine($"Schemas: {cluster.SchemaRegistryUrl}");
         HostAndPort first = brokers[0].Options.Listeners[0].Advertised;
-        AnsiConsole.WriteLine("Try, in another terminal:");
-        AnsiConsole.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  kcat -L -b {first}"));
-        AnsiConsole.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"  echo hello | kcat -P -b {first} -t greetings"));
-        AnsiConsole.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"  kcat -C -b {first} -t greetings -o beginning -e"));
-        AnsiConsole.WriteLine("Ctrl-C stops them.");
+        Console.WriteLine("Try, in another terminal:");
+        Console.WriteLine($"  kcat -L -b {first}");
+        Console.WriteLine($"  echo hello | kcat -P -b {first} -t greetings");
+        Console.WriteLine($"  kcat -C -b {first} -t greetings -o beginning -e");
+        Console.WriteLine("Ctrl-C stops them.");
     }
 }

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Broker.Cli.Output;
+using System.Net;
+using Broker.Model;
+using Broker.Testing;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands.Dev;
@@ -75,9 +77,15 @@ internal sealed class DevCommand : Command
         var addresses = DevAddresses.Parse(bind, parsed.GetValue(_advertise), parsed.GetValue(_port));
         if (bind is null && Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true")
             await Console.Error.WriteLineAsync("broker: to serve clients outside this container, add --bind 0.0.0.0.");
+        if (!IPAddress.IsLoopback(addresses.Bind))
+        {
+            await Console.Error.WriteLineAsync(
+                $"broker: a host that reaches {addresses.Bind} can use this cluster without authentication.");
+        }
 
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
-        using ILoggerFactory loggers = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
+        var log = new DevLog(parsed.GetValue(_verbose), stop);
+        using ILoggerFactory loggers = LoggerFactory.Create(log.Configure);
         string? directory = parsed.GetValue(_data)?.FullName;
         if (File.Exists(directory))
             throw new IOException($"{directory} is a file; --data needs a directory.");
@@ -92,11 +100,17 @@ internal sealed class DevCommand : Command
         var registry = new DevSchemaRegistry(parsed.GetValue(_registryPort), dev.Uses);
         try
         {
-            await dev.RunAsync(amqp, registry, (cluster, http) => DevBanner.Show(cluster, http, amqp), stop);
+            await dev.RunAsync(amqp, registry, Show, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // Ctrl-C is the normal way to stop.
+        }
+
+        void Show(TestCluster cluster, HostAndPort http)
+        {
+            DevBanner.Show(cluster, http, amqp);
+            log.IsReady = true;
         }
     }
 
