@@ -115,7 +115,8 @@ public sealed class AdminClient : IAdminClient
             )
             .ConfigureAwait(false);
         CreatePartitionsResponse.CreatePartitionsTopicResult result = response.Results.Single();
-        ThrowIfFailed(result.ErrorCode, $"topic '{name}' was not expanded to {count} partitions", result.ErrorMessage);
+        string failed = $"topic '{name}' was not expanded to {CountText.Of(count, "partition")}";
+        ThrowIfFailed(result.ErrorCode, failed, result.ErrorMessage);
     }
 
     /// <summary>Deletes a topic and all its records.</summary>

@@ -68,6 +68,16 @@ public static class ErrorText
         ErrorCode.NonEmptyGroup => "The group has members.",
         ErrorCode.GroupSubscribedToTopic => "A member of the group is subscribed to the topic; stop it first.",
         ErrorCode.GroupIdNotFound => "The group does not exist.",
+        ErrorCode.TransactionalIdNotFound =>
+            "The transactional id was never used, or has expired; `broker transaction list` shows those that exist.",
+        ErrorCode.ProducerFenced => "A newer producer with the same transactional id has fenced this one.",
+        ErrorCode.InvalidProducerIdMapping => "The producer id has expired, or is not that of the transactional id.",
+        ErrorCode.InvalidTxnState => "The state of the transaction does not allow the request.",
+        ErrorCode.ConcurrentTransactions => "The previous transaction of this id is still being completed; retry.",
+        ErrorCode.UnknownMemberId => "The group has no member with this id.",
+        ErrorCode.RebalanceInProgress => "The group is rebalancing; retry.",
+        ErrorCode.NoReassignmentInProgress => "The partition is not being reassigned.",
+        ErrorCode.SecurityDisabled => "The cluster has no authorizer, so it has no ACLs.",
         ErrorCode.UnknownTopicId => "The topic id does not exist.",
         ErrorCode.InvalidRecordState =>
             "This consumer does not hold the record's lock: it expired, or the record was already acknowledged.",

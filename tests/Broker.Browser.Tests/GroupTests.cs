@@ -117,7 +117,7 @@ public sealed class GroupTests(ConsoleFixture fixture) : ConsoleTest(fixture)
         await Button("Delete queue").ClickAsync();
         await Field("Type its name to confirm").FillAsync("thumbnails");
         await Button("Delete").ClickAsync();
-        await Expect(Dialog).ToContainTextAsync("1 unfinished jobs");
+        await Expect(Dialog).ToContainTextAsync("1 unfinished job");
         await ScreenshotAsync("delete-queue");
         await Field("Force: discard unfinished jobs and dead letters").CheckAsync();
         await Button("Delete").ClickAsync();

@@ -47,6 +47,7 @@ public sealed class UsageTests(CliFixture cli)
         CliResult result = await cli.RunAsync([.. command.Split(' '), "-b", $"{closed.LocalEndPoint}"]);
 
         Assert.Contains($"{closed.LocalEndPoint}", result.Error);
+        Assert.Contains("that the brokers are running", result.Error);
         Assert.Equal(1, result.Code);
     }
 }

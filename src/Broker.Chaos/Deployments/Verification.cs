@@ -8,6 +8,7 @@ using Broker.Chaos.Runs;
 using Broker.Chaos.Scenarios;
 using Broker.Chaos.Workloads;
 using Broker.Client;
+using Broker.Model;
 
 namespace Broker.Chaos.Deployments;
 
@@ -68,7 +69,8 @@ internal sealed class Verification
         ClusterDescription cluster = await _cluster.DiscoverAsync(stop);
         _options.Scenario?.CheckTargets(_cluster.Brokers);
         folder ??= ReportFolder.Prepare(null, _options.Workload);
-        _progress.Say($"cluster {cluster.ClusterId} has {cluster.Brokers.Count} brokers; seed {_options.Seed}");
+        _progress.Say(
+            $"cluster {cluster.ClusterId} has {CountText.Of(cluster.Brokers.Count, "broker")}; seed {_options.Seed}");
         try
         {
             await PrepareAsync(stop);

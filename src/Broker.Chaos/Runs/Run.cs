@@ -137,7 +137,7 @@ internal sealed class Run(
         await rig.Disks.ReleaseAsync();
         if (store is not null)
         {
-            progress.Say($"the store holds {store.TopicObjects} objects of tiered topics");
+            progress.Say($"the store holds {CountText.Of(store.TopicObjects, "object")} of tiered topics");
             _checks.Add(store.Check);
         }
     }

@@ -75,7 +75,18 @@ internal abstract class ClientCommand : Command
         ClientOptions options = _connection =
             ConnectionOf(parsed) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
         await using BrokerClient client = BrokerClient.Create(options);
-        await RunAsync(client, parsed, token);
-        return ExitCode;
+        try
+        {
+            await RunAsync(client, parsed, token);
+            return ExitCode;
+        }
+        catch (UnreachableException e)
+        {
+            bool isDefault = parsed.GetValue(_bootstrap) == DefaultBootstrap && _openProfile?.BootstrapServers is null;
+            string remedy = isDefault
+                ? "Start a local cluster with `broker dev`, or name yours with -b HOST:PORT"
+                : "Check the bootstrap servers, and that the brokers are running and reachable";
+            throw new UnreachableException($"{e.Message.TrimEnd('.')}. {remedy}.", e);
+        }
     }
 }

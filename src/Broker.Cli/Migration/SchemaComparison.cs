@@ -1,4 +1,5 @@
 using Broker.Cli.Commands.Subjects;
+using Broker.Model;
 
 namespace Broker.Cli.Migration;
 
@@ -36,6 +37,7 @@ internal static class SchemaComparison
         if (expectsCopy)
             findings.Problems.AddRange(plan.Changes.Select(each => $"schemas: an import has yet to {each}"));
         else if (plan.HasChanges)
-            findings.Notes.Add($"schemas: copy {plan.Additions.Count} versions with `broker schema import`");
+            findings.Notes.Add(
+                $"schemas: copy {CountText.Of(plan.Additions.Count, "version")} with `broker schema import`");
     }
 }

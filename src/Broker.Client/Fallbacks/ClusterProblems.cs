@@ -20,7 +20,8 @@ internal sealed class ClusterProblems(ClusterHealthReport report)
         foreach ((BrokerId id, int left) in report.Draining)
         {
             yield return Of(
-                id, Note, $"broker {id} is being drained and has {left} replicas left", null, "stop it when empty");
+                id, Note, $"broker {id} is being drained and has {CountText.Of(left, "replica")} left",
+                null, "stop it when empty");
         }
 
         if (report.LevelToFinalize is { } level)

@@ -63,8 +63,8 @@ internal sealed class DrainFallback(BrokerClient client, BrokerId leaving)
     private RequestException HiddenReplicas(ReplicaCount count) => new(
         ErrorCode.TopicAuthorizationFailed,
         $"broker {leaving} can't be emptied",
-        $"it has {count.Hidden} replicas of topics that this user may not describe; allow Describe on all topics, "
-        + "or wait for the balancer if it is enabled, and run the command again");
+        $"it has {CountText.Of(count.Hidden, "replica")} of topics that this user may not describe; allow Describe on "
+        + "all topics, or wait for the balancer if it is enabled, and run the command again");
 
     private int Count(IReadOnlyList<TopicDescription> topics) =>
         topics.Sum(topic => topic.Partitions.Count(partition => partition.Replicas.Contains(leaving)));

@@ -72,7 +72,7 @@ internal sealed class PartitionFindings
     private IEnumerable<string> Details()
     {
         foreach (BrokerId broker in NotInSync.Where(broker => LagOf(broker) > 0))
-            yield return $"{broker} lags by {LagOf(broker)} entries";
+            yield return $"{broker} lags by {CountText.Of(LagOf(broker)!.Value, "entry", "entries")}";
         foreach (ReplicaDescription replica in Faulty)
             yield return $"{replica.Broker}: {ReplicaRemarks.Of(replica, isLearner: false)}";
         if (RebuildObstacle is not null)

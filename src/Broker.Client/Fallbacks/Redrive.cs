@@ -69,7 +69,7 @@ internal sealed class Redrive(
 
     private RequestException Stopped(ErrorCode code, string cause, Exception inner) => new(
         code,
-        $"the redrive of group '{group}' stopped after {_redriven} records",
+        $"the redrive of group '{group}' stopped after {CountText.Of(_redriven, "record")}",
         cause.Replace($" ({ErrorText.NameOf(code)})", "", StringComparison.Ordinal),
         inner);
 

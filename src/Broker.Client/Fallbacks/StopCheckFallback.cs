@@ -78,7 +78,8 @@ internal static class StopCheckFallback
         return await client.Balancer.CountReplicasAsync(broker, token).ConfigureAwait(false) switch
         {
             { Hidden: > 0 and int hidden } =>
-                $"broker {broker} has {hidden} replicas of topics hidden from this user: allow Describe on all topics",
+                $"broker {broker} has {CountText.Of(hidden, "replica")} of topics hidden from this user: allow "
+                + "Describe on all topics",
             { Total: int total } when total > listed => $"broker {broker} has just got new replicas: check again",
             _ => null,
         };

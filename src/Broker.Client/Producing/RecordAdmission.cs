@@ -178,7 +178,7 @@ internal sealed class RecordAdmission(
             place = (uint)partition < (uint)partitions
                 ? new TopicPartition(record.Topic, partition)
                 : throw new ArgumentOutOfRangeException(
-                    nameof(record), partition, $"topic '{record.Topic}' has {partitions} partitions");
+                    nameof(record), partition, $"topic '{record.Topic}' has {CountText.Of(partitions, "partition")}");
             BufferBudget? own = queues.BudgetOf(place);
             if (own is null || (!_waiting.ContainsKey(place) && own.TryReserve(reserved)))
             {

@@ -312,7 +312,7 @@ public sealed class QueueClient : IQueueClient
             if (step.Cursor is null)
                 return total;
             request = request with { DeadLetterTopic = step.DeadLetterTopic, Cursor = step.Cursor };
-            failed = $"the redrive of group '{group}' stopped after {step.Redriven} records";
+            failed = $"the redrive of group '{group}' stopped after {CountText.Of(step.Redriven, "record")}";
         }
 
         // During a rolling upgrade, a later step can reach an older broker. A dry run then starts over.

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Broker.HttpApi.Endpoints;
 using Broker.HttpApi.Errors;
 using Broker.HttpApi.Pipeline;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Model.Quotas;
 using Broker.Protocol;
@@ -156,7 +157,8 @@ internal static class QueueEndpoints
         }
         catch (AdminException e) when (step is not null)
         {
-            throw KafkaErrors.Of(e.Code, $"The redrive stopped after {step.Redriven} records: {e.Message}");
+            throw KafkaErrors.Of(
+                e.Code, $"The redrive stopped after {CountText.Of(step.Redriven, "record")}: {e.Message}");
         }
         catch (AdminException e) when (e.Code == ErrorCode.InvalidConfig)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
@@ -60,7 +61,8 @@ public static class OrderedPartitions
         if (!configs.TryGetValue(Config, out string? text))
             return null;
         return int.Parse(text, CultureInfo.InvariantCulture) > partitions
-            ? new Refusal(RefusalReason.InvalidConfig, $"{Config} cannot exceed the topic's {partitions} partitions.")
+            ? new Refusal(RefusalReason.InvalidConfig, $"{Config} cannot exceed the topic's "
+                + $"{CountText.Of(partitions, "partition")}.")
             : FeatureLevelPlanner.Require(image, FeatureLevel.QueuePolicies, $"Topic config '{Config}'");
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Broker.Model;
 
 namespace Broker.Metadata;
 
@@ -167,8 +168,8 @@ public static class TopicConfigPlanner
         {
             return Invalid(
                 $"'{TopicConfigTable.MinInSyncReplicas}' of the internal topic '{topic.Name}' would be {inSync}, but "
-                + $"one of its partitions has {replicas} replicas, so writes would fail. Set {replicas} or fewer, or "
-                + "add replicas first.");
+                + $"one of its partitions has {CountText.Of(replicas, "replica")}, so writes would fail. Set "
+                + $"{replicas} or fewer, or add replicas first.");
         }
 
         int least = int.Parse(

@@ -98,7 +98,7 @@ public static class ReassignmentPlanner
         if (replicas.Length < least)
         {
             return Refuse(
-                $"{replicas.Length} replicas are too few for '{topic.Name}', whose "
+                $"{CountText.Of(replicas.Length, "replica is", "replicas are")} too few for '{topic.Name}', whose "
                 + $"{TopicConfigTable.MinInSyncReplicas} is {least}: assign more replicas, or lower that config "
                 + "first.");
         }

@@ -97,7 +97,7 @@ public static class TopicPlanner
         {
             return Plan.Refuse(
                 RefusalReason.InvalidPartitions,
-                $"Topic '{name}' has {count} partitions; the new count must be from {count + 1} to "
+                $"Topic '{name}' has {CountText.Of(count, "partition")}; the new count must be from {count + 1} to "
                 + $"{defaults.MaxPartitions}, not {total}.");
         }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.SchemaRegistry.State;
 using Broker.Server.Routing.Schemas;
@@ -69,7 +70,7 @@ internal sealed class SubjectCopies(RegistryState current, RegistryState saved, 
         if (IdsOf(saved, source).Except(IdsOf(_state, target)).ToArray() is [_, ..] lost)
         {
             Notes.Add(
-                $"Subject {target} lacks {lost.Length} schemas that were deleted since the backup, such as id "
+                $"Subject {target} lacks {CountText.Of(lost.Length, "schema")} deleted since the backup, such as id "
                 + $"{lost[0]}. Restored records may have them.");
         }
     }

@@ -70,7 +70,7 @@ public sealed class QueueDeletionTests : IAsyncDisposable
 
         RequestException error = await DeleteAsync();
 
-        Assert.Contains("has 1 unfinished jobs and 4 dead letters", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has 1 unfinished job and 4 dead letters", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class QueueDeletionTests : IAsyncDisposable
         (_broker.Topics["jobs.dlq"], _backlogs) = (1, [0, 0]);
         AfterBacklogs(() => _ends[("jobs.dlq", 0)] = 11);
 
-        Assert.Contains("and 1 dead letters", (await DeleteAsync()).Message, StringComparison.Ordinal);
+        Assert.Contains("and 1 dead letter", (await DeleteAsync()).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class AdminUse(string oldExecutable) : IFeatureUse
         await CommandAsync("queue", "create", queue, "-p", "1", "-r", "3");
         await FailOneJobAsync(round, queue);
         var refused = await Assert.ThrowsAsync<StockClientException>(() => CommandAsync("queue", "delete", queue));
-        Assert.Contains("1 dead letters", refused.Message);
+        Assert.Contains("1 dead letter", refused.Message);
         await CommandAsync("queue", "redrive", queue);
         await WorkAsync(round, queue, accepts: true);
         await CommandAsync("queue", "delete", queue);

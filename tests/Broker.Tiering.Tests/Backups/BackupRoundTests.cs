@@ -52,7 +52,7 @@ public sealed class BackupRoundTests : IBackupCluster
     {
         _override = (_, request) => request.Step == BackupStep.Begin ? new() : null;
 
-        Assert.Contains("1 partitions", (await Assert.ThrowsAsync<BackupException>(RunAsync)).Message);
+        Assert.Contains("1 partition", (await Assert.ThrowsAsync<BackupException>(RunAsync)).Message);
         Assert.Equal(["Begin", "End"], _calls.Select(call => call.Step).Distinct());
     }
 

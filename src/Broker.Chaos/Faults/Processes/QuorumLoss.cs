@@ -40,7 +40,8 @@ internal sealed class QuorumLoss : Fault
             Stall ??= await WriteAsync(rig, available, node);
         }
 
-        return $"killed {string.Join(", ", _killed.Select(node => node.Id))}; checked {available.Length} partitions";
+        return $"killed {string.Join(", ", _killed.Select(node => node.Id))}; checked "
+            + $"{CountText.Of(available.Length, "partition")}";
     }
 
     public override Task EndAsync(Rig rig) => Task.WhenAll(_killed.Select(node => node.StartAsync()));

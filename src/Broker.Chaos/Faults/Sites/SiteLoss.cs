@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Broker.Chaos.Clusters;
+using Broker.Model;
 
 namespace Broker.Chaos.Faults.Sites;
 
@@ -16,7 +17,7 @@ internal sealed class SiteLoss : SiteFault
 
     public override string Description => "all brokers are killed, a standby site takes over, and the loss is rescued";
 
-    public override string Outcome => $"{_rescued} records were lost, and rescued";
+    public override string Outcome => $"{CountText.Of(_rescued, "record was", "records were")} lost, and rescued";
 
     protected override async Task MoveAsync(SitePair sites, IReadOnlyList<Node> active)
     {

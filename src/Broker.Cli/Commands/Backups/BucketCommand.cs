@@ -85,10 +85,10 @@ internal abstract class BucketCommand : Command
         Console.WriteLine($"  taken:             {Text(point.Time)}, {age} s ago");
         Console.WriteLine(
             $"  topics:            {image.Topics.Count}, with "
-            + $"{image.Topics.Values.Sum(topic => topic.Partitions.Count)} partitions");
+            + $"{CountText.Of(image.Topics.Values.Sum(topic => topic.Partitions.Count), "partition")}");
         Console.WriteLine(
-            $"  access:            {UsersOf(image)} users, {image.Access.Acls.Count} ACLs, "
-            + $"{image.Access.Quotas.Count} quotas");
+            $"  access:            {CountText.Of(UsersOf(image), "user")}, "
+            + $"{CountText.Of(image.Access.Acls.Count, "ACL")}, {CountText.Of(image.Access.Quotas.Count, "quota")}");
         Console.WriteLine($"  open transactions: {OpenTransactionsOf(point)}, which a restore aborts");
         Console.WriteLine($"  untiered data:     {ByteText.Of(point.Partitions.Values.Sum(each => each.Bytes))}");
         foreach (var carried in point.Carried.GroupBy(each => each.Value, each => each.Key).OrderBy(each => each.Key))

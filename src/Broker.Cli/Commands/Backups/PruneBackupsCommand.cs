@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Tiering.Backups;
 using Broker.Tiering.Retaining;
 
@@ -59,7 +60,7 @@ internal sealed class PruneBackupsCommand : BucketCommand
         if (deletes && erasure is not null && await erasure.FinishAsync(oldest, token) is [_, ..] left)
         {
             throw new BackupException(
-                $"Deleted {points.Length} points, but the bucket may still have deleted records of "
+                $"Deleted {CountText.Of(points.Length, "point")}, but the bucket may still have deleted records of "
                 + $"{CarriedCuts.Describe(oldest.DecodeImage(), left)}. Unpin older points, or wait for restores, "
                 + "compaction and retention, and repeat the command.");
         }
@@ -75,7 +76,8 @@ internal sealed class PruneBackupsCommand : BucketCommand
             return 0;
         }
 
-        string what = $"{points.Length} points before point {oldest.Number}, which was taken at {Text(oldest.Time)}";
+        string what = $"{CountText.Of(points.Length, "point")} before point {oldest.Number}, which was taken at "
+            + $"{Text(oldest.Time)}";
         Console.WriteLine(deletes ? $"Deleted {what}." : $"Nothing was changed. Add --yes to delete {what}.");
         if (pinned.Length > 0)
             Console.WriteLine($"These pinned points stay, with their data: {string.Join(", ", pinned)}.");

@@ -44,7 +44,8 @@ internal sealed class VerifyBackupCommand : BucketCommand
             foreach (string problem in report.Problems)
                 Console.WriteLine(problem);
             string verdict = isIntact ? "no problems found" : $"{report.Problems.Count} MISSING OR CORRUPT";
-            Console.WriteLine($"{report.Objects} objects with {ByteText.Of(report.Bytes)} checked: {verdict}");
+            Console.WriteLine(
+                $"{CountText.Of(report.Objects, "object")} with {ByteText.Of(report.Bytes)} checked: {verdict}");
         }
 
         return isIntact ? 0 : 1;

@@ -70,8 +70,22 @@ internal sealed class DebugBundleCommand : ClientCommand
             ?? $"broker-debug-{DateTime.UtcNow.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.zip");
         if (Path.Exists(path))
             throw new UsageException($"{path} already exists; pass a new file name with --output.");
-        return Directory.Exists(Path.GetDirectoryName(path))
-            ? path
-            : throw new UsageException($"--output: the directory of {path} does not exist; create it first.");
+        if (!Directory.Exists(Path.GetDirectoryName(path)))
+            throw new UsageException($"--output: the directory of {path} does not exist; create it first.");
+
+        // Collecting can take minutes, so a directory that takes no file is reported first.
+        try
+        {
+            File.Open(path, FileMode.CreateNew).Dispose();
+            File.Delete(path);
+            return path;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException(
+                $"cannot create {path}: the directory is read-only, full or not this user's. Pass --output with a file "
+                + "in a writable directory, such as /var/lib/broker in the container image.",
+                failure);
+        }
     }
 }

@@ -45,7 +45,7 @@ internal sealed class ClusterStatusCommand()
             cluster.Brokers.Select(broker => Row(
                 broker, partitions, State(broker.Id, cluster.Controller, draining.Contains(broker.Id)))));
         Console.WriteLine(
-            $"{topics.Count} topics, {partitions.Length} partitions: "
+            $"{CountText.Of(topics.Count, "topic")}, {CountText.Of(partitions.Length, "partition")}: "
             + $"{leaderless} without a leader, {underReplicated} under-replicated");
         return false;
     }

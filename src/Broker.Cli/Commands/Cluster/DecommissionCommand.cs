@@ -61,7 +61,8 @@ internal sealed class DecommissionCommand : ClientCommand
             if (plan.Denial is not null)
                 ExceptionDispatchInfo.Throw(plan.Denial);
             if (plan.HiddenMoves > 0)
-                Console.Error.WriteLine($"{plan.HiddenMoves} replicas of topics that you may not describe would move");
+                Console.Error.WriteLine(
+                    $"{CountText.Of(plan.HiddenMoves, "replica")} of topics that you may not describe would move");
             return plan is { Moves: [], HiddenMoves: 0 };
         }
     }
@@ -115,7 +116,7 @@ internal sealed class DecommissionCommand : ClientCommand
         if (format == OutputFormat.Json)
             Console.WriteLine(Json.Line(new JsonObject { ["broker"] = leaving.Value, ["replicasLeft"] = left }));
         else
-            Console.WriteLine($"broker {leaving} has {left} replicas left");
+            Console.WriteLine($"broker {leaving} has {CountText.Of(left, "replica")} left");
     }
 
     private static void PrintEnd(BrokerId leaving, bool votes, OutputFormat format)

@@ -20,7 +20,9 @@ internal static class PartitionSummary
         string omitted = groups.Length > MaxRows
             ? $", {groups.Skip(MaxRows).Sum(group => group.Count())} of them by other problems"
             : "";
-        Console.WriteLine($"{partitions.Count} partitions are affected{omitted}; --all or --format json lists each");
+        Console.WriteLine(
+            $"{CountText.Of(partitions.Count, "partition is", "partitions are")} affected{omitted}; --all or --format "
+            + "json lists each");
     }
 
     private static string[] Row(IGrouping<string, PartitionHealth> group) =>

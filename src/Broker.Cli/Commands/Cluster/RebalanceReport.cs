@@ -89,9 +89,10 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
         Console.WriteLine(plan.Moves.Count == 0
             ? $"nothing to do: {What} are as balanced as possible"
             : OutdatedMoves > 0
-            ? $"{plan.Moves.Count - OutdatedMoves} partitions were changed, and {OutdatedMoves} were skipped because "
-                + "their topics changed meanwhile: run the command again"
-            : $"{What} are as balanced as possible: {plan.Moves.Count} partitions were changed");
+            ? $"{CountText.Of(plan.Moves.Count - OutdatedMoves, "partition was", "partitions were")} changed, and "
+                + $"{OutdatedMoves} were skipped because their topics changed meanwhile: run the command again"
+            : $"{What} are as balanced as possible: "
+                + $"{CountText.Of(plan.Moves.Count, "partition was", "partitions were")} changed");
         WriteNotes();
     }
 

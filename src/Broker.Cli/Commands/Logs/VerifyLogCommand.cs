@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
+using Broker.Model;
 using Broker.Server.Compaction;
 using Broker.Storage;
 using Broker.Storage.Inspection;
@@ -60,8 +61,9 @@ internal sealed class VerifyLogCommand : Command
         int differing = report.Partitions.Count(partition => partition.AgreedTo < partition.ComparedTo);
         string verdict = report.IsClean ? "no problems found" : "CORRUPT";
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{report.Replicas.Count} replicas, {entries} entries read; " +
-            $"{report.Partitions.Count} partitions compared, {differing} with a tail that differs: {verdict}"));
+            $"{CountText.Of(report.Replicas.Count, "replica")}, {CountText.Of(entries, "entry", "entries")} read; " +
+            $"{CountText.Of(report.Partitions.Count, "partition")} compared, " +
+            $"{differing} with a tail that differs: {verdict}"));
     }
 
     private static string[] Row(ReplicaReport replica) =>

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Migration;
 using Broker.Cli.Migration.Planning;
 using Broker.Cli.Output;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Migration;
 
@@ -90,7 +91,7 @@ internal sealed class PlanMigrationCommand : MigrateCommand
 
         Print("note", plan.Findings.Notes);
         Print("problem", plan.Findings.Problems);
-        Console.WriteLine($"Planned {topics} topics; problems: {plan.Findings.Problems.Count}. Next:");
+        Console.WriteLine($"Planned {CountText.Of(topics, "topic")}; problems: {plan.Findings.Problems.Count}. Next:");
         Console.WriteLine($"  1. broker apply {paths[0]} --yes");
         Console.WriteLine($"  2. connect-mirror-maker.sh {paths[1]}");
         Console.WriteLine("  3. Stop the clients, and repeat `broker migrate verify` until the copy is complete.");

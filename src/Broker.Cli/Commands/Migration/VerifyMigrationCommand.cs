@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Migration;
 using Broker.Cli.Output;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Migration;
 
@@ -58,7 +59,9 @@ internal sealed class VerifyMigrationCommand : MigrateCommand
 
         var all = run.Partitions.ConvertAll(each => each.Result);
         (long inSource, long inTarget) = (all.Sum(each => each.OnlyInSource), all.Sum(each => each.OnlyInTarget));
-        Console.WriteLine($"{all.Sum(each => each.Matched)} records match in {all.Count} partitions.");
+        Console.WriteLine(
+            $"{CountText.Of(all.Sum(each => each.Matched), "record matches", "records match")} in "
+            + $"{CountText.Of(all.Count, "partition")}.");
         if (inSource + inTarget > 0)
             Console.WriteLine($"Expired or compacted: {inSource} in the target, and {inTarget} in the source.");
         Console.WriteLine(run.Differences > 0 ? $"The copy is incomplete or differs; differences: {run.Differences}"

@@ -5,6 +5,7 @@ using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Administration;
 using Broker.Client.Queues;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 
@@ -105,7 +106,9 @@ internal sealed class DescribeQueueCommand : WatchableCommand
             Console.WriteLine($"{progress.Partition}: {progress.Error}");
         foreach (QueueProgress progress in queue.Partitions.Where(each => each.PendingDeadLetters > 0))
         {
-            Console.WriteLine($"{progress.Partition}: {progress.PendingDeadLetters} dead letters are pending: "
+            Console.WriteLine(
+                $"{progress.Partition}: "
+                + $"{CountText.Of(progress.PendingDeadLetters, "dead letter is", "dead letters are")} pending: "
                 + (progress.DeadLetterError ?? "being written"));
         }
     }

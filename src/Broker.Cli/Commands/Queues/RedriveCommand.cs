@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
 using Broker.Client.Queues;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Queues;
 
@@ -55,9 +56,11 @@ internal sealed class RedriveCommand : ClientCommand
             return;
         }
 
-        Console.WriteLine($"{result.Redriven} records {(options.DryRun ? "would be " : "")}redriven "
+        Console.WriteLine($"{CountText.Of(result.Redriven, "record")} {(options.DryRun ? "would be " : "")}redriven "
             + $"from '{result.DeadLetterTopic}'{(result.IsComplete ? "" : "; more remain")}");
         if (result.Skipped > 0)
-            Console.WriteLine($"{result.Skipped} records skipped: not dead letters of this group, or without content");
+            Console.WriteLine(
+                $"{CountText.Of(result.Skipped, "record")} skipped: not dead letters of this group, or without "
+                + "content");
     }
 }

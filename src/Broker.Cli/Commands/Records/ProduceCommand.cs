@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Compression;
 
@@ -120,7 +121,8 @@ internal sealed class ProduceCommand : ClientCommand
             if (run.Error is { } error)
                 await Console.Error.WriteLineAsync($"broker: {error}");
             string later = run.IsComplete ? "" : " Later records may have been written too.";
-            await Console.Error.WriteLineAsync($"Interrupted: {run.Acknowledged} records acknowledged.{later}");
+            await Console.Error.WriteLineAsync(
+                $"Interrupted: {CountText.Of(run.Acknowledged, "record")} acknowledged.{later}");
             throw;
         }
         finally
@@ -129,7 +131,7 @@ internal sealed class ProduceCommand : ClientCommand
             await notice;
         }
 
-        await Console.Error.WriteLineAsync($"{run.Acknowledged} records acknowledged");
+        await Console.Error.WriteLineAsync($"{CountText.Of(run.Acknowledged, "record")} acknowledged");
     }
 
     // The producer waits up to a minute for a topic, because another program may be about to create it.

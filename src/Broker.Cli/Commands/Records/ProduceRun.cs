@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Broker.Cli.Input;
 using Broker.Client;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Records;
 
@@ -36,7 +37,8 @@ internal sealed class ProduceRun(Producer producer, RecordInput input, Action<Re
                 return null;
 
             string later = Acknowledged > before ? $", {Acknowledged - before} of them from later lines" : "";
-            return $"{at}: {Describe(cause).TrimEnd('.')}. {Acknowledged} records were written{later}.";
+            return $"{at}: {Describe(cause).TrimEnd('.')}. {CountText.Of(Acknowledged, "record was", "records were")} "
+                + $"written{later}.";
         }
     }
 

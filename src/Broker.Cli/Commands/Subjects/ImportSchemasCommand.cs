@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Broker.Cli.Input;
 using Broker.Cli.Output;
 using Broker.Client.SchemaRegistry;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -114,10 +115,12 @@ internal sealed class ImportSchemasCommand : SchemaCommand
         if (lookups is not null)
         {
             lookups.Differences.ForEach(each => Console.WriteLine($"difference: {each}"));
-            Console.WriteLine($"Looked up {lookups.Count} versions; differences: {lookups.Differences.Count}");
+            Console.WriteLine(
+                $"Looked up {CountText.Of(lookups.Count, "version")}; differences: {lookups.Differences.Count}");
         }
 
-        Console.WriteLine($"{(lookups is null ? "Would import" : "Imported")} {plan.Additions.Count} versions; "
+        Console.WriteLine(
+            $"{(lookups is null ? "Would import" : "Imported")} {CountText.Of(plan.Additions.Count, "version")}; "
             + $"{plan.Present} were already there"
             + (plan.Conflicts.Count > 0 ? $"; conflicts: {plan.Conflicts.Count}" : "")
             + (leftOut.Count > 0 ? $"; subjects left out: {leftOut.Count}" : ""));

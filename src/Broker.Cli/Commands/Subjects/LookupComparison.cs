@@ -1,4 +1,5 @@
 using Broker.Client.SchemaRegistry;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Subjects;
 
@@ -18,7 +19,8 @@ internal sealed class LookupComparison(ISchemaRegistryClient source, ISchemaRegi
 
     public IEnumerable<string> Warnings => _failures == 0
         ? []
-        : [$"{_failures} versions were looked up only in the target, because the source failed: {_firstFailure}"];
+        : [$"{CountText.Of(_failures, "version was", "versions were")} looked up only in the target, because the "
+            + $"source failed: {_firstFailure}"];
 
     public async Task RunAsync(IReadOnlyList<StoredVersion> versions, CancellationToken token)
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 
 namespace Broker.Cli.Commands.Topics;
 
@@ -39,7 +40,7 @@ internal sealed class AddPartitionsCommand : ClientCommand
             return;
         }
 
-        Console.WriteLine($"topic '{name}' now has {total} partitions");
+        Console.WriteLine($"topic '{name}' now has {CountText.Of(total, "partition")}");
         if (ordered < total)
         {
             Console.Error.WriteLine(

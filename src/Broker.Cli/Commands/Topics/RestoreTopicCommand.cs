@@ -88,7 +88,7 @@ internal sealed class RestoreTopicCommand : ClientCommand
             printed = status;
             Console.Error.WriteLine(
                 $"{status.Topic}: {status.FinishedPartitions} of {status.Partitions} partitions restored, "
-                + $"{status.RemainingOffsets} offsets left. {status.Problem}".TrimEnd());
+                + $"{CountText.Of(status.RemainingOffsets, "offset")} left. {status.Problem}".TrimEnd());
         };
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Broker.Cli.Output;
 using Broker.Client;
+using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Replicas;
 
@@ -87,7 +88,8 @@ internal sealed class SetReplicationFactorCommand : ClientCommand
         TopicDescription topic = await client.Admin.DescribeTopicAsync(name, token);
         if (topic.Partitions.FirstOrDefault(partition => partition.Replicas.Count != factor) is { } other)
         {
-            throw new IOException($"{name}/{other.Index} has {other.Replicas.Count} replicas: its reassignment was "
+            throw new IOException(
+                $"{name}/{other.Index} has {CountText.Of(other.Replicas.Count, "replica")}: its reassignment was "
                 + "cancelled or replaced; run this command again");
         }
     }

@@ -1,3 +1,5 @@
+using Broker.Model;
+
 namespace Broker.Cli.Migration.Records;
 
 /// <summary>
@@ -78,7 +80,8 @@ internal sealed class OffsetTranslation
             _ => new(Target.End)
             {
                 SkipsUnmatched = mayBeNew,
-                Note = count == 0 ? null : $"the source is empty, so the target's {count} records count as read",
+                Note = count == 0 ? null : $"the source is empty, so the target's "
+                    + $"{CountText.Of(count, "record counts", "records count")} as read",
             },
         };
         foreach (long position in positions)

@@ -37,7 +37,8 @@ internal static class PartitionScan
         return results;
 
         void Report() => clusters.Progress($"compared {results.Count} of {partitions.Length} partitions; read "
-            + $"{sources.RecordsRead} records from the source and {targets.RecordsRead} from the target");
+            + $"{CountText.Of(sources.RecordsRead, "record")} from the source and {targets.RecordsRead} from the "
+            + "target");
 
         async Task<T> CompareAsync(TopicPartition partition)
         {

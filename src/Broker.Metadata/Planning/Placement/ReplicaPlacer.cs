@@ -51,7 +51,8 @@ public static class ReplicaPlacer
         if (factor > takers.Length)
         {
             return Refuse(
-                $"Replication factor {factor} cannot be reached: {image.Brokers.Count} brokers are registered"
+                $"Replication factor {factor} cannot be reached: "
+                + $"{CountText.Of(image.Brokers.Count, "broker is", "brokers are")} registered"
                 + (takers.Length == image.Brokers.Count ? "." : $", of which {Draining(image)} are being drained."));
         }
 

@@ -41,7 +41,8 @@ internal static class ClusterFindings
         new(Error, $"broker {broker} is not responding: {reason}", "check its process and network", Broker: broker);
 
     public static Finding Draining(BrokerId broker, int left) => new(
-        Note, $"broker {broker} is being drained and has {left} replicas left", "stop it when empty", Broker: broker);
+        Note, $"broker {broker} is being drained and has {CountText.Of(left, "replica")} left",
+        "stop it when empty", Broker: broker);
 
     public static Finding NotFinalized(int level, int supported) => new(
         Note, $"note: all brokers support feature level {supported}, the cluster is at {level}",

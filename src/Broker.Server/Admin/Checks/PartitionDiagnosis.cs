@@ -98,7 +98,7 @@ internal sealed class PartitionDiagnosis
     private IEnumerable<string> Details(Dictionary<int, long> lags, string? obstacle)
     {
         foreach (BrokerId broker in NotInSync.Where(each => lags.GetValueOrDefault(each.Value) > 0))
-            yield return $"{broker} lags by {lags[broker.Value]} entries";
+            yield return $"{broker} lags by {CountText.Of(lags[broker.Value], "entry", "entries")}";
         foreach (ReplicaReport replica in Faulty)
             yield return $"{replica.Broker}: {string.Join(", ", FaultsOf(replica))}";
         if (obstacle is not null)

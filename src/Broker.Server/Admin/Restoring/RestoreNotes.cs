@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Server.Controller;
 
@@ -18,7 +19,7 @@ internal static class RestoreNotes
         ];
         return missing is [] ? [] :
         [
-            $"{missing.Length} ACLs of the original do not apply to {name}, such as '{missing[0]}'. "
+            $"{name} is not covered by {CountText.Of(missing.Length, "ACL")} of the original, such as '{missing[0]}'. "
             + "Add those that it needs with 'broker acl add'.",
         ];
 

@@ -118,8 +118,8 @@ internal sealed class TopologyLayout
             .. parts.SelectMany(part => part.Changelogs, (part, t) => t with { Partitions = TaskCountOf(part) }),
         ];
         return Array.Find(planned, each => CountOf(each.Name) > 0 && CountOf(each.Name) != each.Partitions) is { } wrong
-            ? $"Internal topic '{wrong.Name}' has {CountOf(wrong.Name)} partitions, but the topology needs "
-                + $"{wrong.Partitions}. Reset the application, or give it a new application.id."
+            ? $"Internal topic '{wrong.Name}' has {CountText.Of(CountOf(wrong.Name), "partition")}, but the topology "
+                + $"needs {wrong.Partitions}. Reset the application, or give it a new application.id."
             : null;
     }
 

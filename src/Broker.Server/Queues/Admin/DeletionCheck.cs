@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Server.Controller;
@@ -108,8 +109,8 @@ internal sealed class DeletionCheck(
         if (jobs > 0 || letters?.Own > 0)
         {
             throw Refusal(
-                $"it has {jobs} unfinished jobs and {letters?.Own ?? 0} dead letters that were not redriven; "
-                + "finish them, or discard them");
+                $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(letters?.Own ?? 0, "dead letter")} "
+                + "left to redrive; finish them, or discard them");
         }
     }
 

@@ -46,6 +46,17 @@ public sealed class DebugBundleCommandTests(CliFixture cli) : IDisposable
     }
 
     [Fact]
+    public async Task A_directory_that_takes_no_file_is_reported_with_the_remedy()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only /proc refuses files to root too.");
+        CliResult result =
+            await cli.RunAsync("debug", "bundle", "--offline", "--data-dir", _folder, "-o", "/proc/b.zip");
+
+        Assert.Equal(1, result.Code);
+        Assert.Matches("^broker: cannot create /proc/b.zip: .*read-only.*--output", result.Error);
+    }
+
+    [Fact]
     public async Task Crashes_of_the_process_are_collected_and_leave_the_cluster_healthy()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(1, Token);

@@ -82,12 +82,12 @@ public sealed class ClusterCommandTests(CliFixture cli)
                 + "sasl.username=ops\nsasl.password=a-long-password\n",
                 Token);
             await AssertAsync("can-stop 2", 1, "1 partition(s) of topics");
-            await AssertAsync("decommission 2 --plan", 1, "has 1 replicas of topics");
-            await AssertAsync("decommission 2", 1, "has 1 replicas of topics");
+            await AssertAsync("decommission 2 --plan", 1, "has 1 replica of topics");
+            await AssertAsync("decommission 2", 1, "has 1 replica of topics");
 
             // The client has moved the visible replica. A test cluster's balancer is off, so the hidden one stays.
             await admin.Features.RaiseAsync(10, Token);
-            await AssertAsync("decommission 2 --plan", 0, "1 replicas of topics that you may not describe would move");
+            await AssertAsync("decommission 2 --plan", 0, "1 replica of topics that you may not describe would move");
             ReplicaCount left = (await admin.Balancer.CountReplicasAsync(new(2), Token))!;
             Assert.Equal((1, 0), (left.Total, left.Hidden));
 

@@ -36,7 +36,7 @@ public sealed class QueueCommandTests(CliFixture cli)
     {
         Assert.True((bool)(await JsonAsync("queue create resize --max-bytes 4GiB"))["created"]!);
         (await cli.PipeAsync("a\n", "produce", "resize")).Success();
-        Assert.Contains("1 unfinished jobs", (await cli.RunAsync("queue", "delete", "resize")).Error);
+        Assert.Contains("1 unfinished job", (await cli.RunAsync("queue", "delete", "resize")).Error);
         Assert.Equal("a\n", await RunAsync("queue consume resize --until-empty"));
         Assert.Contains("and its topics", await RunAsync("queue delete resize"));
     }

@@ -76,7 +76,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
         await cluster.CreateTopicAsync("late", 1, token);
 
         Assert.Equal(0, await CliFixture.WaitForExitAsync(produce));
-        Assert.Equal("1 records acknowledged\n", await produce.StandardError.ReadToEndAsync(token));
+        Assert.Equal("1 record acknowledged\n", await produce.StandardError.ReadToEndAsync(token));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
 
         Assert.Equal(130, await CliFixture.WaitForExitAsync(produce));
         Assert.Contains(
-            "Interrupted: 1 records acknowledged. Later records may have been written too.",
+            "Interrupted: 1 record acknowledged. Later records may have been written too.",
             await produce.StandardError.ReadToEndAsync(token));
     }
 
@@ -148,7 +148,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
 
         Assert.Equal(1, await CliFixture.WaitForExitAsync(produce));
         Assert.Matches(
-            "line 2: .*MESSAGE_TOO_LARGE.* 1 records",
+            "line 2: .*MESSAGE_TOO_LARGE.* 1 record",
             await produce.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken));
     }
 
@@ -159,7 +159,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
         string file = Path.Combine(AppContext.BaseDirectory, "broker.runtimeconfig.json");
         CliResult result = await cli.RunAsync("produce", topic, "--file", file, "--input", "whole");
 
-        Assert.Equal("1 records acknowledged\n", result.Error);
+        Assert.Equal("1 record acknowledged\n", result.Error);
         Assert.Equal(File.ReadAllText(file) + "\n", await ConsumeAsync(topic, "value"));
     }
 

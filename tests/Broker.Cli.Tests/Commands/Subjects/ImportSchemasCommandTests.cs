@@ -53,12 +53,12 @@ public sealed class ImportSchemasCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Contains("Would import 2 versions", (await ImportAsync("--plan", "--subject", "a*")).Success());
         Assert.Contains("missing or excluded", (await ImportAsync("--exclude", "z/*")).Output);
         Assert.Empty(await _target.ListSubjectsAsync(includeDeleted: true, token: Token));
-        Assert.Contains("Looked up 1 versions; differences: 0\nImported 3 versions", (await ImportAsync()).Success());
+        Assert.Contains("Looked up 1 version; differences: 0\nImported 3 versions", (await ImportAsync()).Success());
         await AssertCopiedAsync();
 
         await _source.RegisterAsync("z/size", Enum("Size"), token: Token);
         await _source.DeleteVersionAsync("b", 2, token: Token);
-        Assert.Contains("Imported 1 versions; 3 were already there", (await ImportAsync()).Success());
+        Assert.Contains("Imported 1 version; 3 were already there", (await ImportAsync()).Success());
         await AssertCopiedAsync();
         Assert.True(await _target.RegisterAsync("c", Enum("Later"), token: Token) > 4);
     }

@@ -39,6 +39,17 @@ public sealed class TransactionCommandTests(CliFixture cli)
         await Assert.ThrowsAsync<RequestException>(() => transaction.CommitAsync(Token));
     }
 
+    [Theory]
+    [InlineData("describe")]
+    [InlineData("abort")]
+    public async Task An_unknown_id_is_explained(string command)
+    {
+        CliResult result = await RunAsync($"{command} never-used");
+
+        Assert.Equal(1, result.Code);
+        Assert.Matches("'never-used'.*was never used, or has expired.*broker transaction list", result.Error);
+    }
+
     [Fact]
     public async Task A_transaction_that_its_coordinator_has_lost_is_found_and_aborted_in_its_partition()
     {

@@ -137,6 +137,17 @@ public sealed class DeadLetterStateTests : IDisposable
     }
 
     [Fact]
+    public void Concurrent_single_redrives_through_one_broker_copy_a_waiting_dead_letter_once()
+    {
+        RedriveRecordRequest request = new("jobs", 0, 1) { OnlyIfWaiting = true };
+        Task<RedriveResponse>[] calls =
+            [.. Enumerable.Range(0, 8).Select(_ => Brokers.Start(Entry, QueueOperations.RedriveRecord, request))];
+
+        Assert.Equal(1, calls.Sum(call => Brokers.Finish(call).Redriven));
+        Assert.Equal("b", _world.Drain(seconds: 1));
+    }
+
+    [Fact]
     public void A_transaction_delays_the_redrive_and_its_last_abort_leaves_the_dead_letter_waiting()
     {
         ICallerSession session = _world.Open(LockLifetime.Timed);
@@ -173,7 +184,7 @@ public sealed class DeadLetterStateTests : IDisposable
         }
 
         var refusal = Assert.Throws<AdminException>(() => Run(QueueOperations.Delete, delete));
-        Assert.Contains($" {expected} dead letters", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($" {expected} dead letter", refusal.Message, StringComparison.Ordinal);
     }
 
     private long? Count() => Run(QueueOperations.DescribeUsage, new QueueUsageRequest("jobs")).DeadLetters;

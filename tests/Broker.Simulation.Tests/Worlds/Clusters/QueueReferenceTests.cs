@@ -36,7 +36,7 @@ public sealed class QueueReferenceTests : IDisposable
         Fail("jobs", "own");
         if (isFormer)
             Assert.Equal(ErrorCode.None, Brokers.Finish(Refer("other", "")));
-        AssertRefused("0 unfinished jobs and 1 dead letters");
+        AssertRefused("0 unfinished jobs and 1 dead letter");
         if (!force)
             Assert.Equal(["own"], Redrive("jobs"));
 
@@ -109,7 +109,7 @@ public sealed class QueueReferenceTests : IDisposable
     {
         Create("other", "jobs");
         Fail("other", "first");
-        AssertRefused("1 unfinished jobs");
+        AssertRefused("1 unfinished job");
         Work("jobs", Settlement.Accept);
         Assert.Contains("of group 'other' stay pending", Delete().Note);
         Fail("other", "a");
