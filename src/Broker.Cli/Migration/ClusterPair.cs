@@ -2,6 +2,8 @@ using Broker.Cli.Input;
 using Broker.Cli.Setup;
 using Broker.Client;
 using Broker.Client.Administration;
+using Broker.Metadata;
+using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 
@@ -10,6 +12,9 @@ namespace Broker.Cli.Migration;
 /// <summary>The two clusters of a migration. Only requests that read may go to the source.</summary>
 internal sealed record ClusterPair(ClusterState Source, ClusterState Target, TopicSelection Selection)
 {
+    /// <summary>Makes an unused topic name of a prefix.</summary>
+    private const string Probe = "-migration-probe";
+
     public required RegistryConnection SourceRegistry { get; init; }
 
     public required RegistryConnection TargetRegistry { get; init; }
@@ -42,13 +47,23 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         List<string> problems = [];
         foreach (string prefix in Selection.Prefixes.DefaultIfEmpty(""))
         {
-            MetadataRequest request = new() { Topics = [], AllowAutoTopicCreation = false };
-            request.Topics.Add().Name = $"{prefix}-migration-probe";
-            MetadataResponse response = await Source.Client.SendToControllerAsync(request, Token);
-            if (response.Topics.Any(topic => topic.ErrorCode == ErrorCode.TopicAuthorizationFailed))
+            if (await IsHiddenAsync(prefix + Probe))
             {
                 problems.Add("the source may have topics that its user cannot see; grant it Describe on "
                     + (prefix == "" ? "the topic '*', or pass --prefix" : $"the topic prefix '{prefix}'"));
+            }
+        }
+
+        // Only the source knows whether a DENY applies to this user.
+        foreach (AclBinding deny in problems.Count == 0 ? await TopicDenialsAsync() : [])
+        {
+            bool isPrefix = deny.PatternType == AclPatternType.Prefixed;
+            string topic = deny.ResourceName + (isPrefix ? Probe : "");
+            string names = deny.ResourceName + (isPrefix ? "*" : "");
+            if (TopicNames.Check(topic) is null && Selection.Includes(topic) && await IsHiddenAsync(topic))
+            {
+                problems.Add($"a DENY ACL hides '{names}' from the source's user; migrate as another user, or pass "
+                    + $"--exclude '{names}'");
             }
         }
 
@@ -85,6 +100,30 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
         static IEnumerable<string> PartsOf(MetadataResponse cluster) =>
             cluster.Brokers.Select(b => $"{b.Host}:{b.Port}")
             .Concat(cluster.Topics.Where(topic => !topic.TopicId.IsEmpty).Select(topic => $"{topic.TopicId}"));
+    }
+
+    private async Task<bool> IsHiddenAsync(string topic)
+    {
+        MetadataRequest request = new() { Topics = [], AllowAutoTopicCreation = false };
+        request.Topics.Add().Name = topic;
+        MetadataResponse response = await Source.Client.SendToControllerAsync(request, Token);
+        return response.Topics.Any(each => each.ErrorCode == ErrorCode.TopicAuthorizationFailed);
+    }
+
+    private async Task<IEnumerable<AclBinding>> TopicDenialsAsync()
+    {
+        try
+        {
+            return (await Source.Client.Acls.ListAsync(null, Token))
+                .Where(acl => acl is { Permission: AclPermission.Deny, ResourceType: AclResourceType.Topic }
+                    && acl.Operation is AclOperation.Describe or AclOperation.All)
+                .DistinctBy(acl => (acl.ResourceName, acl.PatternType));
+        }
+        catch (RequestException e) when (ClusterState.IsUnavailable(e))
+        {
+            // The comparison of the ACLs reports this.
+            return [];
+        }
     }
 
     private async Task<MetadataResponse> DescribeAsync(ClusterState cluster, string role)

@@ -17,6 +17,7 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, kinds);
         findings.Problems.AddRange(setup.Findings.Problems);
+        findings.Notes.AddRange(setup.Unlisted);
         findings.Notes.AddRange(setup.OmittedGrants);
         foreach ((ResourceKind kind, List<Resource> wanted) in setup.Sections)
         {

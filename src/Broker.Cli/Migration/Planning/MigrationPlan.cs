@@ -39,7 +39,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
     {
         TargetSetup setup = await TargetSetup.ReadAsync(clusters, ResourceKinds.All);
         Findings.Problems.AddRange([.. setup.Findings.Problems, .. setup.OmittedGrants]);
-        Findings.Notes.AddRange([.. setup.Findings.Notes, .. clusters.Source.Gaps]);
+        Findings.Notes.AddRange([.. setup.Unlisted, .. setup.Findings.Notes, .. clusters.Source.Gaps]);
         Resource[] topics =
             [.. setup.Sections.Where(each => TargetSetup.HasRecords(each.Key)).SelectMany(each => each.Value)];
         int replicas = Math.Min(TargetSetup.SafeReplicas, (await clusters.Target.BrokersAsync()).Length);
@@ -143,7 +143,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
 
         if (planned.Where(existing.ContainsKey).ToArray() is [var first, ..] present)
-            Findings.Notes.Add($"MirrorMaker appends to {present.Length} topics that exist, such as '{first}'");
+            Findings.Notes.Add(
+                $"MirrorMaker appends to {CountText.Of(present.Length, "existing topic")}, such as '{first}'");
         return skipped;
     }
 

@@ -4,6 +4,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Metadata;
+using Broker.Model;
 using Broker.Protocol;
 using static Broker.Metadata.TopicConfigTable;
 
@@ -38,6 +39,9 @@ internal sealed class TargetSetup
     /// <summary>The ALLOWs that the target cannot have.</summary>
     public List<string> OmittedGrants { get; } = [];
 
+    /// <summary>A note for each kind of resource that the source does not support or has turned off.</summary>
+    public List<string> Unlisted { get; } = [];
+
     /// <summary>Broker configs are left out, because they would replace the target's own.</summary>
     public static async Task<TargetSetup> ReadAsync(ClusterPair clusters, IEnumerable<ResourceKind> kinds)
     {
@@ -52,6 +56,8 @@ internal sealed class TargetSetup
             {
                 if (e.Code == ErrorCode.ClusterAuthorizationFailed)
                     setup.Findings.Problems.Add($"the source's {kind.Section} cannot be read: {e.Message}");
+                else
+                    setup.Unlisted.Add($"{kind.Section} are left out, because the source has no listing: {e.Message}");
             }
         }
 
@@ -140,7 +146,7 @@ internal sealed class TargetSetup
             ?? Math.Min(Math.Max(before, SafeReplicas), (await _clusters.Target.BrokersAsync()).Length);
         topic[TopicKind.ReplicationFactor] = $"{factor}";
         if (factor < before)
-            Findings.Notes.Add($"{label}: it gets {factor} replicas instead of {before}");
+            Findings.Notes.Add($"{label}: it gets {CountText.Of(factor, "replica")} instead of {before}");
         if (topic.Number(MinInSyncReplicas) > factor)
             topic[MinInSyncReplicas] = $"{factor}";
         return topic;

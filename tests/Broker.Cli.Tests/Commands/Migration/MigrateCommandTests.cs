@@ -105,6 +105,20 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_listing_that_the_source_lacks_is_named_by_plan_and_verify()
+    {
+        await using TestCluster open = await TestCluster.StartAsync(1, Token);
+        await open.CreateTopicAsync("t", 1, Token);
+        string[] clusters = ["--from", open.BootstrapServers, "--profile", ProfileOf(1)];
+
+        CliResult plan = await cli.RunAsync(["migrate", "plan", "-o", _folder, .. clusters]);
+        CliResult verify = await cli.RunAsync(["migrate", "verify", .. clusters]);
+
+        Assert.All(
+            [plan, verify], result => Assert.Matches("note: acls are left out.*SECURITY_DISABLED", result.Output));
+    }
+
+    [Fact]
     public async Task Records_that_the_source_would_now_refuse_are_copied()
     {
         await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
@@ -182,6 +196,29 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         Assert.Contains("the topic '*'", Assert.Single(all.Findings.Problems));
         pair = pair with { Selection = new(["a.", "b."], []) };
         Assert.Contains("prefix 'b.'", Assert.Single(await pair.CheckVisibilityAsync()));
+    }
+
+    [Fact]
+    public async Task Topics_that_a_DENY_hides_from_the_user_are_a_problem_unless_they_are_excluded()
+    {
+        await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
+        await _source.ApplyAsync("""
+            acls:
+              - {principal: "User:team", cluster: true, operations: [Describe]}
+              - {principal: "User:team", topic: "*", operations: [Describe]}
+              - {principal: "User:team", topic: pay, operations: [All], deny: true}
+              - {principal: "User:*", topic: hr., prefixed: true, operations: [Describe], deny: true}
+              - {principal: "User:other", topic: open, operations: [Describe], deny: true}
+            """);
+        await using BrokerClient team = BrokerClient.Create(
+            _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
+        ClusterPair pair = Pair() with { Source = new(team, null, Token) };
+
+        Assert.Collection(
+            (await pair.CheckVisibilityAsync()).Order(),
+            problem => Assert.EndsWith("--exclude 'hr.*'", problem),
+            problem => Assert.EndsWith("--exclude 'pay'", problem));
+        Assert.Empty(await (pair with { Selection = new([], ["hr.*", "pay"]) }).CheckVisibilityAsync());
     }
 
     [Fact]
