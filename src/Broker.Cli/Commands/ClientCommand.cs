@@ -80,13 +80,13 @@ internal abstract class ClientCommand : Command
             await RunAsync(client, parsed, token);
             return ExitCode;
         }
-        catch (UnreachableException e)
+        catch (UnreachableException e) when (options.BootstrapServers.Any(
+            address => e.Message.StartsWith($"no connection to {address}:", StringComparison.Ordinal)))
         {
-            bool isDefault = parsed.GetValue(_bootstrap) == DefaultBootstrap && _openProfile?.BootstrapServers is null;
-            string remedy = isDefault
-                ? "Start a local cluster with `broker dev`, or name yours with -b HOST:PORT"
-                : "Check the bootstrap servers, and that the brokers are running and reachable";
-            throw new UnreachableException($"{e.Message.TrimEnd('.')}. {remedy}.", e);
+            throw new UnreachableException(
+                $"{e.Message.TrimEnd('.')}. Check that the brokers are running, and name them with -b HOST:PORT; "
+                + "`broker dev` starts a local cluster.",
+                e);
         }
     }
 }

@@ -54,20 +54,29 @@ internal sealed record ClusterPair(ClusterState Source, ClusterState Target, Top
             }
         }
 
-        // Only the source knows whether a DENY applies to this user.
-        foreach (AclBinding deny in problems.Count == 0 ? await TopicDenialsAsync() : [])
+        return problems;
+    }
+
+    /// <summary>
+    /// The selected names that a DENY ACL hides from the source's user. These are only notes, because the source does
+    /// not reveal whether such a topic exists.
+    /// </summary>
+    public async Task<List<string>> DescribeDeniedAsync()
+    {
+        List<string> notes = [];
+        foreach (AclBinding deny in await TopicDenialsAsync())
         {
             bool isPrefix = deny.PatternType == AclPatternType.Prefixed;
             string topic = deny.ResourceName + (isPrefix ? Probe : "");
             string names = deny.ResourceName + (isPrefix ? "*" : "");
             if (TopicNames.Check(topic) is null && Selection.Includes(topic) && await IsHiddenAsync(topic))
             {
-                problems.Add($"a DENY ACL hides '{names}' from the source's user; migrate as another user, or pass "
-                    + $"--exclude '{names}'");
+                notes.Add($"any topic named '{names}' is left out, because a DENY ACL hides it from the source's user; "
+                    + $"migrate as another user, or confirm that with --exclude '{names}'");
             }
         }
 
-        return problems;
+        return notes;
     }
 
     /// <summary>Refuses the mistakes with which any comparison would succeed.</summary>

@@ -5,6 +5,7 @@ using Broker.Cli.Setup.Files;
 using Broker.Cli.Setup.Kinds;
 using Broker.Client;
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Cli.Migration;
 
@@ -39,7 +40,8 @@ internal sealed class SetupComparison(ClusterPair clusters, Findings findings)
 
         if (_mirroring > 0)
         {
-            findings.Notes.Add($"{_mirroring} resources are still as {MigrationPlan.MirrorFile} leaves them; "
+            findings.Notes.Add(
+                $"{CountText.Of(_mirroring, "resource is", "resources are")} still as in {MigrationPlan.MirrorFile}; "
                 + $"apply {MigrationPlan.FinalFile} after MirrorMaker has stopped, and before the clients start");
         }
     }

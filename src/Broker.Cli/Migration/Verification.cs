@@ -35,6 +35,7 @@ internal sealed class Verification(ClusterPair clusters)
     public async Task RunAsync()
     {
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
+        Findings.Notes.AddRange(await clusters.DescribeDeniedAsync());
         Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
         await new SetupComparison(clusters, Findings).RunAsync([.. TargetSetupKinds()]);
         if (Parts.Contains("schemas"))

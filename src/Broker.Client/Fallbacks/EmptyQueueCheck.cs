@@ -27,8 +27,8 @@ internal sealed class EmptyQueueCheck(BrokerClient client, string name, string d
             throw new RequestException(
                 ErrorCode.PolicyViolation,
                 Failed,
-                $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(deadLetters, "dead letter")} left to "
-                + "redrive; finish them, or discard them with the force option");
+                $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(deadLetters, "dead letter")}; "
+                + "finish them, or discard them with the force option");
         }
     }
 

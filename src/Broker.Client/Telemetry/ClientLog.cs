@@ -9,7 +9,7 @@ internal static partial class ClientLog
     [LoggerMessage(1, LogLevel.Warning, "{Partition}: retrying send: {Cause}")]
     public static partial void SendRetrying(this ILogger log, TopicPartition partition, string cause);
 
-    [LoggerMessage(2, LogLevel.Warning, "Failed to send {Count} records: {Cause}")]
+    [LoggerMessage(2, LogLevel.Warning, "Failed to send {Count} record(s): {Cause}")]
     public static partial void SendFailed(this ILogger log, int count, string cause);
 
     [LoggerMessage(3, LogLevel.Warning, "Waiting for topic '{Topic}': {Cause}")]

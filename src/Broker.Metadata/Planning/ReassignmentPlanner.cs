@@ -136,8 +136,8 @@ public static class ReassignmentPlanner
         int alive = replicas.Count(image.IsAlive);
         return alive > replicas.Length / 2
             ? null
-            : Refuse($"Of brokers {string.Join(", ", replicas)} only {alive} are alive, which is not a majority. Start "
-                + "the others first.");
+            : Refuse($"Of brokers {string.Join(", ", replicas)} only {CountText.Of(alive, "is", "are")} alive, which "
+                + "is not a majority. Start the others first.");
     }
 
     private static Refusal Refuse(string message) => new(RefusalReason.InvalidReplicaAssignment, message);

@@ -187,7 +187,9 @@ public static class TopicPlanner
         partitions = given;
         if (given.Length != count)
         {
-            return Refuse($"The replica assignment covers {given.Length} partitions, but {count} are being added.");
+            return Refuse(
+                $"The replica assignment covers {CountText.Of(given.Length, "partition")}, but "
+                + $"{CountText.Of(count, "is", "are")} being added.");
         }
 
         for (int i = 0; i < count; i++)

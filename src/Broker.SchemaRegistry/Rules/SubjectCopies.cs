@@ -71,7 +71,7 @@ internal sealed class SubjectCopies(RegistryState current, RegistryState saved, 
         {
             Notes.Add(
                 $"Subject {target} lacks {CountText.Of(lost.Length, "schema")} deleted since the backup, such as id "
-                + $"{lost[0]}. Restored records may have them.");
+                + $"{lost[0]}. Restored records may need what is missing.");
         }
     }
 

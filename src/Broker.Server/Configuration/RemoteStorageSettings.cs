@@ -60,7 +60,7 @@ internal static class RemoteStorageSettings
 
     private static readonly Setting<string> Region = SettingKind.Text(
         "remote.storage.s3.region", "", "a region, or empty",
-        "Empty: `us-east-1` with an endpoint, otherwise the region of the AWS environment.");
+        "Empty: `us-east-1` with an endpoint, otherwise the region of the AWS environment. `gs://` ignores it.");
 
     private static readonly Setting<bool> PathStyle = SettingKind.Flag(
         "remote.storage.s3.path.style", Defaults.UsesPathStyle,

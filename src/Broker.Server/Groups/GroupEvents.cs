@@ -60,7 +60,8 @@ internal sealed partial class GroupEvents(ILogger logger)
         Rebalancing(after.Id, before.Epoch, reason ?? "a subscription or topic changed");
     }
 
-    [LoggerMessage(2402, LogLevel.Information, "Group {Group} is stable in generation {Generation}: {Members} members")]
+    [LoggerMessage(
+        2402, LogLevel.Information, "Group {Group} is stable in generation {Generation}: {Members} member(s)")]
     public partial void Stabilized(string group, int generation, int members);
 
     private static string? MembershipChange(

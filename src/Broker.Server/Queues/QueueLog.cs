@@ -6,7 +6,7 @@ namespace Broker.Server.Queues;
 internal static partial class QueueLog
 {
     [LoggerMessage(LogLevel.Warning,
-        "{Partition}: {Count} records were deleted before share group {Group} finished them. "
+        "{Partition}: {Count} record(s) were deleted before share group {Group} finished them. "
         + "Raise the topic's retention or add consumers.")]
     public static partial void RecordsRemoved(ILogger logger, PartitionId partition, long count, string group);
 

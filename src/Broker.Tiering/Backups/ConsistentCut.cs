@@ -51,8 +51,8 @@ internal sealed record ConsistentCut(
         select (topic, new PartitionId(topic.Id, index));
 
     public static BackupException NoLeader(int partitions) => new(
-        $"{CountText.Of(partitions, "partition has", "partitions have")} no stable leader. Restore their brokers, or "
-        + "delete their topics.");
+        $"{CountText.Of(partitions, "partition has", "partitions have")} no stable leader. Restore the brokers, or "
+        + "delete the topics.");
 
     /// <summary>Returns the broker whose cut counts, for each partition that a point stores.</summary>
     /// <param name="image">Read after the last cut.</param>

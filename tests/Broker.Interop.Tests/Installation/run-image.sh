@@ -221,7 +221,7 @@ check_assigned_user() {
     start broker dev --data /var/lib/broker
     await grep Ctrl-C container.log
     runc exec "$name" sh -c 'broker topic create kept && echo hello | broker produce kept'
-    prints 'cannot create .*read-only.*--output' "${broker[@]}" debug bundle
+    prints 'cannot create .*--output with a file in a writable' "${broker[@]}" debug bundle
     "${broker[@]}" debug bundle --output /var/lib/broker/bundle.zip
     stop
     [ "$(find volume -mindepth 1 -printf '%U\n' | sort -u)" = $uid ]

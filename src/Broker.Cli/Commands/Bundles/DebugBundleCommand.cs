@@ -83,8 +83,8 @@ internal sealed class DebugBundleCommand : ClientCommand
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new IOException(
-                $"cannot create {path}: the directory is read-only, full or not this user's. Pass --output with a file "
-                + "in a writable directory, such as /var/lib/broker in the container image.",
+                $"cannot create {path}: {failure.Message.TrimEnd('.')}. Pass --output with a file in a writable "
+                + "directory, such as /var/lib/broker in the container image.",
                 failure);
         }
     }

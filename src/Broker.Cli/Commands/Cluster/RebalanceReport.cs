@@ -90,7 +90,7 @@ internal sealed class RebalanceReport(RebalancePlan plan, ClusterLayout layout)
             ? $"nothing to do: {What} are as balanced as possible"
             : OutdatedMoves > 0
             ? $"{CountText.Of(plan.Moves.Count - OutdatedMoves, "partition was", "partitions were")} changed, and "
-                + $"{OutdatedMoves} were skipped because their topics changed meanwhile: run the command again"
+                + $"{OutdatedMoves} skipped because topics changed meanwhile: run the command again"
             : $"{What} are as balanced as possible: "
                 + $"{CountText.Of(plan.Moves.Count, "partition was", "partitions were")} changed");
         WriteNotes();

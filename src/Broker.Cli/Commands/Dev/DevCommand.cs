@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Broker.Cli.Output;
 using Broker.Model;
 using Broker.Testing;
 using Microsoft.Extensions.Logging;
@@ -78,14 +79,12 @@ internal sealed class DevCommand : Command
         if (bind is null && Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") == "true")
             await Console.Error.WriteLineAsync("broker: to serve clients outside this container, add --bind 0.0.0.0.");
         if (!IPAddress.IsLoopback(addresses.Bind))
-        {
-            await Console.Error.WriteLineAsync(
-                $"broker: a host that reaches {addresses.Bind} can use this cluster without authentication.");
-        }
+            await Console.Error.WriteLineAsync("broker: other hosts can use this cluster without authentication.");
 
         LogLevel level = parsed.GetValue(_verbose) ? LogLevel.Information : LogLevel.Warning;
-        var log = new DevLog(parsed.GetValue(_verbose), stop);
-        using ILoggerFactory loggers = LoggerFactory.Create(log.Configure);
+        ILoggerFactory all = LoggerFactory.Create(logging => ConsoleLogs.Add(logging, LogLevel.Trace));
+        using var log = new DevLog(all, stop);
+        ILoggerFactory loggers = parsed.GetValue(_verbose) ? all : log;
         string? directory = parsed.GetValue(_data)?.FullName;
         if (File.Exists(directory))
             throw new IOException($"{directory} is a file; --data needs a directory.");
@@ -110,7 +109,7 @@ internal sealed class DevCommand : Command
         void Show(TestCluster cluster, HostAndPort http)
         {
             DevBanner.Show(cluster, http, amqp);
-            log.IsReady = true;
+            log.MarkStarted();
         }
     }
 

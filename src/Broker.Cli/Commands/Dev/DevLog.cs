@@ -1,31 +1,45 @@
-using Broker.Cli.Output;
 using Microsoft.Extensions.Logging;
 
 namespace Broker.Cli.Commands.Dev;
 
-/// <summary>The log of <c>broker dev</c>, without the warnings that every start and stop would cause.</summary>
+/// <summary>The log of <c>broker dev</c>, without the warnings that an ordinary start or stop would cause.</summary>
 /// <remarks>
 /// The brokers start and stop together, so each reports the others as down. Each also warns that its listeners have no
 /// authentication, which the command reports once.
 /// </remarks>
-internal sealed class DevLog(bool isVerbose, CancellationToken stop)
+internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILoggerFactory
 {
-    private static readonly string[] Categories =
-        ["Broker.Replication.PeerMesh", "Broker.Controller", "Broker.Security", "Broker.Http"];
+    /// <summary>The names of events, which are those of their logging methods.</summary>
+    private static readonly string[] Expected = ["ProcessGone", "Relaying", "Fenced", "LogOpenPorts", "LogOpen"];
 
-    private volatile bool _isReady;
+    private volatile bool _hasStarted;
 
-    public bool IsReady
+    public void MarkStarted() => _hasStarted = true;
+
+    public ILogger CreateLogger(string categoryName) => new Logger(this, inner.CreateLogger(categoryName));
+
+    public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
+
+    public void Dispose() => inner.Dispose();
+
+    private bool Hides(EventId id) => (!_hasStarted || stop.IsCancellationRequested) && Expected.Contains(id.Name);
+
+    private sealed class Logger(DevLog log, ILogger inner) : ILogger
     {
-        get => _isReady;
-        set => _isReady = value;
-    }
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => inner.BeginScope(state);
 
-    public void Configure(ILoggingBuilder logging)
-    {
-        ConsoleLogs.Add(logging, LogLevel.Trace);
-        bool IsShown(LogLevel level) => level > LogLevel.Warning || (IsReady && !stop.IsCancellationRequested);
-        foreach (string category in isVerbose ? [] : Categories)
-            logging.AddFilter(category, IsShown);
+        public bool IsEnabled(LogLevel logLevel) => inner.IsEnabled(logLevel);
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter)
+        {
+            if (log.Hides(eventId))
+                return;
+
+            // As text: a generic call for each type of state would enlarge the native executable.
+            inner.Log(logLevel, eventId, formatter(state, exception), exception, static (text, _) => text);
+        }
     }
 }

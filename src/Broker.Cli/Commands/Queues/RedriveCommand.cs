@@ -60,7 +60,6 @@ internal sealed class RedriveCommand : ClientCommand
             + $"from '{result.DeadLetterTopic}'{(result.IsComplete ? "" : "; more remain")}");
         if (result.Skipped > 0)
             Console.WriteLine(
-                $"{CountText.Of(result.Skipped, "record")} skipped: not dead letters of this group, or without "
-                + "content");
+                $"{CountText.Of(result.Skipped, "record")} skipped: of another group, or without content");
     }
 }

@@ -121,7 +121,7 @@ internal sealed class ImportSchemasCommand : SchemaCommand
 
         Console.WriteLine(
             $"{(lookups is null ? "Would import" : "Imported")} {CountText.Of(plan.Additions.Count, "version")}; "
-            + $"{plan.Present} were already there"
+            + $"{CountText.Of(plan.Present, "was", "were")} already there"
             + (plan.Conflicts.Count > 0 ? $"; conflicts: {plan.Conflicts.Count}" : "")
             + (leftOut.Count > 0 ? $"; subjects left out: {leftOut.Count}" : ""));
     }

@@ -126,6 +126,7 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         List<string> skipped = [];
         Dictionary<string, TopicState> existing = await clusters.Target.TopicsAsync();
         Findings.Notes.AddRange(await clusters.DescribeExcludedAsync());
+        Findings.Notes.AddRange(await clusters.DescribeDeniedAsync());
         Findings.Problems.AddRange(await clusters.CheckVisibilityAsync());
         foreach (TopicState topic in await clusters.TopicsAsync())
         {

@@ -39,7 +39,7 @@ internal sealed class TargetSetup
     /// <summary>The ALLOWs that the target cannot have.</summary>
     public List<string> OmittedGrants { get; } = [];
 
-    /// <summary>A note for each kind of resource that the source does not support or has turned off.</summary>
+    /// <summary>Notes on those of Kafka's own listings that the source does not support or has turned off.</summary>
     public List<string> Unlisted { get; } = [];
 
     /// <summary>Broker configs are left out, because they would replace the target's own.</summary>
@@ -56,8 +56,8 @@ internal sealed class TargetSetup
             {
                 if (e.Code == ErrorCode.ClusterAuthorizationFailed)
                     setup.Findings.Problems.Add($"the source's {kind.Section} cannot be read: {e.Message}");
-                else
-                    setup.Unlisted.Add($"{kind.Section} are left out, because the source has no listing: {e.Message}");
+                else if (kind == ResourceKinds.Users || kind == ResourceKinds.Acls || kind == ResourceKinds.Quotas)
+                    setup.Unlisted.Add($"the source does not list {kind.Section}, so none are copied: {e.Message}");
             }
         }
 

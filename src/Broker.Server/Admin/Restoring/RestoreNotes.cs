@@ -20,7 +20,7 @@ internal static class RestoreNotes
         return missing is [] ? [] :
         [
             $"{name} is not covered by {CountText.Of(missing.Length, "ACL")} of the original, such as '{missing[0]}'. "
-            + "Add those that it needs with 'broker acl add'.",
+            + "Add what it needs with 'broker acl add'.",
         ];
 
         // The effect leaves out how the ACL names the resource.

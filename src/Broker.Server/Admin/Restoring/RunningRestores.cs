@@ -122,7 +122,7 @@ internal sealed class RunningRestores(
                    topic.Name, image.TopicRestores[topic.Id].Point, topic.Partitions.Count,
                    led.Count(each => each.IsDone), led.Sum(each => each.RemainingOffsets),
                    led.Select(each => each.Error).FirstOrDefault(error => error is not null)
-                       ?? (silent > 0 ? $"Waiting for the leaders of {silent} partitions." : null)),
+                       ?? (silent > 0 ? $"Waiting for {CountText.Of(silent, "partition leader")}." : null)),
         ];
     }
 

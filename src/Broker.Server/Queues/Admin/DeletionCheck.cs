@@ -109,8 +109,8 @@ internal sealed class DeletionCheck(
         if (jobs > 0 || letters?.Own > 0)
         {
             throw Refusal(
-                $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(letters?.Own ?? 0, "dead letter")} "
-                + "left to redrive; finish them, or discard them");
+                $"it has {CountText.Of(jobs, "unfinished job")} and {CountText.Of(letters?.Own ?? 0, "dead letter")}; "
+                + "finish them, or discard them");
         }
     }
 

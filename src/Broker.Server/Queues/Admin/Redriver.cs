@@ -44,8 +44,8 @@ internal sealed class Redriver(
     /// <summary>Limits the batches in memory.</summary>
     private readonly Turns _batches = new(4);
 
-    /// <summary>Keeps concurrent requests for one waiting dead letter from both finding it waiting.</summary>
-    private readonly Turns _conditionalCopies = new(1);
+    /// <summary>By a dead letter's position, so that concurrent requests cannot both find it waiting.</summary>
+    private readonly Turns[] _copies = [.. Enumerable.Range(0, 61).Select(_ => new Turns(1))];
 
     private RedriveEncoder Encoder => field ??= new(cluster, options, router.Decompression, time);
 
@@ -88,12 +88,7 @@ internal sealed class Redriver(
         }
     }
 
-    public Task<RedriveResponse> CopyAsync(CallContext call, RedriveRecordRequest request) =>
-        request is { OnlyIfWaiting: true, DryRun: false }
-            ? InTurnAsync(_conditionalCopies, call, () => CheckAndCopyAsync(call, request))
-            : CheckAndCopyAsync(call, request);
-
-    private async Task<RedriveResponse> CheckAndCopyAsync(CallContext call, RedriveRecordRequest request)
+    public async Task<RedriveResponse> CopyAsync(CallContext call, RedriveRecordRequest request)
     {
         (string group, int partition, long offset) = (request.Group, request.Partition, request.Offset);
         Require(call, request.DryRun ? AclOperation.Describe : AclOperation.Read, Resource.Group(group));
@@ -106,7 +101,10 @@ internal sealed class Redriver(
             throw new AdminException(
                 ErrorCode.ThrottlingQuotaExceeded, $"{call.Principal} exceeded a byte-rate quota.");
 
-        return await InTurnAsync(_batches, call, async () =>
+        Turns letter = _copies[unchecked((uint)(source.Id.Value.GetHashCode() + partition + offset)) % _copies.Length];
+        return await InTurnAsync(letter, call, () => InTurnAsync(_batches, call, CopyIfWantedAsync));
+
+        async Task<RedriveResponse> CopyIfWantedAsync()
         {
             // A read at a deleted or aborted offset returns a later record.
             string position = $"{source.Name}-{partition} at offset {offset}";
@@ -129,7 +127,7 @@ internal sealed class Redriver(
             }
 
             return new RedriveResponse(source.Name, Redriven: 1, Skipped: 0, IsComplete: true);
-        });
+        }
     }
 
     private static RedriveResponse ResponseOf(Destination source, RedriveCursor cursor, bool continues) => new(

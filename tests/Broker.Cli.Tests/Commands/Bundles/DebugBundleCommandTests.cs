@@ -53,7 +53,7 @@ public sealed class DebugBundleCommandTests(CliFixture cli) : IDisposable
             await cli.RunAsync("debug", "bundle", "--offline", "--data-dir", _folder, "-o", "/proc/b.zip");
 
         Assert.Equal(1, result.Code);
-        Assert.Matches("^broker: cannot create /proc/b.zip: .*read-only.*--output", result.Error);
+        Assert.Matches("^broker: cannot create /proc/b.zip: .*--output with a file in a writable", result.Error);
     }
 
     [Fact]

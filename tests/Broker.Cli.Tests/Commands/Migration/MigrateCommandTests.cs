@@ -115,7 +115,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         CliResult verify = await cli.RunAsync(["migrate", "verify", .. clusters]);
 
         Assert.All(
-            [plan, verify], result => Assert.Matches("note: acls are left out.*SECURITY_DISABLED", result.Output));
+            [plan, verify], result => Assert.Matches("note: .* does not list acls.*SECURITY_DISABLED", result.Output));
     }
 
     [Fact]
@@ -199,7 +199,7 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Topics_that_a_DENY_hides_from_the_user_are_a_problem_unless_they_are_excluded()
+    public async Task Topics_that_a_DENY_hides_from_the_user_are_reported_unless_they_are_excluded()
     {
         await _source.Users.SetPasswordAsync("team", "secret-X", token: Token);
         await _source.ApplyAsync("""
@@ -213,12 +213,15 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
         await using BrokerClient team = BrokerClient.Create(
             _clusters[0].ClientOptions with { Sasl = new() { Username = "team", Password = "secret-X" } });
         ClusterPair pair = Pair() with { Source = new(team, null, Token) };
+        Verification all = new(pair) { Parts = [] };
+
+        await all.RunAsync();
 
         Assert.Collection(
-            (await pair.CheckVisibilityAsync()).Order(),
-            problem => Assert.EndsWith("--exclude 'hr.*'", problem),
-            problem => Assert.EndsWith("--exclude 'pay'", problem));
-        Assert.Empty(await (pair with { Selection = new([], ["hr.*", "pay"]) }).CheckVisibilityAsync());
+            all.Findings.Notes.Where(note => note.Contains("DENY")).Order(),
+            note => Assert.EndsWith("--exclude 'hr.*'", note),
+            note => Assert.EndsWith("--exclude 'pay'", note));
+        Assert.Empty(await (pair with { Selection = new([], ["hr.*", "pay"]) }).DescribeDeniedAsync());
     }
 
     [Fact]

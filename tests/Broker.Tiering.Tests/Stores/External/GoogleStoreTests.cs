@@ -5,6 +5,7 @@ using Broker.Tiering.Stores.External;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Xunit;
 
 namespace Broker.Tiering.Tests.Stores.External;
@@ -13,6 +14,7 @@ namespace Broker.Tiering.Tests.Stores.External;
 public sealed class GoogleStoreTests : IAsyncLifetime
 {
     private readonly ConcurrentDictionary<string, byte[]> _objects = new();
+    private string? _target;
     private WebApplication _server = null!;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -40,6 +42,15 @@ public sealed class GoogleStoreTests : IAsyncLifetime
         (await store.PutAsync("k", new byte[] { 3 }, Token)).ThrowIfFailed();
         Assert.Equal([3], (await store.GetAsync("k", Token)).OrThrow());
         Assert.True((await AccessTest.HasConditionalWritesAsync(store, "test", Token)).OrThrow());
+    }
+
+    // Google signs the path with its reserved characters encoded, and this signature uses the path as it is sent.
+    [Fact]
+    public async Task The_path_is_sent_in_its_canonical_form()
+    {
+        using IObjectStore store = Open("gs://bucket/a=b");
+        (await store.CreateAsync("k", new byte[1], Token)).ThrowIfFailed();
+        Assert.Equal("/bucket/a%3Db/k", _target);
     }
 
     [Fact]
@@ -89,6 +100,7 @@ public sealed class GoogleStoreTests : IAsyncLifetime
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body);
         string key = request.Path;
+        _target = context.Features.Get<IHttpRequestFeature>()!.RawTarget;
         bool Has(string prefix) =>
             request.Headers.Keys.Any(name => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
         Task FailAsync(int status, string code)
