@@ -9,10 +9,7 @@ public sealed class DiskFaultTests
     [Fact]
     public async Task A_full_disk_hands_leadership_over_and_recovers_by_itself()
     {
-        // The old leader learns the outcome from the next one, and a slow election can outlast the default limit.
-        ClusterOptions options = new();
-        await using TestCluster cluster = await TestCluster.StartAsync(
-            options with { Host = options.Host with { UncertainLimit = TimeSpan.FromMinutes(1) } });
+        await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.ProposeAsync(0, 10);
         TestBroker full = await cluster.LeaderAsync();
         Replica replica = full.ReplicaOf(TestCluster.Group());
@@ -21,8 +18,9 @@ public sealed class DiskFaultTests
         TestProposal proposal = TestCluster.Propose(full, "record 10");
         await Eventually.BecomesTrue(() => replica.Status is { IsStorageFull: true, IsLeader: false });
 
-        // Its followers had room: what it could not store itself was committed without it.
-        Assert.Null((await proposal.Outcome).Failure);
+        // The followers commit the record without it, as the last line checks. If it steps down before both have
+        // responded, it cannot learn that: a heartbeat's commit index stops at what its receiver has flushed.
+        Assert.True((await proposal.Outcome).Failure is null or ProposalFailure.Unknown);
         await cluster.ProposeAsync(11, 10);
         Assert.NotEqual(full, await cluster.LeaderAsync());
         full.FileSystem.IsFull = false;
