@@ -148,7 +148,7 @@ public sealed class RestoredCopyTests
         Metadata.TopicImage topic = new(default, "orders", Metadata.PartitionTable.Of([]), empty.ConfigsOfGroup(""));
 
         Assert.Empty(RestoreNotes.OfAcls(image, image, topic, "orders"));
-        Assert.StartsWith("2 ACLs", RestoreNotes.OfAcls(image, image, topic, "orders2").Single());
+        Assert.Contains("by 2 ACLs", RestoreNotes.OfAcls(image, image, topic, "orders2").Single());
         Assert.StartsWith("2 ACLs", RestoreNotes.OfAcls(image, image, topic, "granted").Single());
         Assert.StartsWith("3 ACLs", RestoreNotes.OfAcls(image, empty, topic, "orders").Single());
     }

@@ -38,7 +38,7 @@ public sealed class ProduceCommandTests(CliFixture cli)
 
     [Fact]
     public async Task Lines_that_end_in_carriage_returns_cause_a_warning() => Assert.Matches(
-        "line 1: a carriage return.*\n1 records",
+        "line 1: a carriage return.*\n1 record ",
         (await cli.PipeAsync("a\rb\r", "produce", await cli.NewTopicAsync())).Error);
 
     [Fact]
