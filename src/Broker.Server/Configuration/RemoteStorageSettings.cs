@@ -91,7 +91,7 @@ internal static class RemoteStorageSettings
 
     private static readonly Setting<bool> ConditionalWrites = SettingKind.Flag(
         "remote.storage.require.conditional.writes", true,
-        "Writes nothing to a store that ignores conditional writes, which keep other clusters out of the prefix.");
+        "Uploads no data to a store that ignores conditional writes, which keep other clusters out of the prefix.");
 
     public static IReadOnlyList<SettingDefinition> All { get; } =
     [

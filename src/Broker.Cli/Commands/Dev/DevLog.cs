@@ -12,6 +12,9 @@ internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILo
     /// <summary>The names of events, which are those of their logging methods.</summary>
     private static readonly string[] Expected = ["ProcessGone", "Relaying", "Fenced", "LogOpenPorts", "LogOpen"];
 
+    /// <summary>Why a broker that is still starting rejects a peer. Other rejections are shown.</summary>
+    private static readonly string[] NotReady = ["is not running on this broker", "does not serve clients yet"];
+
     private volatile bool _hasStarted;
 
     public void MarkStarted() => _hasStarted = true;
@@ -22,7 +25,8 @@ internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILo
 
     public void Dispose() => inner.Dispose();
 
-    private bool Hides(EventId id) => (!_hasStarted || stop.IsCancellationRequested) && Expected.Contains(id.Name);
+    private bool Hides(EventId id, string message) => (!_hasStarted || stop.IsCancellationRequested)
+        && (Expected.Contains(id.Name) || NotReady.Any(reason => message.EndsWith(reason, StringComparison.Ordinal)));
 
     private sealed class Logger(DevLog log, ILogger inner) : ILogger
     {
@@ -35,11 +39,10 @@ internal sealed class DevLog(ILoggerFactory inner, CancellationToken stop) : ILo
             LogLevel logLevel, EventId eventId, TState state, Exception? exception,
             Func<TState, Exception?, string> formatter)
         {
-            if (log.Hides(eventId))
-                return;
-
             // As text: a generic call for each type of state would enlarge the native executable.
-            inner.Log(logLevel, eventId, formatter(state, exception), exception, static (text, _) => text);
+            string message = formatter(state, exception);
+            if (!log.Hides(eventId, message))
+                inner.Log(logLevel, eventId, message, exception, static (text, _) => text);
         }
     }
 }

@@ -51,7 +51,8 @@ internal sealed class PerfReport(string mode, PerfPlan plan, PerfRun run, Except
 
     private static void Print(string name, PerfResult result)
     {
-        Console.WriteLine($"{name}: {result.Records:N0} records in {result.Seconds:F2} s, "
+        string noun = result.Records == 1 ? "record" : "records";
+        Console.WriteLine($"{name}: {result.Records:N0} {noun} in {result.Seconds:F2} s, "
             + $"{result.RecordsPerSecond:N0} records/s, {result.MibPerSecond:F2} MiB/s");
         if (result.Latency is { } ms)
         {

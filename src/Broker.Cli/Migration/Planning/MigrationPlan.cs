@@ -73,7 +73,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
         }
         catch (UsageException refusal)
         {
-            Findings.Problems.AddRange(refusal.Lines);
+            Findings.Problems.AddRange(refusal.Lines.Where(line => line != Problems.NothingChanged)
+                .Select(line => $"in the target: {line}"));
         }
     }
 

@@ -3,6 +3,8 @@ namespace Broker.Cli.Setup.Files;
 /// <summary>Collects the mistakes of a setup file, so that one run reports them all.</summary>
 internal sealed class Problems(string path)
 {
+    public const string NothingChanged = "Nothing was changed.";
+
     private const int MaxReported = 100;
     private const int MaxLength = 1000;
 
@@ -29,7 +31,7 @@ internal sealed class Problems(string path)
         throw new UsageException(
         [
             .. _found.OrderBy(each => each.Line).Select(each => Locate(each.Line, each.Text)),
-            _found.Count == MaxReported ? "There may be more errors. Nothing was changed." : "Nothing was changed.",
+            _found.Count == MaxReported ? $"There may be more errors. {NothingChanged}" : NothingChanged,
         ]);
     }
 }

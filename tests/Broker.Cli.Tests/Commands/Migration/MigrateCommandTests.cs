@@ -119,6 +119,20 @@ public sealed class MigrateCommandTests(CliFixture cli) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task What_the_target_refuses_is_one_problem()
+    {
+        await using TestCluster open = await TestCluster.StartAsync(1, Token);
+        await _source.ApplyAsync(
+            """{topics: [{name: t}], acls: [{principal: "User:a", topic: t, operations: [Read]}]}""");
+
+        CliResult plan = await cli.RunAsync(
+            "migrate", "plan", "-o", _folder, "--from-profile", ProfileOf(0), "-b", open.BootstrapServers);
+
+        Assert.Matches("problem: in the target: .*cannot list ACLs", plan.Output);
+        Assert.DoesNotContain("Nothing was changed", plan.Output);
+    }
+
+    [Fact]
     public async Task Records_that_the_source_would_now_refuse_are_copied()
     {
         await _source.ApplyAsync("topics: [{name: t, partitions: 1}]");
