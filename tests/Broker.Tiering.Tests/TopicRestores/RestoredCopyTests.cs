@@ -149,7 +149,7 @@ public sealed class RestoredCopyTests
 
         Assert.Empty(RestoreNotes.OfAcls(image, image, topic, "orders"));
         Assert.Contains("by 2 ACLs", RestoreNotes.OfAcls(image, image, topic, "orders2").Single());
-        Assert.StartsWith("2 ACLs", RestoreNotes.OfAcls(image, image, topic, "granted").Single());
-        Assert.StartsWith("3 ACLs", RestoreNotes.OfAcls(image, empty, topic, "orders").Single());
+        Assert.Contains("by 2 ACLs", RestoreNotes.OfAcls(image, image, topic, "granted").Single());
+        Assert.Contains("by 3 ACLs", RestoreNotes.OfAcls(image, empty, topic, "orders").Single());
     }
 }
