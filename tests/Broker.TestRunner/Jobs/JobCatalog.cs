@@ -107,9 +107,9 @@ internal static class JobCatalog
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
         new("sites", "Commands.SiteCommandTests."),
         new("production-sites", "Production.Sites."),
-        new("detection", "Detection.") { Parts = 3 },
-        new("histories", "Checkers.LargeHistoryTests.") { Parts = 3, Lane = Lane.Background },
-        new("") { Parts = 3 },
+        new("detection", "Detection.") { Parts = 7 },
+        new("histories", "Checkers.LargeHistoryTests.") { Parts = 7, Lane = Lane.Background },
+        new("") { Parts = 4 },
     ];
 
     private static readonly Dictionary<string, Entry[]> BySuite = new()
