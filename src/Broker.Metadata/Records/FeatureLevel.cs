@@ -215,4 +215,7 @@ public static class FeatureLevel
 
     /// <summary>The image stores the level at which its cluster was created.</summary>
     internal const int CreationLevels = 12;
+
+    /// <summary>A redrive leases the dead letters that it copies from their partition's leader.</summary>
+    internal const int RedriveLeases = 12;
 }

@@ -29,6 +29,8 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(3);
     private static readonly ShareStateResult NotLeader = new(ErrorCode.NotLeaderOrFollower);
 
+    private readonly LetterLeases _leases = new(time);
+
     public void Serve() => mesh.Serve(Call, (_, call, _) => new(RunLocallyAsync(call.Group, call.Steps())));
 
     public Task<ShareStateResult[]> DescribeAsync(
@@ -199,6 +201,10 @@ internal sealed class ShareStates(IClusterView cluster, PeerMesh mesh, ShareRepl
             case Fence(long deletion):
                 return replica.IsLeading && await new FenceProposal(deletion).ProposeAsync(replica.Partition.Replica)
                     ? new(ErrorCode.None)
+                    : NotLeader;
+            case Letters({ Action: LetterAction.Lease or LetterAction.SharedLease or LetterAction.Release } lease):
+                return replica.IsLeading
+                    ? new(ErrorCode.None) { Letters = _leases.Serve(step.Partition, lease) }
                     : NotLeader;
             case Letters(LetterRequest request):
                 return await LetterService.ServeAsync(replica, request) is { } report

@@ -26,6 +26,8 @@ public sealed class StateOperationTests
             (new Trim(), false, "null", ",'Trims':true"),
             (new Fence(3), false, "null", ",'Fence':3"),
             (new Letters(new(LetterAction.List, [])), false, "null,'Letters':{'Action':1,'Ranges':[]}", ""),
+            (new Letters(new(LetterAction.Release, [], Guid.AllBitsSet)), false,
+                $"null,'Letters':{{'Action':7,'Ranges':[],'Holder':'{Guid.AllBitsSet}'}}", ""),
         ];
         foreach ((StateOperation operation, bool replaces, string target, string flags) in all)
         {

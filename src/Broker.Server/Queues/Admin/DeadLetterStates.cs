@@ -15,20 +15,40 @@ namespace Broker.Server.Queues.Admin;
 /// </summary>
 internal sealed class DeadLetterStates(IClusterView cluster, ShareStates states)
 {
+    public bool HasLeases => cluster.Image.Level >= FeatureLevel.RedriveLeases;
+
     public bool AreKeptFor(Destination topic) =>
         topic.IsDeadLetterTopic && cluster.Image.Level >= FeatureLevel.QueuePolicies;
 
     /// <exception cref="AdminException">The partition has no reachable leader.</exception>
-    public async Task<LetterReport> SendAsync(
-        CallContext call, Destination topic, int partition, LetterAction action, params LetterRange[] ranges)
-    {
-        if (!AreKeptFor(topic) || ranges.All(range => range.First >= range.End))
-            return new(ranges.Sum(range => Math.Max(0, range.End - range.First)), []);
+    public Task<LetterReport> SendAsync(
+        CallContext call, Destination topic, int partition, LetterAction action, params LetterRange[] ranges) =>
+        SendAsync(call, topic, partition, new LetterRequest(action, ranges));
 
-        (PartitionId, LetterRequest) request = (new(topic.Id, partition), new(action, ranges));
-        return await states.LettersAsync([request], call.Timeout, call.Cancellation) is [{ Letters: { } report }]
+    /// <exception cref="AdminException">The partition has no reachable leader.</exception>
+    public async Task<LetterReport> SendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
+    {
+        if (!AreKeptFor(topic) || request.Ranges.All(range => range.First >= range.End))
+            return new(request.Ranges.Sum(range => Math.Max(0, range.End - range.First)), []);
+
+        (PartitionId, LetterRequest) step = (new(topic.Id, partition), request);
+        return await states.LettersAsync([step], call.Timeout, call.Cancellation) is [{ Letters: { } report }]
             ? report
             : throw new AdminException(
                 ErrorCode.LeaderNotAvailable, $"{topic.Name}-{partition} has no reachable leader");
+    }
+
+    /// <summary>For a change that is needed even if the caller has left. False without a reachable leader.</summary>
+    public async Task<bool> TrySendAsync(CallContext call, Destination topic, int partition, LetterRequest request)
+    {
+        try
+        {
+            await SendAsync(call with { Cancellation = AuditLog.Uncancelled }, topic, partition, request);
+            return true;
+        }
+        catch (AdminException)
+        {
+            return false;
+        }
     }
 }

@@ -44,9 +44,6 @@ internal sealed class Redriver(
     /// <summary>Limits the batches in memory.</summary>
     private readonly Turns _batches = new(4);
 
-    /// <summary>By a dead letter's position, so that concurrent requests cannot both find it waiting.</summary>
-    private readonly Turns[] _copies = [.. Enumerable.Range(0, 61).Select(_ => new Turns(1))];
-
     private RedriveEncoder Encoder => field ??= new(cluster, options, router.Decompression, time);
 
     private BrokerOptions Options => options.At(cluster.Image);
@@ -76,8 +73,7 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: true);
         try
         {
-            RedriveResponse step =
-                await InTurnAsync(_batches, call, () => MoveAsync(call, session, request, source, cursor));
+            RedriveResponse step = await InTurnAsync(call, () => MoveAsync(call, session, request, source, cursor));
             return step.Cursor is null && !request.DryRun && await space.FreeAsync(call, request.Group, source.Id)
                 ? step with { IsComplete = false }
                 : step;
@@ -101,8 +97,7 @@ internal sealed class Redriver(
             throw new AdminException(
                 ErrorCode.ThrottlingQuotaExceeded, $"{call.Principal} exceeded a byte-rate quota.");
 
-        Turns letter = _copies[unchecked((uint)(source.Id.Value.GetHashCode() + partition + offset)) % _copies.Length];
-        return await InTurnAsync(letter, call, () => InTurnAsync(_batches, call, CopyIfWantedAsync));
+        return await InTurnAsync(call, CopyIfWantedAsync);
 
         async Task<RedriveResponse> CopyIfWantedAsync()
         {
@@ -117,7 +112,8 @@ internal sealed class Redriver(
                 ErrorCode.InvalidRequest,
                 $"The record in {position} is not a dead letter of '{group}', or it has only its origin. "
                 + "Check its broker-dlq-group and broker-dlq-omitted headers."));
-            if (request.OnlyIfWaiting && !await IsWaitingAsync(call, group, source, partition, offset))
+            await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
+            if (request.OnlyIfWaiting && !await LeaseIfWaitingAsync(call, lease, source, request))
                 return new RedriveResponse(source.Name, Redriven: 0, Skipped: 1, IsComplete: true);
             if (!request.DryRun)
             {
@@ -142,11 +138,27 @@ internal sealed class Redriver(
     }
 
     private async Task<bool> IsWaitingAsync(
-        CallContext call, string group, Destination source, int partition, long offset)
+        CallContext call, string group, Destination source, int partition, LetterRange letter) =>
+        !await IsPassedAsync(call, group, source, partition, letter.First, requireStable: true)
+        && (await contents.Letters.SendAsync(call, source, partition, LetterAction.Count, letter)).Unsettled > 0;
+
+    /// <summary>False if the letter is not waiting. A dry run takes no lease.</summary>
+    private async Task<bool> LeaseIfWaitingAsync(
+        CallContext call, RedriveLease lease, Destination source, RedriveRecordRequest request)
     {
-        LetterRange letter = new(offset, offset + 1);
-        return !await IsPassedAsync(call, group, source, partition, offset, requireStable: true)
-            && (await contents.Letters.SendAsync(call, source, partition, LetterAction.Count, letter)).Unsettled > 0;
+        LetterRange letter = new(request.Offset, request.Offset + 1);
+        for (long start = time.GetTimestamp(); time.GetElapsedTime(start) < HoldTimeout;)
+        {
+            // Only a check that follows the lease stays true.
+            bool mayCopy = request.DryRun || await lease.TryTakeAsync(LetterAction.Lease, letter);
+            bool isWaiting = await IsWaitingAsync(call, request.Group, source, request.Partition, letter);
+            if (mayCopy || !isWaiting)
+                return isWaiting;
+            await Task.Delay(HoldRetry, time, call.Cancellation);
+        }
+
+        throw new AdminException(
+            ErrorCode.ConcurrentTransactions, "Another redrive is copying this dead letter. Try again when it ends.");
     }
 
     private async Task CopyOneAsync(
@@ -183,20 +195,9 @@ internal sealed class Redriver(
             $"an open transaction has acknowledged a dead letter in {source.Name}-{partition}; try again when it ends");
     }
 
-    private async Task<bool> TryMarkAsync(
-        CallContext call, Destination source, int partition, LetterAction action, LetterRange[] ranges)
-    {
-        try
-        {
-            call = call with { Timeout = call.Timeout / 3, Cancellation = AuditLog.Uncancelled };
-            await contents.Letters.SendAsync(call, source, partition, action, ranges);
-            return true;
-        }
-        catch (AdminException)
-        {
-            return false;
-        }
-    }
+    private Task<bool> TryMarkAsync(
+        CallContext call, Destination source, int partition, LetterAction action, LetterRange[] ranges) =>
+        contents.Letters.TrySendAsync(call with { Timeout = call.Timeout / 3 }, source, partition, new(action, ranges));
 
     private async Task<RedriveResponse> BeginAsync(
         CallContext call, ICallerSession session, RedriveStepRequest request, Destination source)
@@ -222,9 +223,18 @@ internal sealed class Redriver(
             return ResponseOf(source, cursor, continues: false);
 
         var batch = new RedriveBatch(call, session, groups, Encoder, group, request.TargetTopic, request.DryRun);
+        RedriveCursor before = cursor;
         (cursor, bool isAtLimit) = await FillAsync(call, batch, source, cursor, partition, request.MaxRecords);
         if (transaction is not null)
         {
+            await using RedriveLease lease = new(contents.Letters, call, source, partition, ids.NewGuid());
+            if (!await lease.TryTakeAsync(LetterAction.SharedLease, batch.Ranges()))
+            {
+                // A single redrive is copying one of the letters, so the caller repeats this step.
+                await Task.Delay(LongestPause, time, call.Cancellation);
+                return ResponseOf(source, before, continues: true);
+            }
+
             int handled = batch.RemoveSettled(await ClaimAsync(call, source, partition, batch.Ranges()));
             (cursor, isAtLimit) = (cursor with { Redriven = cursor.Redriven - handled }, isAtLimit && handled == 0);
             long copiedFrom = Math.Max(
@@ -335,17 +345,16 @@ internal sealed class Redriver(
         return pause > LongestPause;
     }
 
-    private static async Task<RedriveResponse> InTurnAsync(
-        Turns turns, CallContext call, Func<Task<RedriveResponse>> step)
+    private async Task<RedriveResponse> InTurnAsync(CallContext call, Func<Task<RedriveResponse>> step)
     {
-        await turns.EnterAsync(call.Cancellation);
+        await _batches.EnterAsync(call.Cancellation);
         try
         {
             return await step();
         }
         finally
         {
-            turns.Leave();
+            _batches.Leave();
         }
     }
 

@@ -1,6 +1,7 @@
 using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
+using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Routing.Requests;
 using Broker.Server.Services;
@@ -131,20 +132,63 @@ public sealed class DeadLetterStateTests : IDisposable
         Settle(session, Settlement.Accept, Receipts(Receive(session, count: 1)));
 
         Assert.Equal([1, 1, 0, 1], Array.ConvertAll<long, long>([0, 1, 2, 2], offset =>
-            Run(QueueOperations.RedriveRecord, new("jobs", 0, offset) { OnlyIfWaiting = true }).Skipped));
+            Run(QueueOperations.RedriveRecord, IfWaiting(offset)).Skipped));
         Assert.Equal("c", _world.Drain(seconds: 1));
         Assert.Equal("c", RedriveRecord(2));
     }
 
     [Fact]
-    public void Concurrent_single_redrives_through_one_broker_copy_a_waiting_dead_letter_once()
+    public void Concurrent_single_redrives_through_all_brokers_copy_a_waiting_dead_letter_once()
     {
-        RedriveRecordRequest request = new("jobs", 0, 1) { OnlyIfWaiting = true };
         Task<RedriveResponse>[] calls =
-            [.. Enumerable.Range(0, 8).Select(_ => Brokers.Start(Entry, QueueOperations.RedriveRecord, request))];
+        [
+            .. from seat in Brokers.World.Seats
+               from _ in Enumerable.Range(0, 8)
+               select Brokers.Start(seat.Id, QueueOperations.RedriveRecord, IfWaiting(1)),
+        ];
 
         Assert.Equal(1, calls.Sum(call => Brokers.Finish(call).Redriven));
         Assert.Equal("b", _world.Drain(seconds: 1));
+        Assert.Equal("a c d", Redrive());
+    }
+
+    [Fact]
+    public void A_single_redrive_at_any_point_of_a_whole_one_adds_no_copy()
+    {
+        Assert.Equal("a b c d", Redrive());
+        List<long> singleCopies = [];
+        for (int events = 0, offset = 4; singleCopies is not [.., 0, 0, 0, 0, 0]; events += 10, offset++)
+        {
+            _world.Send("e");
+            Brokers.Work(Entry, _world.Queue, Settlement.Reject);
+            RedriveStepRequest step = new("jobs", Cursor: Run(QueueOperations.Redrive, new("jobs")).Cursor);
+            Task<RedriveResponse> whole = Brokers.Start(Entry, QueueOperations.Redrive, step);
+            int left = events;
+            Brokers.Until(() => left-- <= 0);
+            singleCopies.Add(Run(QueueOperations.RedriveRecord, IfWaiting(offset)).Redriven);
+
+            Assert.Equal(1, singleCopies[^1] + Brokers.Finish(whole).Redriven);
+            Assert.Equal("e", _world.Drain(seconds: 1));
+        }
+
+        Assert.Contains(1, singleCopies);
+    }
+
+    [Fact]
+    public void A_lease_that_is_never_released_delays_redrives_only_until_it_expires()
+    {
+        LetterRequest lease = new(LetterAction.Lease, [new(1, 2)], Guid.AllBitsSet);
+        Brokers.Run(Entry, () => Brokers.World.Seat(Entry).Node!.Services!.ShareStates!.LettersAsync(
+            [(new(_letters.Id, 0), lease)], Caller.Timeout, default));
+
+        RedriveStepRequest step = new("jobs", Cursor: Run(QueueOperations.Redrive, new("jobs")).Cursor);
+        Assert.Equal(step.Cursor, Run(QueueOperations.Redrive, step).Cursor);
+        var refusal = Assert.Throws<AdminException>(() => Run(QueueOperations.RedriveRecord, IfWaiting(1)));
+        Assert.Equal(ErrorCode.ConcurrentTransactions, refusal.Code);
+        Assert.Equal(1, Run(QueueOperations.RedriveRecord, IfWaiting(1) with { DryRun = true }).Redriven);
+        Assert.Equal(1, Run(QueueOperations.RedriveRecord, IfWaiting(2)).Redriven);
+        Assert.Equal("c", _world.Drain(seconds: 1));
+        Assert.Equal("a b d", Redrive());
     }
 
     [Fact]
@@ -168,6 +212,8 @@ public sealed class DeadLetterStateTests : IDisposable
         AssertWaiting(1);
         Assert.Equal("d", Redrive());
     }
+
+    private static RedriveRecordRequest IfWaiting(long offset) => new("jobs", 0, offset) { OnlyIfWaiting = true };
 
     /// <summary>The description, a dry run and the deletion check must agree.</summary>
     private void AssertWaiting(int expected)
