@@ -30,7 +30,7 @@ internal sealed class MigrateMessagesCommand : ClientCommand
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only count the messages" };
 
     public MigrateMessagesCommand()
-        : base("messages", "Move the messages of RabbitMQ's queues to the queues of the same names")
+        : base("messages", "Move the messages of queues in RabbitMQ or another cluster to those of the same names")
     {
         Options.AddAll(_from, _host, _queues, _follow, _dryRun, _format);
     }
@@ -50,7 +50,7 @@ internal sealed class MigrateMessagesCommand : ClientCommand
                 + "and check the user's ACLs");
         }
 
-        await source.ConnectAsync(token);
+        await source.ConnectAsync(client.ClientConnections, token);
         QueueDefinition[] queues = named is [] ? [.. targets.Values] : Array.ConvertAll(named, name => targets[name]);
         BacklogMove move = new(source, client, queues)
         {
@@ -64,7 +64,8 @@ internal sealed class MigrateMessagesCommand : ClientCommand
         {
             Console.Error.WriteLine(
                 $"AMQP cannot list the source's queues, so only the {queues.Length} of this cluster were checked. "
-                + "Before you remove the source, check with 'rabbitmqctl list_queues' that no other has messages.");
+                + "Before you remove the source, check with 'rabbitmqctl list_queues' or 'broker queue list' "
+                + "that it has no messages left.");
         }
 
         bool isComplete = parsed.GetValue(_dryRun) || move.Follows || results.All(each => each.Remaining == 0);

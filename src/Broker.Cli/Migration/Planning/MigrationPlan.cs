@@ -135,7 +135,8 @@ internal sealed class MigrationPlan(ClusterPair clusters)
             {
                 skipped.Add(topic.Name);
                 (topic.Configs.IsQueue && await HasRecordsAsync(topic) ? Findings.Problems : Findings.Notes).Add(
-                    $"the records of '{topic.Name}' are not copied; drain it until they are deleted, or --exclude it");
+                    $"the records of '{topic.Name}' are not copied; drain it until they are deleted, or --exclude it"
+                    + (topic.Configs.IsQueue ? " and move them last with `broker migrate messages`" : ""));
             }
             else if (topic.Name is ['.', ..])
             {

@@ -42,8 +42,8 @@ internal sealed class QueueMove(RabbitSource source, Producer producer, QueueDef
     {
         QueueDeclareOk? state = await source.DescribeAsync(Name, CancellationToken.None);
         (Exists, Remaining) = (state is not null, state?.MessageCount ?? 0);
-        Problem ??= state is null ? "RabbitMQ has no such queue"
-            : state.ConsumerCount > 0 ? "it has consumers at RabbitMQ; stop them first"
+        Problem ??= state is null ? "the source has no such queue"
+            : state.ConsumerCount > 0 ? "it has consumers at the source; stop them first"
             : null;
     });
 
@@ -63,7 +63,7 @@ internal sealed class QueueMove(RabbitSource source, Producer producer, QueueDef
         }
         catch (OperationInterruptedException e)
         {
-            Problem ??= $"RabbitMQ ended the transfer: {e.ShutdownReason?.ReplyText ?? e.Message}";
+            Problem ??= $"the source ended the transfer: {e.ShutdownReason?.ReplyText ?? e.Message}";
         }
         catch (Exception e) when (e is RequestException or IOException or FormatException or TimeoutException)
         {

@@ -1,10 +1,12 @@
 using System.Net.Security;
+using Broker.Client.Access;
+using Broker.Protocol.Admin.Connections;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 
 namespace Broker.Cli.Migration.RabbitMq;
 
-/// <summary>The connection to the RabbitMQ whose messages are moved. Thread-safe.</summary>
+/// <summary>The connection to RabbitMQ, or another cluster, whose messages are moved. Thread-safe.</summary>
 internal sealed class RabbitSource : IAsyncDisposable
 {
     public const string PasswordVariable = "BROKER_FROM_PASSWORD";
@@ -15,7 +17,7 @@ internal sealed class RabbitSource : IAsyncDisposable
     {
         // After a recovery, acknowledgements would name other messages.
         AutomaticRecoveryEnabled = false,
-        ClientProvidedName = "broker migrate messages",
+        ClientProvidedName = $"broker migrate messages {Guid.NewGuid():N}",
         MaxInboundMessageBodySize = 512 << 20,
     };
 
@@ -42,7 +44,7 @@ internal sealed class RabbitSource : IAsyncDisposable
 
     public string VirtualHost => _factory.VirtualHost;
 
-    public async Task ConnectAsync(CancellationToken token)
+    public async Task ConnectAsync(IConnectionClient target, CancellationToken token)
     {
         try
         {
@@ -51,16 +53,15 @@ internal sealed class RabbitSource : IAsyncDisposable
         catch (BrokerUnreachableException e)
         {
             throw new IOException(
-                $"cannot connect to RabbitMQ at {_factory.Endpoint}: {e.GetBaseException().Message.TrimEnd('.')}. "
+                $"cannot connect to the source {_factory.Endpoint}: {e.GetBaseException().Message.TrimEnd('.')}. "
                 + $"Check that this is its AMQP port {(_factory.Ssl.Enabled ? "with" : "without")} TLS, and check "
                 + $"the vhost, the user and {PasswordVariable}.");
         }
 
-        // Moving a queue into itself would never end.
         if (_connection.ServerProperties?.TryGetValue("product", out object? name) == true
             && name is byte[] text && "Broker"u8.SequenceEqual(text))
         {
-            throw new UsageException("--from is not RabbitMQ; to move from a cluster, see `broker migrate plan`");
+            await RequireOtherClusterAsync(target, token);
         }
     }
 
@@ -86,5 +87,26 @@ internal sealed class RabbitSource : IAsyncDisposable
             return;
         await _connection.AbortAsync();
         await _connection.DisposeAsync();
+    }
+
+    /// <summary>
+    /// Moving a queue into itself would never end. Addresses and cluster ids prove nothing, so this looks for its own
+    /// connection among those of the target.
+    /// </summary>
+    private async Task RequireOtherClusterAsync(IConnectionClient target, CancellationToken token)
+    {
+        ConnectionPage own = await target.ListAsync(new(ClientId: _factory.ClientProvidedName), token);
+        if (own.Total > 0)
+        {
+            throw new UsageException("the source and the target are the same cluster; "
+                + "name the source with --from, and the target with --bootstrap-server");
+        }
+
+        if (own.Unavailable is [int broker, ..])
+        {
+            throw new IOException(
+                $"cannot check that --from is another cluster, because broker {broker} of the target did not list its "
+                + "connections; try again when the target is healthy, and its upgrade is finalized");
+        }
     }
 }
