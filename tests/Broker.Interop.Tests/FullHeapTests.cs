@@ -34,8 +34,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
         ("memory_used_bytes tail_cache", "memory_limit_bytes tail_cache", 8),
         ("amqp_memory_used_bytes state", "amqp_memory_limit_bytes state", 1),
 
-        // These two have the size of the AMQP budgets.
-        ("transient_memory_bytes", "amqp_memory_limit_bytes state", 1),
+        // This one has the size of the AMQP budgets.
         ("exchange_unwritten_bytes", "amqp_memory_limit_bytes state", 4),
     ];
 
@@ -96,6 +95,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             await storage.PrepareAsync(client, Token);
             await traffic.PrepareAsync();
             await traffic.OpenIdleConnectionsAsync(IdleConnections);
+            await traffic.FillTransientMemoryAsync();
             schemas = await FillRegistryAsync();
             await state.FillAsync(5, StateKind.SharePartitions);
             foreach (StateKind kind in SmallHeaps.Stored)
@@ -112,6 +112,7 @@ public sealed class FullHeapTests(ITestOutputHelper output) : IDisposable
             await UntilFilledAsync(target, traffic, stored, Budgets, Loads);
 
             var running = await BrokerMetrics.ByBudgetAsync(target, Token);
+            Assert.True(TrafficFlood.IsTransientMemoryFull(running));
             storage.StartStalledWrites();
             await ChildProcess.RunAsync("kill", ["-STOP", $"{cluster.Broker(3).ProcessId}"]);
             await UntilFilledAsync(target, traffic, running, [], [("peer_dropped_total", 1)]);

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using Broker.Interop.Tests.Upgrades;
 using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Protocol.Records;
@@ -49,7 +50,11 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
 
     private CancellationToken Token => _stop.Token;
 
-    /// <summary>Declares the queues, which a full metadata budget would refuse, and fills the one in memory.</summary>
+    /// <summary>Backlogs move to disk at half of their budget, which has the size of the AMQP budgets.</summary>
+    public static bool IsTransientMemoryFull(Dictionary<string, long> metrics) => metrics["transient_disk_bytes"] > 0
+        && metrics["transient_memory_bytes"] + Body.Length > metrics["amqp_memory_limit_bytes state"] / 2;
+
+    /// <summary>Declares the queues, which a full metadata budget would refuse, and fills the transient one.</summary>
     public async Task PrepareAsync()
     {
         _owner = await _amqp.CreateConnectionAsync(Token);
@@ -66,6 +71,19 @@ internal sealed class TrafficFlood(BrokerProcess broker, int amqpPort) : IAsyncD
             await transaction.TxSelectAsync(Token);
             await transaction.BasicPublishAsync("", Durable, Body, Token);
         }
+    }
+
+    /// <summary>Publishes until one more message would move the transient queue's backlog to disk again.</summary>
+    public async Task FillTransientMemoryAsync()
+    {
+        await using IChannel channel = await _owner!.CreateChannelAsync(new(true, true), Token);
+        await Deadline.UntilAsync("full transient memory", TimeSpan.FromMinutes(1), async () =>
+        {
+            if (IsTransientMemoryFull(await BrokerMetrics.ByBudgetAsync(broker, Token)))
+                return true;
+            await channel.BasicPublishAsync("", Transient, Body, Token);
+            return false;
+        });
     }
 
     public async Task OpenIdleConnectionsAsync(int count)
