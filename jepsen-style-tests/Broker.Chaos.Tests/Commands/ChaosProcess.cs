@@ -64,6 +64,6 @@ internal sealed class ChaosProcess : IDisposable
         TestContext.Current.TestOutputHelper?.WriteLine(Printed);
         if (Regex.IsMatch(Printed, @"broker \d+ exited unexpectedly"))
             Assert.Fail($"A broker exited unexpectedly. The logs are kept in {_folder}");
-        Directory.Delete(_folder, recursive: true);
+        RunFoldersAttribute.DeleteUnlessFailed(_folder);
     }
 }

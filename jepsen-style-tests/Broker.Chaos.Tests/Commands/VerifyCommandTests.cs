@@ -24,7 +24,7 @@ public sealed class VerifyCommandTests : IAsyncDisposable
     {
         await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_network?.DisposeAsync() ?? ValueTask.CompletedTask);
-        Directory.Delete(_folder, recursive: true);
+        RunFoldersAttribute.DeleteUnlessFailed(_folder);
     }
 
     [Fact]

@@ -37,8 +37,8 @@ internal sealed class ChaosScript : IDisposable
 
     public string Report { get; }
 
-    /// <summary>Whether the report and the logs stay. They do after an unexpected exit of a broker.</summary>
-    public bool KeepsReport { get; set; }
+    /// <summary>Whether the report and the logs stay although the test passes: a broker has exited.</summary>
+    private bool KeepsReport { get; set; }
 
     /// <summary>The PATH of a user other than root, which lacks the administrator's programs.</summary>
     private static string UserPath => string.Join(
@@ -71,7 +71,7 @@ internal sealed class ChaosScript : IDisposable
 
         _process.Dispose();
         if (!KeepsReport)
-            Directory.Delete(Report, recursive: true);
+            RunFoldersAttribute.DeleteUnlessFailed(Report);
     }
 
     private static string Read(string path)

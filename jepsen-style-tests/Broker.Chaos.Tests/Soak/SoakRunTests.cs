@@ -33,7 +33,6 @@ public sealed class SoakRunTests
 
         (int code, string printed) = await chaos.EndAsync();
 
-        chaos.KeepsReport |= code != 0;
         Assert.True(code == 0, printed);
         Assert.Empty(chaos.Processes);
     }
