@@ -119,7 +119,7 @@ internal sealed class RegistryWriter(
         {
             try
             {
-                object? result = draft.Run(write.Plan);
+                object? result = Worker.WithCompaction(() => draft.Run(write.Plan));
                 completions.Add(() => write.Done.TrySetResult(result));
             }
             catch (Exception refusal)

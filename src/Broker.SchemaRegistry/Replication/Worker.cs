@@ -13,6 +13,24 @@ internal sealed class Worker(IScheduler scheduler) : IDisposable
     private DiskReads? _loop;
     private bool _isDisposed;
 
+    /// <summary>
+    /// Repeats the work once if an allocation fails. A schema's text needs several large objects, which the runtime can
+    /// refuse while gaps between objects still take a sixth of a small heap.
+    /// </summary>
+    public static T WithCompaction<T>(Func<T> work)
+    {
+        try
+        {
+            return work();
+        }
+        catch (OutOfMemoryException)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            return work();
+        }
+    }
+
+    /// <param name="work">Must be safe to repeat.</param>
     /// <param name="token">Skips work that has not started.</param>
     public Task<T> RunAsync<T>(Func<T> work, CancellationToken token)
     {
@@ -23,7 +41,7 @@ internal sealed class Worker(IScheduler scheduler) : IDisposable
             return (_loop ??= new DiskReads(scheduler, 1, "schemas")).RunAsync(() =>
             {
                 token.ThrowIfCancellationRequested();
-                return work();
+                return WithCompaction(work);
             });
         }
     }
