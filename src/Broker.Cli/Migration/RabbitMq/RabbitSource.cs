@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Broker.Client;
 using Broker.Client.Access;
 using Broker.Protocol.Admin.Connections;
 using RabbitMQ.Client;
@@ -49,8 +50,11 @@ internal sealed class RabbitSource : IAsyncDisposable
         try
         {
             _connection = await _factory.CreateConnectionAsync(token);
+
+            // That does not wait for connection.open-ok, so only a channel shows that the source has accepted it.
+            await using IChannel channel = await OpenAsync(token);
         }
-        catch (BrokerUnreachableException e)
+        catch (Exception e) when (e is BrokerUnreachableException or OperationInterruptedException)
         {
             throw new IOException(
                 $"cannot connect to the source {_factory.Endpoint}: {e.GetBaseException().Message.TrimEnd('.')}. "
@@ -95,7 +99,17 @@ internal sealed class RabbitSource : IAsyncDisposable
     /// </summary>
     private async Task RequireOtherClusterAsync(IConnectionClient target, CancellationToken token)
     {
-        ConnectionPage own = await target.ListAsync(new(ClientId: _factory.ClientProvidedName), token);
+        const string Unknown = "cannot check that --from is another cluster";
+        ConnectionPage own;
+        try
+        {
+            own = await target.ListAsync(new(ClientId: _factory.ClientProvidedName), token);
+        }
+        catch (RequestException e)
+        {
+            throw new IOException($"{Unknown}; in the target: {e.Message}", e);
+        }
+
         if (own.Total > 0)
         {
             throw new UsageException("the source and the target are the same cluster; "
@@ -105,8 +119,8 @@ internal sealed class RabbitSource : IAsyncDisposable
         if (own.Unavailable is [int broker, ..])
         {
             throw new IOException(
-                $"cannot check that --from is another cluster, because broker {broker} of the target did not list its "
-                + "connections; try again when the target is healthy, and its upgrade is finalized");
+                $"{Unknown}, because broker {broker} of the target did not list its connections; "
+                + "try again when the target is healthy, and its upgrade is finalized");
         }
     }
 }

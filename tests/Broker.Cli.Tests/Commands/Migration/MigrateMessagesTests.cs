@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Broker.Cli.Migration.RabbitMq;
+using Broker.Client;
 using Broker.Testing;
 using RabbitMQ.Client;
 using Xunit;
@@ -14,6 +16,7 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
     private const int Count = 30;
 
     private static readonly string[] Queues = ["orders", "leases"];
+    private static readonly string[] Messages = [.. Enumerable.Range(0, Count).Select(i => $"id-{i} {i}")];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("migrate-").FullName;
     private TestCluster _source = null!;
@@ -71,7 +74,7 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
         Assert.Equal([(Count, 0), (Count, 0)], moved.Select(each => ((int)each!["moved"]!, (int)each["remaining"]!)));
         foreach (string queue in Queues)
         {
-            Assert.Equal(Enumerable.Range(0, Count).Select(i => $"id-{i} {i}"), await DrainAsync(target, queue));
+            Assert.Equal(Messages, await DrainAsync(target, queue));
             Assert.Empty(await DrainAsync(_source, queue));
         }
     }
@@ -79,14 +82,30 @@ public sealed class MigrateMessagesTests(CliFixture cli) : IAsyncLifetime
     [Fact]
     public async Task No_broker_of_the_target_is_accepted_as_the_source()
     {
-        for (int broker = 1; broker <= 3; broker++)
+        await using BrokerClient target = await _source.ConnectAsync(Token);
+
+        // The check must not overtake the opening of its own connection.
+        for (int attempt = 0; attempt < 30; attempt++)
         {
-            CliResult refused = await MoveAsync(broker, _source);
-            Assert.Equal(2, refused.Code);
-            Assert.Contains("the same cluster", refused.Error);
+            await using RabbitSource source = new($"{_source[1 + (attempt % 3)].AmqpUrl}");
+            await Assert.ThrowsAsync<UsageException>(() => source.ConnectAsync(target.ClientConnections, Token));
         }
 
-        Assert.Equal(Count, (await DrainAsync(_source, "orders")).Count);
+        CliResult refused = await MoveAsync(2, _source);
+        Assert.Equal(2, refused.Code);
+        Assert.Contains("the same cluster", refused.Error);
+        Assert.Equal(Messages, await DrainAsync(_source, "orders"));
+    }
+
+    [Fact]
+    public async Task An_unknown_virtual_host_of_the_source_fails_the_connection()
+    {
+        await using BrokerClient target = await _source.ConnectAsync(Token);
+        await using RabbitSource source = new($"{new Uri(_source[1].AmqpUrl, "shopp")}");
+
+        var failure = await Assert.ThrowsAsync<IOException>(() => source.ConnectAsync(target.ClientConnections, Token));
+
+        Assert.Contains("check the vhost", failure.Message);
     }
 
     private static Task<IConnection> ConnectAsync(TestCluster cluster) =>
