@@ -22,7 +22,7 @@ internal sealed class ChaosProcess : IDisposable
             File.WriteAllText(PathOf("scenario.yaml"), scenario);
         _process = new LaunchedProcess(
             [
-                "env", "-C", _folder, "--default-signal=INT", Tree.Broker, "chaos", .. arguments.Split(' '),
+                "env", "-C", _folder, "--default-signal=INT,HUP", Tree.Broker, "chaos", .. arguments.Split(' '),
                 .. scenario is null ? [] : (string[])["--scenario", "scenario.yaml"],
                 .. program.Length == 0 ? [] : (string[])["--", .. program],
             ],

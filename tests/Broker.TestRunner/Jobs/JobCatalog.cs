@@ -109,7 +109,13 @@ internal static class JobCatalog
         new("production-sites", "Production.Sites."),
         new("detection", "Detection.") { Parts = 7 },
         new("histories", "Checkers.LargeHistoryTests.") { Parts = 7, Lane = Lane.Background },
-        new("") { Parts = 4 },
+        // Every probe of these runs makes new TLS connections, whose handshakes time out on a fraction of a core.
+        new("secure", "Commands.LocalCommandTests.Without_topics Commands.LocalCommandTests.A_worker_that_creates")
+        {
+            Lane = Lane.Alone,
+        },
+        new("broken-broker", "Commands.VerifyCommandTests.A_broker_that_acknowledges"),
+        new("") { Parts = 3 },
     ];
 
     private static readonly Dictionary<string, Entry[]> BySuite = new()
