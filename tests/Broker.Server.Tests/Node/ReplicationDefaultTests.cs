@@ -41,20 +41,21 @@ public sealed class ReplicationDefaultTests
         await using BrokerClient client = await cluster.ConnectAsync(Token);
         await using var producer = client.CreateProducer<string, string>();
         Assert.Equal("3", await DescribeFactorAsync(client));
-        Assert.Equal(3, await CreateAsync(client, "orders"));
+        Assert.Equal(3, await CreateAsync(cluster, client, "orders"));
         await producer.SendAsync("auto", "key", "without broker 3", token: Token);
-        Assert.Equal(3, await ReplicasAsync(client, "auto"));
+        Assert.Equal(3, await ReplicasAsync(cluster, client, "auto"));
 
         await cluster.HealAsync(Token);
         await client.Queues.CreateAsync("jobs", new(), Token);
-        Assert.Equal((3, 3), (await ReplicasAsync(client, "jobs"), await ReplicasAsync(client, "jobs.dlq")));
+        Assert.Equal(3, await ReplicasAsync(cluster, client, "jobs"));
+        Assert.Equal(3, await ReplicasAsync(cluster, client, "jobs.dlq"));
         await UntilAsync(() => cluster[3].Node.IsReady, "broker 3 has caught up");
         await cluster[2].StopAsync();
         Assert.Equal(1, (await producer.SendAsync("auto", "key", "without broker 2", token: Token)).Offset.Value);
-        Assert.Equal(3, await CreateAsync(client, "one-down"));
+        Assert.Equal(3, await CreateAsync(cluster, client, "one-down"));
 
         await SetAsync(client, Factor, "1");
-        Assert.Equal(1, await CreateAsync(client, "single"));
+        Assert.Equal(1, await CreateAsync(cluster, client, "single"));
     }
 
     [Fact]
@@ -62,10 +63,10 @@ public sealed class ReplicationDefaultTests
     {
         await using TestCluster cluster = await StartAsync(3, FeatureLevel.DefaultReplication - 1);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        Assert.Equal(1, await CreateAsync(client, "old"));
+        Assert.Equal(1, await CreateAsync(cluster, client, "old"));
         await client.Features.RaiseAsync(FeatureLevel.Newest, Token);
-        Assert.Equal(1, await CreateAsync(client, "chosen", 1));
-        Assert.Equal(1, await CreateAsync(client, "new"));
+        Assert.Equal(1, await CreateAsync(cluster, client, "chosen", 1));
+        Assert.Equal(1, await CreateAsync(cluster, client, "new"));
         Assert.Equal("1", await DescribeFactorAsync(client));
         await UntilWarnedAsync(client, ": new, old. Run broker topic set-replication-factor TOPIC 3, then set");
         await UntilAsync(
@@ -74,7 +75,7 @@ public sealed class ReplicationDefaultTests
             "a topic that the caller may not see is only counted");
 
         await SetAsync(client, Factor, "3");
-        Assert.Equal(3, await CreateAsync(client, "replicated"));
+        Assert.Equal(3, await CreateAsync(cluster, client, "replicated"));
         await UntilWarnedAsync(client, ": new. Run");
         await SetAsync(client, "unreplicated.topics.allowed", "other, ne*");
         await UntilWarnedAsync(client, null);
@@ -85,7 +86,7 @@ public sealed class ReplicationDefaultTests
     {
         await using TestCluster cluster = await StartAsync(1, FeatureLevel.Newest);
         await using BrokerClient client = await cluster.ConnectAsync(Token);
-        Assert.Equal(1, await CreateAsync(client, "orders"));
+        Assert.Equal(1, await CreateAsync(cluster, client, "orders"));
         await UntilWarnedAsync(client, null);
     }
 
@@ -98,14 +99,21 @@ public sealed class ReplicationDefaultTests
         },
         Token);
 
-    private static async Task<int> CreateAsync(BrokerClient client, string topic, short? factor = null)
+    private static async Task<int> CreateAsync(
+        TestCluster cluster, BrokerClient client, string topic, short? factor = null)
     {
         await client.Admin.CreateTopicAsync(topic, new() { ReplicationFactor = factor }, Token);
-        return await ReplicasAsync(client, topic);
+        return await ReplicasAsync(cluster, client, topic);
     }
 
-    private static async Task<int> ReplicasAsync(BrokerClient client, string topic) =>
-        (await client.Admin.DescribeTopicAsync(topic, Token)).Partitions[0].Replicas.Count;
+    /// <summary>Any broker may describe the topic, and a creation does not wait for one that lags.</summary>
+    private static async Task<int> ReplicasAsync(TestCluster cluster, BrokerClient client, string topic)
+    {
+        await UntilAsync(
+            () => cluster.Brokers.All(each => !each.IsRunning || each.Node.Cluster?.Image.FindTopic(topic) is not null),
+            $"every broker knows {topic}");
+        return (await client.Admin.DescribeTopicAsync(topic, Token)).Partitions[0].Replicas.Count;
+    }
 
     private static async Task<string?> DescribeFactorAsync(BrokerClient client) =>
         (await client.BrokerConfigs.DescribeAsync(new(1), Token)).Single(config => config.Name == Factor).Value;
