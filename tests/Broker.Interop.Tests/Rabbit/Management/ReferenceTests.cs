@@ -51,16 +51,17 @@ public sealed class ReferenceTests(ReferenceTests.Servers servers) : IClassFixtu
         await target.OkAsync("PUT policies/shop/d", "{'pattern':'^pol','definition':{'deduplication-window':600000}}");
         string[] move = ["migrate", "messages", "--from", rabbit.UrlOf("shop"), "-b", bootstrap];
 
+        await using IConnection source = await rabbit.ConnectAsync("shop");
+        await using IChannel watch = await source.CreateChannelAsync(null, Token);
         using (var first = Process.Start(Tree.Executable, [.. move, "--follow", "--queue", "orders"]))
         {
-            await Deadline.UntilAsync("the first messages", Limit, async () =>
-                (int?)(await target.OkAsync("GET queues/shop/orders"))["messages"] > 100);
+            // RabbitMQ delivers more than the command's prefetch only after it has applied an acknowledgement.
+            await Deadline.UntilAsync(
+                "an acknowledgement", Limit, async () => await watch.MessageCountAsync("orders") < Backlog - 2500);
             first.Kill();
             await first.WaitForExitAsync(Token);
         }
 
-        await using IConnection source = await rabbit.ConnectAsync("shop");
-        await using IChannel watch = await source.CreateChannelAsync(null, Token);
         await Deadline.UntilAsync("its end", Limit, async () => await watch.ConsumerCountAsync("orders", Token) == 0);
         JsonNode report = JsonNode.Parse(await ChildProcess.RunAsync(Tree.Executable, [.. move, "--format", "json"]))!;
 
