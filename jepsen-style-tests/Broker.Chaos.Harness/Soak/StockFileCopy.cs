@@ -20,6 +20,7 @@ internal sealed class StockFileCopy(ProductionCluster profile) : ISoakActivity
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly byte[][] _chunks = [.. File.ReadAllBytes(typeof(Library).Assembly.Location).Chunk(ChunkBytes)];
+    private readonly Action<IClient, LogMessage> _log = RdkafkaLog.ToFile(Path.Combine(profile.Folder, $"{Topic}.log"));
     private RdkafkaLibrary? _library;
     private long _sent;
     private long _acknowledgedBytes;
@@ -46,7 +47,7 @@ internal sealed class StockFileCopy(ProductionCluster profile) : ISoakActivity
     public async Task RunAsync(CancellationToken until)
     {
         ProducerConfig config = new(_library!.Settings()) { EnableIdempotence = true, MessageTimeoutMs = 0 };
-        using var producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler(Log).Build();
+        using var producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler(_log).Build();
         try
         {
             // After the end of the run, the last copy is completed without pauses.
@@ -81,13 +82,6 @@ internal sealed class StockFileCopy(ProductionCluster profile) : ISoakActivity
             Interlocked.Add(ref _acknowledgedBytes, report.Message.Value.Length);
     }
 
-    private void Log(IClient client, LogMessage message)
-    {
-        string line = $"{DateTime.UtcNow:O} {client.Name} {message.Message}\n";
-        lock (_chunks)
-            File.AppendAllText(Path.Combine(profile.Folder, $"{Topic}.log"), line);
-    }
-
     private string? FindDifference(CancellationToken token)
     {
         ConsumerConfig config = new(_library!.Settings())
@@ -98,7 +92,7 @@ internal sealed class StockFileCopy(ProductionCluster profile) : ISoakActivity
             EnablePartitionEof = true,
             AutoOffsetReset = AutoOffsetReset.Error,
         };
-        using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler(Log).Build();
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(config).SetLogHandler(_log).Build();
         consumer.Assign(new TopicPartitionOffset(Topic, 0, 0));
         for (long read = 0; ; read++)
         {
