@@ -102,7 +102,8 @@ internal static class JobCatalog
             GateOn = "src/Broker.Client/ src/Broker.Cli/Broker.Cli.csproj scripts/lib/package/Compactor/",
         },
         new("stress", "Production.Stress.") { RepeatsDefaultTier = true, Lane = Lane.Alone },
-        new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")] },
+        // Its TLS handshakes time out beside a job with several clusters.
+        new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")], Lane = Lane.Alone },
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
         new("sites", "Commands.SiteCommandTests."),
