@@ -7,7 +7,6 @@ using Broker.Server.Configuration;
 using Broker.Server.Handlers.Departing;
 using Broker.Server.Handlers.Dispatch;
 using Broker.Server.Handlers.Fetching;
-using Broker.Server.Partitions;
 using Broker.Server.Partitions.Transactions;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -27,6 +26,7 @@ internal sealed class FetchHandler(
     FetchService fetch,
     FetchSessionCache sessions,
     PartitionFinder finder,
+    LeaderHints hints,
     ControlledShutdown shutdown,
     RefreshErrors refresh,
     RequestLimits limits) : MessageHandler<FetchRequest, FetchResponse>(ApiKey.Fetch)
@@ -216,12 +216,9 @@ internal sealed class FetchHandler(
     private void AddHint(
         FetchResponse.PartitionData answer, FetchPart part, FetchResponse response, in RequestContext context)
     {
-        if (!finder.TryFindHint(
-            answer.ErrorCode, part.Topic, part.Index, context.Listener,
-            out LeaderView leader, out NodeAddress node))
-        {
+        bool followsHints = context.Version >= FirstWithLeaders;
+        if (hints.Find(answer.ErrorCode, part.Topic, part.Index, followsHints, context) is not var (leader, node))
             return;
-        }
 
         answer.CurrentLeader = new() { LeaderId = leader.Leader, LeaderEpoch = leader.Epoch.Value };
         foreach (FetchResponse.NodeEndpoint known in response.NodeEndpoints)

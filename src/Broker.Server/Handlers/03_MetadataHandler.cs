@@ -16,7 +16,8 @@ namespace Broker.Server.Handlers;
 /// unknown has leader -1 and LEADER_NOT_AVAILABLE. If too few replicas are alive to elect a leader, one of them is
 /// shown instead and serves reads, and a client that keeps retrying is sent to the other replicas (decision 0004).
 /// Right after a leader is lost, the request waits for the election (decision 0005). Topics can be looked up by id from
-/// version 10 on. <see cref="UnlistedBrokers"/> explains the exceptions for librdkafka.
+/// version 10 on. <see cref="UnlistedBrokers"/> and <see cref="MisroutedPartitions"/> explain the exceptions for
+/// librdkafka.
 /// </summary>
 internal sealed class MetadataHandler(
     MetadataService metadata, IClusterView cluster, Authorizer authorizer, TimeProvider time)
@@ -71,7 +72,7 @@ internal sealed class MetadataHandler(
             if (described.Topic is not { } topic)
                 continue;
 
-            FillTopic(entry, topic, request.ElectedLeadersOnly, search, named);
+            FillTopic(entry, topic, request.ElectedLeadersOnly, search, context.Session.Misrouted, named);
             if (request.IncludeTopicAuthorizedOperations)
                 entry.TopicAuthorizedOperations = authorizer.OperationsOn(call, Resource.Topic(topic.Name));
         }
@@ -143,7 +144,7 @@ internal sealed class MetadataHandler(
     /// <param name="search">Null if the client is not sent to other replicas on trial.</param>
     private void FillTopic(
         MetadataResponse.MetadataResponseTopic entry, TopicImage topic, bool electedLeadersOnly, LeaderSearch? search,
-        HashSet<BrokerId> named)
+        MisroutedPartitions misrouted, HashSet<BrokerId> named)
     {
         entry.IsInternal = InternalTopics.IsInternal(topic.Name);
         if (OrderedPartitions.Of(topic) is var ordered && ordered < topic.Partitions.Count)
@@ -157,11 +158,13 @@ internal sealed class MetadataHandler(
             PartitionListing shown = search is null
                 ? PartitionListing.Of(cluster, topic, i, electedLeadersOnly)
                 : PartitionListing.Of(cluster, topic, i, search, time);
+            BrokerId leader = misrouted.Announce(new(topic.Id, i), shown.Leader, cluster.Self, time).Leader;
             named.Add(shown.Leader.Leader);
+            named.Add(leader);
             MetadataResponse.MetadataResponsePartition partition = entry.Partitions.Add();
             partition.PartitionIndex = i;
             partition.ErrorCode = shown.Error;
-            partition.LeaderId = shown.Leader.Leader;
+            partition.LeaderId = leader;
             partition.LeaderEpoch = shown.Leader.Epoch.Value;
             shown.FillReplicas(partition.ReplicaNodes, partition.IsrNodes, partition.OfflineReplicas);
         }

@@ -61,7 +61,8 @@ internal static class HandlerTable
     {
         var memory = new MemoryBudget(services.Options.Resources.ForwardingBytes);
         var late = new LateBatches(services.Cluster, services.Finder, others, shutdown, memory, services.Time);
-        var redirects = new ProduceRedirects(services.Cluster, services.Finder, shutdown, late);
+        var hints = new LeaderHints(services.Finder, services.Cluster.Self, services.Time);
+        var redirects = new ProduceRedirects(services.Cluster, services.Finder, hints, shutdown, late);
         var refresh = new RefreshErrors(services.Cluster, services.Time);
         return new ProduceHandler(services.ProduceService, redirects, refresh, services.Options.Requests);
     }
@@ -75,7 +76,8 @@ internal static class HandlerTable
             MaxPartitions = services.Options.Resources.FetchSessionPartitions,
         };
         var refresh = new RefreshErrors(services.Cluster, services.Time);
-        return new FetchHandler(services.FetchService, sessions, services.Finder, shutdown, refresh, limits);
+        var hints = new LeaderHints(services.Finder, services.Cluster.Self, services.Time);
+        return new FetchHandler(services.FetchService, sessions, services.Finder, hints, shutdown, refresh, limits);
     }
 
     private static ApiHandler[] OfQueues(NodeServices services, ControlledShutdown shutdown)

@@ -9,10 +9,10 @@ namespace Broker.Server.Services;
 /// </summary>
 internal sealed class LeaderSearch
 {
-    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(3);
-
     /// <summary>Longer than clients back off between retries, and shorter than monitoring polls.</summary>
-    private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private long? _startedAt;

@@ -67,7 +67,7 @@ internal sealed class PartitionFinder(IClusterView cluster, IPartitions partitio
     }
 
     /// <summary>
-    /// Finds the leader hint for a client that got this error. A NOT_LEADER_OR_FOLLOWER hint never names this broker:
+    /// Finds the leader hint for a client that got this error. For NOT_LEADER_OR_FOLLOWER, it never finds this broker:
     /// if it is partitioned, it may still be the last leader that it knows of, and a client that trusts the hint would
     /// ask no other broker.
     /// </summary>

@@ -3,14 +3,13 @@ using Broker.Protocol;
 using Broker.Protocol.Messages;
 using Broker.Server.Controller;
 using Broker.Server.Handlers.Dispatch;
-using Broker.Server.Partitions;
 using Broker.Server.Services;
 
 namespace Broker.Server.Handlers.Departing;
 
 /// <summary>Completes a Produce response after a leader change: forwards batches and adds leader hints.</summary>
 internal sealed class ProduceRedirects(
-    IClusterView cluster, PartitionFinder finder, ControlledShutdown shutdown, LateBatches late)
+    IClusterView cluster, PartitionFinder finder, LeaderHints hints, ControlledShutdown shutdown, LateBatches late)
 {
     private const short FirstWithHints = 10;
 
@@ -66,7 +65,7 @@ internal sealed class ProduceRedirects(
             if (error != ErrorCode.None)
                 batch.Answer.ErrorMessage ??= ErrorText.MessageFor(error);
             if (PartitionFinder.WantsHint(error) || (error == ErrorCode.None && hintsSuccess && HasNewLeader(batch)))
-                AddHint(response, batch, context.Listener);
+                AddHint(response, batch, supportsHints, context);
         }
 
         return true;
@@ -75,14 +74,12 @@ internal sealed class ProduceRedirects(
             finder.IsLedElsewhere(cluster.Image.FindTopic(batch.Topic), batch.Data.Index, context.Listener);
     }
 
-    private void AddHint(ProduceResponse response, ProduceEntry batch, string listener)
+    private void AddHint(ProduceResponse response, ProduceEntry batch, bool followsHints, in RequestContext context)
     {
         TopicImage? topic = cluster.Image.FindTopic(batch.Topic);
-        if (!finder.TryFindHint(
-            batch.Answer.ErrorCode, topic, batch.Data.Index, listener, out LeaderView leader, out NodeAddress node))
-        {
+        ErrorCode error = batch.Answer.ErrorCode;
+        if (hints.Find(error, topic, batch.Data.Index, followsHints, context) is not var (leader, node))
             return;
-        }
 
         batch.Answer.CurrentLeader = new() { LeaderId = leader.Leader, LeaderEpoch = leader.Epoch.Value };
         if (response.NodeEndpoints.Any(known => known.NodeId == leader.Leader))
