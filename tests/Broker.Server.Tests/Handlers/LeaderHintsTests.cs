@@ -9,7 +9,7 @@ using Xunit;
 namespace Broker.Server.Tests.Handlers;
 
 /// <summary>The client keeps sending its requests to broker 1, although broker 2 leads.</summary>
-public sealed class MisroutedPartitionsTests : IDisposable
+public sealed class LeaderHintsTests : IDisposable
 {
     private const int Partitions = 3 * MisroutedPartitions.Capacity;
 
@@ -18,7 +18,7 @@ public sealed class MisroutedPartitionsTests : IDisposable
     private readonly TopicImage _topic;
     private int _epoch = 8;
 
-    public MisroutedPartitionsTests()
+    public LeaderHintsTests()
     {
         _bench = new HandlerBench(FeatureLevel.Newest, _time);
         _bench.Session.Software = "librdkafka 2.16.0";
