@@ -18,12 +18,15 @@ public sealed class SoakRunTests
     public Task All_features_work_together_after_an_upgrade_under_load() =>
         SoakAsync(1, "--upgrade-from", "0.1.0-level8", "--time", "45s");
 
-    [Fact]
+    [Theory]
     [Trait("Tier", "Full")]
-    public Task The_operator_may_use_exchanges_outside_its_prefix()
+    [InlineData("bind-exchange")]
+    [InlineData("publish")]
+    [InlineData("replicate")]
+    public Task The_operator_may_use_names_outside_its_prefix(string verb)
     {
         int seed = Enumerable.Range(1, 1000)
-            .First(each => new StepGenerator(each).Draw().Take(10).Any(step => step.Words[0] == "bind-exchange"));
+            .First(each => new StepGenerator(each).Draw().Take(10).Any(step => step.Words[0] == verb));
         return SoakAsync(seed, "--faults", "none", "--time", "30s");
     }
 
