@@ -32,6 +32,8 @@ internal sealed class ScriptedCluster(int seed) : IDisposable
         ["start", var ids] => Each(ids, seat => seat.Start()),
         ["stop", var ids] => Each(ids, Stop),
         ["kill", var ids] => Each(ids, seat => seat.Kill()),
+        ["kill", var ids, "closing", "connections"] => Each(ids, seat => Kill(seat, resetChance: 0)),
+        ["kill", var ids, "resetting", "connections"] => Each(ids, seat => Kill(seat, resetChance: 1)),
         ["power-off", var ids] => Each(ids, seat => seat.PowerOff()),
         ["pause", var ids, "for", var seconds, "s"] =>
             Each(ids, seat => seat.Life.PausedUntil = _world.Queue.Now + SecondsOf(seconds).Ticks),
@@ -104,6 +106,15 @@ internal sealed class ScriptedCluster(int seed) : IDisposable
     {
         seat.Stop();
         _world.RunUntil(_world.Options.Recovery, () => !seat.IsUp);
+    }
+
+    // A plain kill closes or resets each connection at random. Only a closed one shows a peer that the process exited.
+    private void Kill(BrokerSeat seat, double resetChance)
+    {
+        double before = _world.Network.ResetChance;
+        _world.Network.ResetChance = resetChance;
+        seat.Kill();
+        _world.Network.ResetChance = before;
     }
 
     private void Cut(BrokerId one, BrokerId other)
