@@ -106,11 +106,11 @@ internal static class JobCatalog
         new("soak", "Soak.") { Needs = [Steps.Release("0.1.0-level8")], Lane = Lane.Alone },
         new("runs", "Runs.") { Parts = 2 },
         new("availability", "Commands.AvailabilityCommandTests.") { Parts = 3 },
-        new("sites", "Commands.SiteCommandTests."),
         new("production-sites", "Production.Sites."),
         new("detection", "Detection.") { Parts = 7 },
         new("histories", "Checkers.LargeHistoryTests.") { Parts = 7, Lane = Lane.Background },
-        // Every probe of these runs makes new TLS connections, whose handshakes time out on a fraction of a core.
+        // With --secure, every probe makes new TLS connections, whose handshakes time out on a fraction of a core.
+        new("sites", "Commands.SiteCommandTests.") { Lane = Lane.Alone },
         new("secure", "Commands.LocalCommandTests.Without_topics Commands.LocalCommandTests.A_worker_that_creates")
         {
             Lane = Lane.Alone,
