@@ -24,10 +24,10 @@ public sealed class LargeMessageTests : IAsyncLifetime
     {
         using RawClient idle = await ConnectAsync(_cluster.PortOf(1));
         await idle.DeclareAsync("large");
+
+        // One at a time: a burst of requests can enlarge the read buffer, which takes from the same budget.
         for (short channel = 2; channel < 1300; channel++)
-            await idle.WriteAsync(Command(channel, Method.ChannelOpen, ""));
-        for (short channel = 2; channel < 1300; channel++)
-            Assert.Equal(Method.ChannelOpenOk, (await idle.ReadAsync()).Method);
+            Assert.Equal(Method.ChannelOpenOk, (await idle.OpenChannelAsync(channel)).Method);
 
         await Task.WhenAll(_clients.Select(async client =>
         {
@@ -37,6 +37,13 @@ public sealed class LargeMessageTests : IAsyncLifetime
         }));
 
         Assert.Equal(Publishers, (await idle.DeclareAsync("large")).Messages);
+
+        // The budget is indeed full: it refuses one of the next 100 channels.
+        Reply reply;
+        do
+            reply = await idle.OpenChannelAsync((short)(idle.Channel + 1));
+        while (!reply.IsClose && idle.Channel < 1400);
+        Assert.Equal((Method.ConnectionClose, 506), (reply.Method, reply.Code));
     }
 
     [Fact]
