@@ -11,4 +11,10 @@ public enum PeerCallPath
 
     /// <summary>The bulk lane, never relayed: for responses that are large enough to delay heartbeats.</summary>
     Bulk,
+
+    /// <summary>
+    /// A connection without entries, never relayed: for small calls that must complete on an exhausted link. The first
+    /// call starts to dial it. While it is down, the calls take the <see cref="Bulk"/> path.
+    /// </summary>
+    Urgent,
 }

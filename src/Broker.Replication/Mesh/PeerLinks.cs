@@ -1,8 +1,9 @@
 namespace Broker.Replication;
 
 /// <summary>
-/// This broker's outbound connections to one peer: main, catch-up, and those for appends, which are dialled on first
-/// use. The peer sees the latter as connections of the bulk lane, of which every release accepts any number.
+/// This broker's outbound connections to one peer: main, catch-up, and those for appends and urgent calls, which are
+/// dialled on first use. The peer sees the latter as connections of the bulk lane, of which every release accepts any
+/// number.
 /// </summary>
 internal sealed class PeerLinks
 {
@@ -17,6 +18,7 @@ internal sealed class PeerLinks
     /// <summary>The links that were started.</summary>
     private volatile PeerLink[] _all;
     private volatile bool _spreadsSmallAppends;
+    private PeerLink? _urgent;
     private bool _isStopped;
 
     public PeerLinks(PeerMeshContext context, IPeerObserver observer, PeerAddress peer)
@@ -50,7 +52,7 @@ internal sealed class PeerLinks
     private bool WasInboundClosed => !_context.Inbound.ContainsKey(Peer.Broker)
         && _context.InboundClosedAt.TryGetValue(Peer.Broker, out long closedAt) && Main.EndedNear(closedAt);
 
-    private IEnumerable<PeerLink> ForNewEntries => _all.Where(link => link != Bulk);
+    private IEnumerable<PeerLink> ForNewEntries => _all.Where(link => link != Bulk && link != _urgent);
 
     public void Start()
     {
@@ -70,22 +72,19 @@ internal sealed class PeerLinks
         PeerLink?[] links = areLarge ? _large : _small;
         int index = sender % links.Length;
         if (Volatile.Read(ref links[index]) is { } open)
-            return open.Channel is { } found && found.Remote.Process == Main.Channel?.Remote.Process ? found : null;
-        if (links.Length > 1 && Main.Failure is not null)
-            return null;
+            return SessionOf(open);
+        if (links.Length == 1 || Main.Failure is null)
+            Dial(ref links[index], areLarge ? _largeBudget : Main.SendBudget);
+        return null;
+    }
 
-        lock (_gate)
-        {
-            if (links[index] is not null || _isStopped)
-                return null;
-
-            PeerMemory? budget = areLarge ? _largeBudget : Main.SendBudget;
-            var link = new PeerLink(_context, _observer, Peer, PeerLane.Bulk) { SendBudget = budget };
-            _all = [.. _all, link];
-            Volatile.Write(ref links[index], link);
-            link.Start();
-            return null;
-        }
+    /// <inheritdoc cref="PeerCallPath.Urgent"/>
+    public PeerLink OpenUrgent()
+    {
+        if (Volatile.Read(ref _urgent) is { } open)
+            return SessionOf(open) is null ? Bulk : open;
+        Dial(ref _urgent, budget: null);
+        return Bulk;
     }
 
     /// <summary>Sends this broker's cluster id to the peer.</summary>
@@ -149,6 +148,24 @@ internal sealed class PeerLinks
         foreach (PeerLink link in _all)
             await link.StopAsync();
         await Waiting.AllAsync(_closing);
+    }
+
+    /// <summary>The link's session, unless it is with another process than the main one.</summary>
+    private PeerChannel? SessionOf(PeerLink link) =>
+        link.Channel is { } found && found.Remote.Process == Main.Channel?.Remote.Process ? found : null;
+
+    private void Dial(ref PeerLink? slot, PeerMemory? budget)
+    {
+        lock (_gate)
+        {
+            if (slot is not null || _isStopped)
+                return;
+
+            var link = new PeerLink(_context, _observer, Peer, PeerLane.Bulk) { SendBudget = budget };
+            _all = [.. _all, link];
+            Volatile.Write(ref slot, link);
+            link.Start();
+        }
     }
 
     private async Task CloseAsync(PeerLink link)

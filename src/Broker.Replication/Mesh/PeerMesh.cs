@@ -196,6 +196,7 @@ public sealed class PeerMesh : IPeerSender, IPeerObserver, IAsyncDisposable
         {
             PeerCallPath.Direct => CallDirectlyAsync(peer, peerCall.Method, body, timeout, token),
             PeerCallPath.Bulk => CallAsync(Find(peer)?.Bulk, peerCall.Method, body, timeout, token),
+            PeerCallPath.Urgent => CallAsync(Find(peer)?.OpenUrgent(), peerCall.Method, body, timeout, token),
             _ => CallAsync(peer, peerCall.Method, body, timeout, token),
         });
         return peerCall.ResultOf(request, reply, peer, _context.Log);

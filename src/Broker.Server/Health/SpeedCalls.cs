@@ -4,28 +4,30 @@ using Broker.Replication;
 
 namespace Broker.Server.Health;
 
-/// <summary>The calls that compare brokers' speed. They use the bulk lane, which new entries do not delay.</summary>
+/// <summary>The calls that compare brokers' speed. None of them waits behind new entries.</summary>
 internal static class SpeedCalls
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = OnBulkLane<SpeedStatus, SpeedStatus>(new(
+    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = Define(
         PeerMethods.SpeedStatus,
+        PeerCallPath.Urgent,
         PeerCodec.Json(SpeedJson.Default.SpeedStatus),
-        PeerCodec.Json(SpeedJson.Default.SpeedStatus)));
+        PeerCodec.Json(SpeedJson.Default.SpeedStatus));
 
+    /// <summary>Its chunks would delay the urgent calls. It may wait behind catch-up: a timeout is a result.</summary>
     public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Echo =
-        OnBulkLane<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(
-            new(PeerMethods.SpeedEcho, PeerCodec.Bytes, PeerCodec.Bytes));
+        Define(PeerMethods.SpeedEcho, PeerCallPath.Bulk, PeerCodec.Bytes, PeerCodec.Bytes);
 
-    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = OnBulkLane(
-        new PeerCall<WitnessRequest, WitnessResponse>(
-            PeerMethods.SpeedWitness,
-            PeerCodec.Json(SpeedJson.Default.WitnessRequest),
-            PeerCodec.Json(SpeedJson.Default.WitnessResponse)));
+    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = Define(
+        PeerMethods.SpeedWitness,
+        PeerCallPath.Urgent,
+        PeerCodec.Json(SpeedJson.Default.WitnessRequest),
+        PeerCodec.Json(SpeedJson.Default.WitnessResponse));
 
-    private static PeerCall<TRequest, TResponse> OnBulkLane<TRequest, TResponse>(PeerCall<TRequest, TResponse> call) =>
-        call with { Path = PeerCallPath.Bulk, RequiredLevel = FeatureLevel.SlowBrokers };
+    private static PeerCall<TRequest, TResponse> Define<TRequest, TResponse>(
+        PeerMethod method, PeerCallPath path, PeerCodec<TRequest> request, PeerCodec<TResponse> response) =>
+        new(method, request, response) { Path = path, RequiredLevel = FeatureLevel.SlowBrokers };
 }
 
 /// <param name="IsSlow">The sender's verdict on itself.</param>

@@ -63,6 +63,19 @@ public sealed class PeerLinksTests : IAsyncLifetime
         Assert.NotSame(idle, await OpenAsync(0, areLarge: true));
     }
 
+    [Fact]
+    public async Task Urgent_calls_get_their_own_connection_and_use_the_bulk_one_while_that_is_down()
+    {
+        Assert.Same(_links.Bulk, _links.OpenUrgent());
+        await Eventually.BecomesTrue(() => _links.OpenUrgent() != _links.Bulk);
+        PeerChannel?[] others = [null, _links.Main.Channel, _links.Bulk.Channel, await OpenAsync(0, areLarge: true)];
+        Assert.DoesNotContain(_links.OpenUrgent().Channel, others);
+
+        await _peer.DisposeAsync();
+
+        await Eventually.BecomesTrue(() => _links.OpenUrgent() == _links.Bulk);
+    }
+
     private async Task<PeerChannel> OpenAsync(int sender, bool areLarge)
     {
         await Eventually.BecomesTrue(() => _links.OpenAppends(sender, areLarge) is not null);

@@ -55,6 +55,25 @@ public sealed class SlowBrokerTests
         Assert.Empty(Demoted(world));
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_slow_broker_is_demoted_while_a_follower_catches_up(int lagging) => UnderLoad(1, (world, slow) =>
+    {
+        BrokerId victim = LeaderOfLoad(world);
+        BrokerSeat follower = world.Seats.Where(seat => seat.Id != victim).ElementAt(lagging);
+        follower.Kill();
+        world.RunFor(TimeSpan.FromSeconds(20));
+        Assert.Equal(victim, LeaderOfLoad(world));
+
+        slow.Apply(victim, SlowOutbound);
+        follower.Start();
+        world.RunFor(TimeSpan.FromSeconds(15));
+
+        Assert.Equal([victim], Demoted(world));
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(15), () => LeaderOfLoad(world) != victim));
+    });
+
     [Fact]
     public void Switching_demotion_off_returns_the_leadership_and_keeps_the_warning() => UnderLoad(1, (world, slow) =>
     {
