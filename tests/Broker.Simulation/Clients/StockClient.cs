@@ -18,7 +18,9 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     private readonly SortedSet<BrokerId> _connected = [];
     private readonly SortedSet<BrokerId> _known = [bootstrap];
     private readonly SortedDictionary<PartitionId, BrokerId> _leaders = [];
-    private readonly SortedDictionary<PartitionId, int> _epochs = [];
+
+    /// <summary>The last leader that it accepted. It tries that one again if Metadata has only older epochs.</summary>
+    private readonly SortedDictionary<PartitionId, (BrokerId Leader, int Epoch)> _cached = [];
     private readonly SortedDictionary<PartitionId, long> _positions = [];
     private BrokerId _controller = BrokerId.None;
 
@@ -69,8 +71,8 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
             }
 
             await BackOffAsync(partition);
-            if (result?.CurrentLeader is { } hint && hint.LeaderEpoch > _epochs.GetValueOrDefault(partition.Id))
-                (_leaders[partition.Id], _epochs[partition.Id]) = (hint.LeaderId, hint.LeaderEpoch);
+            if (result?.CurrentLeader is { } hint && hint.LeaderEpoch > _cached.GetValueOrDefault(partition.Id).Epoch)
+                (_leaders[partition.Id], _cached[partition.Id]) = (hint.LeaderId, (hint.LeaderId, hint.LeaderEpoch));
         }
     }
 
@@ -163,12 +165,10 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
                 foreach (MetadataResponse.MetadataResponsePartition each in metadata.Topics[0].Partitions)
                 {
                     var id = new PartitionId(partition.Id.Topic, each.PartitionIndex);
-                    if (KnowsEpochs && each.LeaderEpoch < _epochs.GetValueOrDefault(id))
-                        continue;
-
-                    _epochs[id] = each.LeaderEpoch;
-                    if (metadata.Brokers.Any(broker => broker.NodeId == each.LeaderId))
-                        _leaders[id] = each.LeaderId;
+                    if (!KnowsEpochs || !_cached.TryGetValue(id, out var cached) || each.LeaderEpoch >= cached.Epoch)
+                        _cached[id] = cached = (each.LeaderId, each.LeaderEpoch);
+                    if (metadata.Brokers.Any(broker => broker.NodeId == cached.Leader))
+                        _leaders[id] = cached.Leader;
                     else
                         _leaders.Remove(id);
                 }

@@ -1,6 +1,8 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Routing;
+using Broker.Simulation.Clients;
+using Broker.Simulation.Invariants.Clients;
 using Broker.Simulation.Time;
 using Broker.Simulation.Worlds;
 using Broker.Simulation.Worlds.Clusters;
@@ -134,6 +136,30 @@ public sealed class LivenessTests
         routed.Produce(entry, spread, "any");
         routed.Produce(entry, single, "relayed");
         Assert.Equal(["direct", "relayed"], routed.ReadAll(entry, single).Select(RoutedWorld.ValueOf));
+    }
+
+    [Fact]
+    public void A_producer_leaves_an_isolated_leader_although_its_request_to_the_hinted_replica_times_out()
+    {
+        using var routed = new RoutedWorld();
+        ClusterWorld world = routed.World;
+        Destination topic = routed.Create("orders", isQueue: false);
+        var ledger = new TopicLedger("orders", topic.Id, replicas: 3, minInSync: 1);
+        ledger.Grow(1);
+        world.Workload.Adopt(ledger);
+        BrokerId leader = routed.LeaderOf(topic);
+        foreach (BrokerSeat other in world.Seats.Where(seat => seat.Id != leader))
+        {
+            world.Network.Cut(other.Id, leader);
+            world.Network.Cut(leader, other.Id);
+            other.Life.PausedUntil = world.Queue.Now + TimeSpan.FromSeconds(10).Ticks;
+        }
+
+        var producer = new StockClient(world.Workload.Add("producer"), leader, world.Invariants) { KnowsEpochs = true };
+        Task written = producer.Client.Begin(() => producer.WriteAsync(ledger.Partitions[0]));
+
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(40), () => written.IsCompletedSuccessfully));
+        Assert.Null(world.Findings.First);
     }
 
     [Fact]
