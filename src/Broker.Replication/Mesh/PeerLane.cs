@@ -6,7 +6,10 @@ public enum PeerLane
     /// <summary>Raft messages, heartbeats and calls.</summary>
     Main = 0,
 
-    /// <summary>Large or frequent appends, catch-up and snapshots, which must not delay the main lane.</summary>
+    /// <summary>
+    /// Large or frequent appends, catch-up and snapshots, which must not delay the main lane. One more connection
+    /// carries the <see cref="PeerCallPath.Urgent"/> calls.
+    /// </summary>
     Bulk = 1,
 
     /// <summary>The metadata voters' own protocol, as raw bytes.</summary>

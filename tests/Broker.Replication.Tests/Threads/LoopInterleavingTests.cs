@@ -220,7 +220,7 @@ public sealed class LoopInterleavingTests
     });
 
     [Fact]
-    public void Append_links_start_once_and_all_stop() => Check(new MissingLock("PeerLinks.OpenAppends"), async run =>
+    public void Extra_links_start_once_and_all_stop() => Check(new MissingLock("PeerLinks.Dial"), async run =>
     {
         var network = new SilentNetwork();
         var context = new PeerMeshContext(
@@ -231,13 +231,15 @@ public sealed class LoopInterleavingTests
         var links = new PeerLinks(context, null!, new PeerAddress(new(2), new("peer", 1)));
 
         Task stopping = run.Start(links.StopAsync);
-        await run.Together(() => Open(0), () => Open(1), () => Open(2), links.Ping);
+        await run.Together(() => Open(0), () => Open(1), () => Open(2), OpenUrgent, OpenUrgent, links.Ping);
         await stopping;
 
-        Assert.InRange(network.Dials.Count, 0, 3);
+        Assert.InRange(network.Dials.Count, 0, 4);
         Assert.All(network.Dials, dial => Assert.True(dial.IsCanceled));
 
         void Open(int sender) => links.OpenAppends(sender, areLarge: true);
+
+        void OpenUrgent() => links.OpenUrgent();
     });
 
     private static void Fail(Exception failure) => Assert.Fail(failure.ToString());
