@@ -9,25 +9,31 @@ internal static class SpeedCalls
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = Define(
+    public static readonly PeerCall<SpeedStatus, SpeedStatus> Status = new(
         PeerMethods.SpeedStatus,
-        PeerCallPath.Urgent,
         PeerCodec.Json(SpeedJson.Default.SpeedStatus),
-        PeerCodec.Json(SpeedJson.Default.SpeedStatus));
+        PeerCodec.Json(SpeedJson.Default.SpeedStatus))
+    {
+        Path = PeerCallPath.Urgent,
+        RequiredLevel = FeatureLevel.SlowBrokers,
+    };
 
     /// <summary>Its chunks would delay the urgent calls. It may wait behind catch-up: a timeout is a result.</summary>
-    public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Echo =
-        Define(PeerMethods.SpeedEcho, PeerCallPath.Bulk, PeerCodec.Bytes, PeerCodec.Bytes);
+    public static readonly PeerCall<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Echo = new(
+        PeerMethods.SpeedEcho, PeerCodec.Bytes, PeerCodec.Bytes)
+    {
+        Path = PeerCallPath.Bulk,
+        RequiredLevel = FeatureLevel.SlowBrokers,
+    };
 
-    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = Define(
+    public static readonly PeerCall<WitnessRequest, WitnessResponse> Witness = new(
         PeerMethods.SpeedWitness,
-        PeerCallPath.Urgent,
         PeerCodec.Json(SpeedJson.Default.WitnessRequest),
-        PeerCodec.Json(SpeedJson.Default.WitnessResponse));
-
-    private static PeerCall<TRequest, TResponse> Define<TRequest, TResponse>(
-        PeerMethod method, PeerCallPath path, PeerCodec<TRequest> request, PeerCodec<TResponse> response) =>
-        new(method, request, response) { Path = path, RequiredLevel = FeatureLevel.SlowBrokers };
+        PeerCodec.Json(SpeedJson.Default.WitnessResponse))
+    {
+        Path = PeerCallPath.Urgent,
+        RequiredLevel = FeatureLevel.SlowBrokers,
+    };
 }
 
 /// <param name="IsSlow">The sender's verdict on itself.</param>
