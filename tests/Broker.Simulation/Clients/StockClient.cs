@@ -8,7 +8,8 @@ namespace Broker.Simulation.Clients;
 
 /// <summary>
 /// Routes as librdkafka does: it knows one bootstrap broker, sends Metadata only to brokers that it is already
-/// connected to, and stays with a leader until that one returns an error.
+/// connected to, and stays with a leader until that one returns an error. Without any connection, it prefers a broker
+/// that it has never dialled.
 /// </summary>
 internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, ClientInvariantSet invariants)
 {
@@ -18,6 +19,9 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     private readonly SortedSet<BrokerId> _connected = [];
     private readonly SortedSet<BrokerId> _known = [bootstrap];
     private readonly SortedDictionary<PartitionId, BrokerId> _leaders = [];
+
+    /// <summary>The bootstrap connection does not count, because it has no broker id.</summary>
+    private readonly SortedSet<BrokerId> _dialled = [];
 
     /// <summary>The last leader that it accepted. It tries that one again if Metadata has only older epochs.</summary>
     private readonly SortedDictionary<PartitionId, (BrokerId Leader, int Epoch)> _cached = [];
@@ -198,7 +202,9 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     private BrokerId AnyBroker()
     {
         _connected.RemoveWhere(each => !client.IsConnected(each));
-        SortedSet<BrokerId> brokers = _connected.Count > 0 ? _connected : _known;
+        SortedSet<BrokerId> brokers = _connected.Count > 0 ? _connected
+            : _dialled.IsSupersetOf(_known) ? _known
+            : [.. _known.Except(_dialled)];
         return brokers.ElementAt(client.Random.Next(brokers.Count));
     }
 
@@ -211,9 +217,12 @@ internal sealed class StockClient(KafkaClient client, BrokerId bootstrap, Client
     private async Task<TResponse?> SendAsync<TResponse>(BrokerId broker, IRequestFor<TResponse> request, short version)
         where TResponse : class, IResponse, new()
     {
+        bool dialsById = _known.Count > 1 && !client.IsConnected(broker);
         TResponse? response = await client.TryAskAsync(broker, request, version, Timeout);
         client.Note($"{request.ApiKey} to broker {broker}{(response is null ? " fails" : "")}");
         _connected.Add(broker);
+        if (dialsById)
+            _dialled.Add(broker);
         return response;
     }
 }

@@ -27,20 +27,8 @@ public sealed class LivenessTests
 
     [Fact]
     [Trait("Tier", "Full")]
-    public void Clients_leave_a_minority_of_five_that_had_the_metadata_leader()
-    {
+    public void Clients_leave_a_minority_of_five_that_had_the_metadata_leader() =>
         TrySeeds(Calm with { Brokers = 5, PermanentFaults = Split });
-
-        static PermanentFaults Split(int leader)
-        {
-            IEnumerable<(int, int, LinkFault)> links =
-                from one in Enumerable.Range(1, 5)
-                from other in Enumerable.Range(1, 5)
-                where (one == leader || one == 5) != (other == leader || other == 5)
-                select (one, other, Cut);
-            return new([.. links]) { Brokers = 5 };
-        }
-    }
 
     [Fact]
     [Trait("Tier", "Full")]
@@ -163,6 +151,31 @@ public sealed class LivenessTests
     }
 
     [Fact]
+    public void Every_new_client_of_a_minority_finds_a_topic_that_the_majority_created()
+    {
+        using var routed = new RoutedWorld(brokers: 5);
+        ClusterWorld world = routed.World;
+        Split(4).Apply(world);
+        world.RunFor(TimeSpan.FromSeconds(20));
+        StockClient NewClient(string name, int bootstrap) =>
+            new(world.Workload.Add(name), new BrokerId(bootstrap), world.Invariants);
+        StockClient admin = NewClient("admin", 1);
+        Task created = admin.Client.Begin(() => admin.CreateTopicAsync("orders", 1));
+        routed.Until(() => created.IsCompleted);
+        var ledger = new TopicLedger("orders", world.Metadata.Image.FindTopic("orders")!.Id, replicas: 3, minInSync: 1);
+        ledger.Grow(1);
+        world.Workload.Adopt(ledger);
+
+        Task[] writes = [.. Enumerable.Range(0, 60).Select(each => NewClient($"producer-{each}", 5))
+            .Select(producer => producer.Client.Begin(() => producer.WriteAsync(ledger.Partitions[0])))];
+
+        // 3 s on the bootstrap connection, and 3 s on each broker of the minority.
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(12), () => writes.All(each => each.IsCompleted)));
+        Assert.Null(world.Seat(new BrokerId(5)).Cluster!.Image.FindTopic("orders"));
+        Assert.Null(world.Findings.First);
+    }
+
+    [Fact]
     public void Without_the_metadata_quorum_a_broker_without_a_replica_finds_the_new_leader()
     {
         using var routed = new RoutedWorld(brokers: 5);
@@ -206,6 +219,17 @@ public sealed class LivenessTests
 
         Assert.False(world.Metadata.Image.IsAlive(host));
         Assert.Equal(["before", "after"], routed.ReadAll(entry, topic).Select(RoutedWorld.ValueOf));
+    }
+
+    /// <summary>Cuts this broker and broker 5 off from the others.</summary>
+    private static PermanentFaults Split(int broker)
+    {
+        IEnumerable<(int, int, LinkFault)> links =
+            from one in Enumerable.Range(1, 5)
+            from other in Enumerable.Range(1, 5)
+            where (one == broker || one == 5) != (other == broker || other == 5)
+            select (one, other, Cut);
+        return new([.. links]) { Brokers = 5 };
     }
 
     /// <param name="faults">Takes the metadata leader and the two other brokers.</param>
