@@ -68,7 +68,10 @@ public sealed class SlowBrokerTests
 
         slow.Apply(victim, SlowOutbound);
         follower.Start();
-        world.RunFor(TimeSpan.FromSeconds(15));
+        long end = world.Queue.Now + TimeSpan.FromSeconds(15).Ticks;
+        Assert.True(world.RunUntil(TimeSpan.FromSeconds(15), () => SlowFaults.IsDemoted(world.Seat(victim))));
+        Assert.DoesNotContain(follower.Id, world.Metadata.Image.FindTopic(SlowFaults.Topic)!.Partitions[0].InSync);
+        world.RunFor(TimeSpan.FromTicks(end - world.Queue.Now));
 
         Assert.Equal([victim], Demoted(world));
         Assert.True(world.RunUntil(TimeSpan.FromSeconds(15), () => LeaderOfLoad(world) != victim));
