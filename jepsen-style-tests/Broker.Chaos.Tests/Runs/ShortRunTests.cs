@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
+using Broker.Chaos.Faults;
 using Broker.Chaos.Reports;
 using Xunit;
 
@@ -16,21 +18,22 @@ public sealed class ShortRunTests
         Broken_brokers_lose_nothing("queue", "native", "namespaces", "kill,isolate", "20s");
 
     [Theory]
-    [InlineData("queue", "native", "namespaces", "kill,pause,isolate,one-way,power", "40s")]
-    [InlineData("pipeline", "native", "proxy", "kill,pause,isolate", "40s")]
+    [InlineData("queue", "native", "namespaces", "kill,pause,isolate,one-way,power", "40s", "474030")]
+    [InlineData("pipeline", "native", "proxy", "kill,pause,isolate", "40s", "3")]
     [InlineData("group", "librdkafka", "proxy", "kill,isolate", "20s")]
     [InlineData("group", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
     [InlineData("txn", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
     [InlineData("bank", "native", "namespaces", "kill,pause,isolate", "40s", "35")]
     [InlineData("bank", "native-classic", "namespaces", "kill,pause,isolate", "40s", "35")]
-    [InlineData("share", "native", "namespaces", "kill,pause,isolate,power", "40s")]
-    [InlineData("share", "amqp", "namespaces", "kill,pause,isolate", "40s")]
-    [InlineData("share", "rabbitmq", "namespaces", "kill,pause,isolate", "40s")]
-    [InlineData("share-txn", "native", "namespaces", "kill,pause,isolate,power", "40s")]
+    [InlineData("share", "native", "namespaces", "kill,pause,isolate,power", "40s", "32860")]
+    [InlineData("share", "amqp", "namespaces", "kill,pause,isolate", "40s", "3")]
+    [InlineData("share", "rabbitmq", "namespaces", "kill,pause,isolate", "40s", "3")]
+    [InlineData("share-txn", "native", "namespaces", "kill,pause,isolate,power", "40s", "32860")]
     [Trait("Tier", "Full")]
     public async Task Broken_brokers_lose_nothing(
         string workload, string client, string network, string faults, string time, string seed = "1")
     {
+        Assert.Empty(faults.Split(',').Except(FaultsTestedBy(seed, faults, time)));
         using var chaos = new ChaosScript(
             "--workload", workload, "--client", client, "--network", network, "--faults", faults, "--time", time,
             "--rate", "50", "--seed", seed);
@@ -69,6 +72,27 @@ public sealed class ShortRunTests
 
         Assert.Contains(reason, printed);
         Assert.Equal(CouldNotRun, code);
+    }
+
+    /// <summary>
+    /// The faults that a seed schedules in the first three quarters of the time; the rest allows for recovery. A kill,
+    /// pause or power loss during another one does not count, because its brokers may already be stopped.
+    /// </summary>
+    private static IEnumerable<string> FaultsTestedBy(string seed, string faults, string time)
+    {
+        Schedule schedule = new(
+            int.Parse(seed, CultureInfo.InvariantCulture), [.. faults.Split(',').Select(FaultCatalogue.Make)], []);
+        TimeSpan left = 0.75 * TimeSpan.FromSeconds(int.Parse(time.TrimEnd('s'), CultureInfo.InvariantCulture));
+        foreach (Round round in schedule.Rounds().TakeWhile(round => round.Quiet < left))
+        {
+            left -= round.Quiet;
+            yield return round.Strikes[0].Fault.Name;
+            if (round.Strikes is [_, var second] && second.After < left && !round.Strikes.All(StopsBrokers))
+                yield return second.Fault.Name;
+            left -= round.Strikes[0].Lasts;
+        }
+
+        static bool StopsBrokers(Strike strike) => strike.Fault.Name is "kill" or "power" or "pause";
     }
 
     private static async Task UntilAsync(string what, Func<bool> holds)
