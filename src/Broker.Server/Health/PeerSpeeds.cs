@@ -19,6 +19,12 @@ internal sealed class PeerSpeeds(PeerMesh mesh, Func<bool> isSlow)
     private const int VerdictLifetime = 30;
     private const int WatchWindows = 5;
 
+    /// <summary>
+    /// An older ping counts while it is outstanding, but is not recorded again. Otherwise one network outage would keep
+    /// failing comparisons after the link has recovered.
+    /// </summary>
+    private static readonly TimeSpan LongestRecordedDelay = 2 * SpeedAssessment.Window;
+
     private readonly Lock _gate = new();
     private volatile ImmutableSortedDictionary<BrokerId, Peer> _peers = ImmutableSortedDictionary<BrokerId, Peer>.Empty;
     private long _samples;
@@ -40,11 +46,11 @@ internal sealed class PeerSpeeds(PeerMesh mesh, Func<bool> isSlow)
         return new SpeedStatus(isSlow(), DelayTo(caller));
     });
 
-    /// <summary>The longest delay of a ping to the peer, in this window and the two before it.</summary>
+    /// <summary>The longest delay of a ping to the peer: now, or recorded in this window or the two before.</summary>
     public TimeSpan DelayTo(BrokerId broker)
     {
         lock (_gate)
-            return _peers.GetValueOrDefault(broker)?.Delays.Max() ?? TimeSpan.Zero;
+            return _peers.GetValueOrDefault(broker)?.Delay ?? TimeSpan.Zero;
     }
 
     /// <summary>One caller at a time, as for <see cref="EndWindow"/> and <see cref="Exchange"/>.</summary>
@@ -57,7 +63,9 @@ internal sealed class PeerSpeeds(PeerMesh mesh, Func<bool> isSlow)
             lock (_gate)
             {
                 ref TimeSpan longest = ref peer.Delays[_window % peer.Delays.Length];
-                longest = SpeedProbe.Longer(longest, delay);
+                peer.CurrentDelay = delay;
+                if (delay <= LongestRecordedDelay)
+                    longest = SpeedProbe.Longer(longest, delay);
                 if (delay >= SpeedAssessment.SlowDelay / 2 || peer.IsSlow || isSlow())
                     peer.WatchedUntil = _window + WatchWindows;
             }
@@ -79,7 +87,7 @@ internal sealed class PeerSpeeds(PeerMesh mesh, Func<bool> isSlow)
                 if (_window - peer.ReportedAt > (peer.IsSlow ? VerdictLifetime : DelayLifetime))
                     peer.Report = null;
                 if (!peer.IsSlow)
-                    longest = peer.Delays.Append(peer.Report?.Delay ?? TimeSpan.Zero).Append(longest).Max();
+                    longest = SpeedProbe.Longer(longest, SpeedProbe.Longer(peer.Delay, peer.Report?.Delay ?? default));
             }
 
             return longest;
@@ -115,6 +123,10 @@ internal sealed class PeerSpeeds(PeerMesh mesh, Func<bool> isSlow)
     private sealed class Peer
     {
         public TimeSpan[] Delays { get; } = new TimeSpan[3];
+
+        public TimeSpan CurrentDelay { get; set; }
+
+        public TimeSpan Delay => SpeedProbe.Longer(CurrentDelay, Delays.Max());
 
         public SpeedStatus? Report { get; set; }
 

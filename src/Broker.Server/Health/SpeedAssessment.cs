@@ -97,8 +97,8 @@ internal sealed class SpeedAssessment
 
     private void AddEvidence(SpeedComparison comparison)
     {
-        // The worse the link, the fewer comparisons complete.
-        _evidence += comparison.Duration >= 2 * Window ? 2 : 1;
+        // The worse the link, the fewer comparisons complete. The first may merely have waited for an outage to end.
+        _evidence += _evidence > 0 && comparison.Duration >= 2 * Window ? 2 : 1;
         if (_evidence < EvidenceToDemote)
             return;
 

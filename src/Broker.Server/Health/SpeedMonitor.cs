@@ -89,10 +89,13 @@ internal sealed partial class SpeedMonitor(PeerMesh mesh, Func<ClusterImage> ima
         bool leavesMajority = 2 * (_slow.Count + 1) <= others.Length;
         if (!_assessment.IsComparisonDue || !(_assessment.IsSlow || leavesMajority))
             return null;
+
+        BrokerRegistration[] connected = [.. others.Where(each => mesh.SessionWith(each.Id) is not null)];
+        BrokerRegistration[] fast = [.. connected.Where(each => !_slow.Contains(each.Id))];
+
+        // If all brokers are demoted, they can only recover by comparing with each other.
         return probe.CompareAsync(
-            [.. others.Where(each => !_slow.Contains(each.Id) && mesh.SessionWith(each.Id) is not null)],
-            _assessment.ProbeBytes,
-            _assessment.IsSlow);
+            _assessment.IsSlow && fast is [] ? connected : fast, _assessment.ProbeBytes, _assessment.IsSlow);
     }
 
     // Only while needed, because the clients' bytes are summed over all partitions.

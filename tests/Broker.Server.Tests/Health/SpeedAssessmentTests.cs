@@ -52,6 +52,20 @@ public sealed class SpeedAssessmentTests
         }
     }
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void A_long_comparison_counts_twice_unless_it_is_the_first_to_fail(int longOne, bool isSlow)
+    {
+        for (int failure = 0; failure < 4; failure++)
+        {
+            TimeSpan duration = TimeSpan.FromSeconds(failure == longOne ? 3 : 0);
+            _speed.Add(new(Traffic, TimeSpan.FromSeconds(3), TimeSpan.Zero, duration));
+        }
+
+        Assert.Equal(isSlow, _speed.IsSlow);
+    }
+
     [Fact]
     public void A_busy_broker_is_probed_rarely_and_a_very_busy_one_never()
     {

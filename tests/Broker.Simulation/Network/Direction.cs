@@ -45,6 +45,19 @@ internal sealed class Direction(SimulatedNetwork network, SimulatedConnection fr
         network.Queue.After(delay, network.Queue.World, "packet", Deliver);
     }
 
+    /// <summary>Delays what a cut link holds until TCP's next retransmission. The interval doubles each time.</summary>
+    public void AwaitRetransmission()
+    {
+        if (_isScheduled || _underway.Count == 0)
+            return;
+
+        long delay = _underway.Peek().Due - network.Queue.Now;
+        for (long interval = SlowHost.RetransmissionTimeout.Ticks; delay < 0; interval *= 2)
+            delay += interval;
+        _isScheduled = true;
+        network.Queue.After(delay, network.Queue.World, "packet", Deliver);
+    }
+
     private void Deliver()
     {
         _isScheduled = false;

@@ -97,6 +97,13 @@ public sealed class SimulatedNetwork(EventQueue queue)
             end.Out.Schedule();
     }
 
+    /// <summary>Like <see cref="MendAll"/>, but each connection resumes only at its next retransmission.</summary>
+    public void MendAllWithBackoff()
+    {
+        _ends.ForEach(end => end.Out.AwaitRetransmission());
+        MendAll();
+    }
+
     /// <summary>Every connection of a broker breaks; what is under way on them is lost.</summary>
     public void Reset(BrokerId broker)
     {

@@ -8,9 +8,9 @@ namespace Broker.Simulation.Network;
 internal sealed class SlowHost(EventQueue queue, int bytesPerSecond = 0, double loss = 0)
 {
     public const int PacketBytes = 1500;
+    public static readonly TimeSpan RetransmissionTimeout = TimeSpan.FromMilliseconds(200);
 
     private const int MaxRetransmissions = 3;
-    private static readonly TimeSpan RetransmissionTimeout = TimeSpan.FromMilliseconds(200);
 
     private long _busyUntil;
 
