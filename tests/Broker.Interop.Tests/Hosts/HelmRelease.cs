@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
 
@@ -49,8 +50,13 @@ internal sealed class HelmRelease(KubernetesCluster cluster)
     public Task UpgradeAsync(params string[] values) =>
         cluster.ShellAsync("helm upgrade broker ./chart --reuse-values --set $1", string.Join(',', values));
 
-    /// <summary>The output of a hook's last job.</summary>
-    public Task<string> HookLogAsync(string name) => cluster.ShellAsync("kubectl logs job/broker-$1", name);
+    /// <summary>The output of a hook's last job. It is also logged, because assertions truncate it.</summary>
+    public async Task<string> HookLogAsync(string name)
+    {
+        string log = await cluster.ShellAsync("kubectl logs job/broker-$1", name);
+        TestContext.Current.TestOutputHelper!.WriteLine($"{name}: {log}");
+        return log;
+    }
 
     private async Task<string> CertificateNamesAsync(string values)
     {

@@ -6,12 +6,12 @@
 {{- $access := dict "name" (print .Release.Name "-hooks") "events" $before }}
 {{- $jobs := list }}
 {{- if ne (toString (.Values.hooks).scaleDown) "false" }}
-{{- $jobs = append $jobs (dict "events" $before "scripts" (list "api" "login" "drain")) }}
-{{- $jobs = append $jobs (dict "events" $after "scripts" (list "login" "unregister")) }}
+{{- $jobs = append $jobs (dict "events" $before "scripts" (list "api" "login" "retry" "drain")) }}
+{{- $jobs = append $jobs (dict "events" $after "scripts" (list "login" "retry" "unregister")) }}
 {{- end }}
 {{- if and (.Values.hooks).finalize (not (.Values.site).standby) }}
 {{- $_ := set $access "events" (print $before ",post-upgrade") }}
-{{- $jobs = append $jobs (dict "events" "post-upgrade" "scripts" (list "api" "login" "finalize")) }}
+{{- $jobs = append $jobs (dict "events" "post-upgrade" "scripts" (list "api" "login" "retry" "finalize")) }}
 {{- end }}
 {{- $config := include "broker.config" . | fromJson }}
 {{- $mechanisms := get $config "listener.name.client.sasl.enabled.mechanisms" | default (get $config "sasl.enabled.mechanisms") }}
