@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Broker.Interop.Tests.Hosts;
 
-/// <summary>Runs the chart's scripts with a fake <c>broker</c> command and a fake clock.</summary>
+/// <summary>Runs the chart's scripts with the image's programs, a fake <c>broker</c> and a fake clock.</summary>
 public sealed class HelmHookTests
 {
     private const string Script = """
@@ -13,14 +13,16 @@ public sealed class HelmHookTests
         cat >broker <<'END'
         #!/bin/sh
         echo "$3" >>calls
-        if [ "$(wc -l <calls)" -le "$FAILURES" ]; then echo "broker: $ERROR" >&2; exit 1; fi
+        if [ "$(grep -c . calls)" -le "$FAILURES" ]; then echo "broker: $ERROR" >&2; exit 1; fi
         if [ "$3" != 3 ]; then echo "broker: broker $3 is not registered" >&2; exit 1; fi
         echo "unregistered broker $3"
         END
         chmod +x broker
-        export PATH="$folder:$PATH" TMPDIR="$folder" REPLICAS=3 BROKER_BOOTSTRAP=service:9092 FAILURES="$2" ERROR="$3"
+        . "$1/scripts/lib/package/system-files.sh"
+        for program in "${PROGRAMS[@]}"; do ln -s "$(command -v "$program" || echo /missing)" "$program"; done
+        export PATH="$folder" TMPDIR="$folder" REPLICAS=3 BROKER_BOOTSTRAP=service:9092 FAILURES="$2" ERROR="$3"
         sh -euc 'now=0; date() { echo $now; }; sleep() { now=$((now + $1)); }
-            . "$0/retry.sh"; . "$0/unregister.sh"' "$1" 2>&1
+            . "$0/retry.sh"; . "$0/unregister.sh"' "$1/cluster-configs/helm/broker/files" 2>&1
         echo "calls: $(grep -c . calls)"
         """;
 
@@ -31,9 +33,7 @@ public sealed class HelmHookTests
     public async Task A_hook_retries_only_failed_connections_and_not_forever(
         int failures, string error, string result, int calls)
     {
-        string files = Path.Combine(Tree.Root, "cluster-configs", "helm", "broker", "files");
-
-        string output = await ChildProcess.RunAsync("sh", ["-ec", Script, "sh", files, $"{failures}", error]);
+        string output = await ChildProcess.RunAsync("bash", ["-ec", Script, "bash", Tree.Root, $"{failures}", error]);
 
         Assert.Contains(error, output);
         Assert.EndsWith($"{result}\ncalls: {calls}\n", output);
