@@ -28,6 +28,9 @@ public sealed class HelmHookTests
 
     [Theory]
     [InlineData(2, "no connection to service:9092: Connection refused", "unregistered broker 3", 4)]
+    [InlineData(1, "the connection to service:9092 was lost: the broker closed it", "unregistered broker 3", 3)]
+    [InlineData(1, "service:9092 did not respond to Metadata within 30 s", "unregistered broker 3", 3)]
+    [InlineData(1, "the connection to broker-0:9092 was lost: the broker closed it", "unregister 3' yourself.", 1)]
     [InlineData(99, "no connection to service:9092: Connection refused", "unregister 3' yourself.", 31)]
     [InlineData(1, "broker 3 has replicas", "unregister 3' yourself.", 1)]
     public async Task A_hook_retries_only_failed_connections_and_not_forever(
