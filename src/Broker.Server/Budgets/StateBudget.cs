@@ -31,6 +31,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     private const long HeldByLargeClient = long.MaxValue / (2 * WeightInTotal);
 
     private const long NotConfigured = -1;
+    private const int ReserveSteps = 64;
 
     private readonly Lock _gate = new();
     private readonly OwnerSizes _owners = new();
@@ -46,7 +47,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     private int _nearlyFullPartitions;
     private volatile BudgetReport[] _peers = [];
 
-    /// <summary>The level has risen. Raised under the caller's locks.</summary>
+    /// <summary><see cref="Step"/> has risen. Raised under the caller's locks.</summary>
     public event Action? Filled;
 
     public event Action<string>? Refused;
@@ -63,6 +64,9 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     public long Refusals => Volatile.Read(ref _refusals);
 
     public BudgetLevel LocalLevel => LevelOf(Used);
+
+    /// <summary>A finer <see cref="LocalLevel"/>: 0 below the limit, and rising as the reserve is used.</summary>
+    public long Step => StepOf(Used);
 
     public bool IsExhausted => LocalLevel == BudgetLevel.Exhausted
         || Array.Exists(_peers, static peer => peer.Level == BudgetLevel.Exhausted);
@@ -149,7 +153,7 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
 
         long used = Interlocked.Add(ref _used, bytes);
         total?.Add(null, bytes);
-        if (LevelOf(used) > LevelOf(used - bytes))
+        if (StepOf(used) > StepOf(used - bytes))
             Filled?.Invoke();
     }
 
@@ -233,6 +237,13 @@ internal sealed class StateBudget(BudgetDefinition definition, long heapBytes, S
     {
         < 0 => BudgetLevel.Available,
         var excess => excess < Limit / 4 ? BudgetLevel.Full : BudgetLevel.Exhausted,
+    };
+
+    private long StepOf(long used) => LevelOf(used) switch
+    {
+        BudgetLevel.Available => 0,
+        BudgetLevel.Full => 1 + ((used - Limit) / ((Limit / 4 / ReserveSteps) + 1)),
+        _ => 1 + ReserveSteps,
     };
 
     /// <summary>The usual case, which needs no owner and allocates nothing.</summary>

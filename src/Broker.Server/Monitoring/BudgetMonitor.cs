@@ -30,9 +30,15 @@ internal sealed partial class BudgetMonitor : IDisposable
         RequiredLevel = FeatureLevel.StateBudgets,
     };
 
+    /// <summary>Also between urgent reports, because each one reads all owners of the full budgets.</summary>
+    public static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(10);
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Keeps reports in order. Taken before <see cref="_gate"/>, and never by a request.</summary>
+    private readonly Lock _refreshing = new();
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<BrokerId, (BudgetReport[] Budgets, long At)> _reports = [];
@@ -43,19 +49,22 @@ internal sealed partial class BudgetMonitor : IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
-    private byte[] _sent;
+    private long[] _sentSteps;
     private ClusterImage? _measured;
+    private long _refreshedAt;
+    private bool _hasReportedFull;
     private bool _isArmed;
     private bool _isDisposed;
 
     public BudgetMonitor(StateBudgets budgets, IClusterView cluster, PeerMesh mesh, TimeProvider time, ILogger logger)
     {
         (_budgets, _cluster, _mesh, _time, _logger) = (budgets, cluster, mesh, time, logger);
-        _sent = new byte[budgets.All.Count];
+        _sentSteps = new long[budgets.All.Count];
         _timer = time.CreateTimer(_ => Refresh(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         foreach ((int index, StateBudget budget) in budgets.All.Index())
         {
-            budget.Filled += () => Arm(isUrgent: (byte)budget.LocalLevel > _sent[index]);
+            // Leaders admit against the last report, and a flood can use the whole reserve within one interval.
+            budget.Filled += () => Arm(isUrgent: budget.Step > _sentSteps[index]);
             budget.Refused += message => LogRefusal(budget, message);
         }
 
@@ -124,34 +133,33 @@ internal sealed partial class BudgetMonitor : IDisposable
     {
         lock (_gate)
         {
+            TimeSpan delay = isUrgent ? MinInterval - _time.GetElapsedTime(_refreshedAt) : Interval;
             if (!_isDisposed && (isUrgent || !_isArmed))
-                _timer.Change(isUrgent ? TimeSpan.Zero : Interval, Timeout.InfiniteTimeSpan);
+                _timer.Change(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
             _isArmed = true;
         }
     }
 
     private void Refresh()
     {
+        using Lock.Scope refreshing = _refreshing.EnterScope();
         ClusterImage image;
-        byte[] levels;
-        bool isDue;
         lock (_gate)
         {
-            (_isArmed, image) = (false, _cluster.Image);
+            (_isArmed, _refreshedAt, image) = (false, _time.GetTimestamp(), _cluster.Image);
             if (!ReferenceEquals(image, _measured))
                 new MetadataBudget(_budgets).Measure(_measured = image, _cluster.Self);
             ApplyReports();
-            levels = [.. _budgets.All.Select(budget => (byte)budget.LocalLevel)];
-            isDue = levels.Concat(_sent).Any(level => level > 0);
-            _sent = levels;
+            _sentSteps = [.. _budgets.All.Select(budget => budget.Step)];
         }
 
-        if (!isDue)
+        if (!_hasReportedFull && _sentSteps.All(step => step == 0))
             return;
         Arm();
         var (call, reports) = image.Level >= OwnersCall.RequiredLevel
             ? (OwnersCall, _budgets.All.Select(budget => budget.Report()).ToArray())
-            : (LevelsCall, ReportsOf(levels));
+            : (LevelsCall, ReportsOf([.. _budgets.All.Select(budget => (byte)budget.LocalLevel)]));
+        _hasReportedFull = reports.Any(report => report.Level > BudgetLevel.Available);
         foreach (BrokerId peer in image.Brokers.Keys)
         {
             if (peer != _cluster.Self)
