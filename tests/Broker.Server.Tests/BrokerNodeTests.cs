@@ -134,10 +134,10 @@ public sealed class BrokerNodeTests
         using var client = new TopicClient(cluster, "orders");
         await client.ProduceAsync("kept", 5);
         NodeUnderTest node = cluster.Nodes[0];
+        using KafkaClient writer = await KafkaClient.ConnectAsync(node.Address);
 
         // Only this log's: those of votes and metadata have lanes of their own, which may be under way meanwhile.
         node.Files.FailFlushes(1, of: file);
-        using KafkaClient writer = await KafkaClient.ConnectAsync(node.Address);
         Assert.Null(await TryProduceAsync(writer, new string('x', bytes)));
         await node.EndedAsync();
 
@@ -155,9 +155,10 @@ public sealed class BrokerNodeTests
         await cluster.CreateTopicAsync("orders", partitions: 1, replicas: 1, minInSync: 1);
         NodeUnderTest node = cluster.Nodes[0];
 
-        node.Files.FailFlushes(int.MaxValue);
+        // Connect first, because a background flush can end the broker as soon as the fault begins.
         using KafkaClient writer = await KafkaClient.ConnectAsync(node.Address);
         using KafkaClient creator = await KafkaClient.ConnectAsync(node.Address);
+        node.Files.FailFlushes(int.MaxValue);
         await Task.WhenAll(TryProduceAsync(writer, "lost"), TryCreateAsync(creator));
         await node.EndedAsync();
 
