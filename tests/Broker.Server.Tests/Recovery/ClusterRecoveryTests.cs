@@ -58,6 +58,10 @@ public sealed class ClusterRecoveryTests
         NodeUnderTest[] all = [.. cluster.Nodes], restored = all[^count..];
         await ProduceAsync(cluster, "a");
         await KillAsync(restored);
+
+        // Includes empty ones: a follower may have been killed before it wrote a file under topics/.
+        string[] directories = [.. restored.SelectMany(
+            node => Directory.GetDirectories(node.Options.DataDirectory, "*", SearchOption.AllDirectories))];
         var snapshots = restored
             .SelectMany(node => Directory.GetFiles(node.Options.DataDirectory, "*", SearchOption.AllDirectories))
             .Where(path => Path.GetFileName(path) != "reserve").ToDictionary(path => path, File.ReadAllBytes);
@@ -66,18 +70,19 @@ public sealed class ClusterRecoveryTests
         await all[0].StopAsync();
         await KillAsync(all);
         Wipe(restored);
+        foreach (string directory in directories)
+            Directory.CreateDirectory(directory);
         foreach ((string path, byte[] bytes) in snapshots)
-        {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             await File.WriteAllBytesAsync(path, bytes, TestContext.Current.CancellationToken);
-        }
 
         all[0].Start();
         foreach (NodeUnderTest node in restored.Where(_ => brokers > 2))
         {
             node.Start();
             await NodeCluster.UntilAsync(
-                () => node.Current!.NotReadyReason?.Contains("has no vote") == true, "the rollback is detected");
+                () => !node.IsUp || node.Current!.NotReadyReason?.Contains("has no vote") == true,
+                "the rollback is detected");
+            Assert.True(node.IsUp, $"The restored broker stopped: {node.Failure}");
             Assert.False(Directory.Exists(Path.Combine(node.Options.DataDirectory, "metadata")));
         }
 
