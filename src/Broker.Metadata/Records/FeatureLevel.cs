@@ -12,7 +12,7 @@ public static class FeatureLevel
     public const int AccessControl = 7;
 
     /// <summary>The newest level that this build reads and writes.</summary>
-    public const int Newest = 12;
+    public const int Newest = 13;
 
     /// <summary>From here on replicas can be moved.</summary>
     public const int Reassignments = 2;
