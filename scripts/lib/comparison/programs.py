@@ -7,7 +7,7 @@ from pathlib import Path
 
 from brokers import ROOT, ClusterError
 
-BASELINE = "5101921e"  # Release 1.2.0.
+BASELINE = "98b1aeda"  # Release 1.3.0.
 RABBITMQ = "rabbitmq-server=4.2.5"
 
 
