@@ -99,7 +99,7 @@ internal static class JobCatalog
         },
         Default("short-stress", "Production.Stress.") with
         {
-            GateOn = "src/Broker.Client/ src/Broker.Cli/Broker.Cli.csproj scripts/lib/package/Compactor/",
+            GateOn = "src/Broker.Client/ src/Broker.Cli/Broker.Cli.csproj",
         },
         new("stress", "Production.Stress.") { RepeatsDefaultTier = true, Lane = Lane.Alone },
         // Its TLS handshakes time out beside a job with several clusters.

@@ -56,8 +56,8 @@ internal sealed class Steps(Checkout checkout, Options options, string compiler)
 
         if (options is { Installs: true, Selection: not (Selection.Smoke or Selection.Quick) })
             yield return Script(Downloads, "download_test_tools");
-        yield return Cached(Native, minutes: 10);
-        yield return Cached(Packages, minutes: 25);
+        yield return Cached(Native, minutes: 15);
+        yield return Cached(Packages, minutes: 30);
         foreach (string name in items.SelectMany(item => item.Needs).Distinct())
         {
             if (name.StartsWith(ReleasePrefix, StringComparison.Ordinal))
