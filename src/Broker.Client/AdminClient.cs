@@ -221,7 +221,8 @@ public sealed class AdminClient : IAdminClient
     /// <exception cref="UnreachableException">No broker responds.</exception>
     public async Task<ClusterDescription> DescribeClusterAsync(CancellationToken token = default)
     {
-        DescribeClusterResponse response = await AskAnyAsync(new DescribeClusterRequest(), token).ConfigureAwait(false);
+        DescribeClusterRequest request = new() { IncludeQuorumState = true };
+        DescribeClusterResponse response = await AskAnyAsync(request, token).ConfigureAwait(false);
         ThrowIfFailed(response.ErrorCode, "the cluster can't be described", response.ErrorMessage);
         return new ClusterDescription(
             response.ClusterId,
@@ -235,7 +236,10 @@ public sealed class AdminClient : IAdminClient
                         broker.Rack
                     )),
             ]
-        );
+        )
+        {
+            MetadataLeader = response.LacksMetadataLeader ? BrokerId.None : response.ControllerId,
+        };
     }
 
     /// <summary>

@@ -33,6 +33,8 @@ internal sealed class ClusterView(
 
     public bool IsInMinority => liveness.Own.IsInMinority;
 
+    public BrokerId MetadataLeader => watch.Leadership.Leader;
+
     public BrokerId Controller
     {
         get
@@ -40,7 +42,7 @@ internal sealed class ClusterView(
             if (BeyondSplit.Count > 0)
                 return BrokerId.None;
 
-            BrokerId leader = watch.Leadership.Leader;
+            BrokerId leader = MetadataLeader;
             if (leader != BrokerId.None && (leader == self || IsAlive(leader)))
                 return leader;
 

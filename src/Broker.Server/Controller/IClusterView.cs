@@ -20,6 +20,9 @@ public interface IClusterView
     /// </summary>
     BrokerId Controller { get; }
 
+    /// <summary>The metadata leader as this broker last heard of it; None if it knows none.</summary>
+    BrokerId MetadataLeader => Controller;
+
     /// <summary>
     /// The partition's leader. None, with the newest known epoch, if there is none or it is known dead.
     /// </summary>

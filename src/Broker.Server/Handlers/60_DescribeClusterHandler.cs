@@ -38,6 +38,8 @@ internal sealed class DescribeClusterHandler(IClusterView cluster, HealthService
         }
 
         response.ControllerId = cluster.Controller;
+        if (request.IncludeQuorumState)
+            response.LacksMetadataLeader = response.ControllerId != cluster.MetadataLeader;
         if (request.IncludeSchemaRegistry)
             response.SchemaRegistryUrl = SchemaRegistryUrl?.AbsoluteUri ?? "";
         if (request.IncludeHealth)

@@ -72,6 +72,29 @@ public sealed class QuorumLossTests
         Assert.Equal(0, await SendAsync(cluster, "single"));
     }
 
+    [Fact]
+    public async Task Without_the_quorum_a_cluster_has_a_controller_but_no_metadata_leader()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, Token);
+        await using BrokerClient client = BrokerClient.Create(cluster.ClientOptions);
+        await UntilDescribedAsync(each => each.Controller != BrokerId.None && each.MetadataLeader == each.Controller);
+
+        await cluster[1].StopAsync();
+        await cluster[2].StopAsync();
+
+        await UntilDescribedAsync(each => each.Controller == new BrokerId(3) && each.MetadataLeader == BrokerId.None);
+
+        async Task UntilDescribedAsync(Predicate<ClusterDescription> holds)
+        {
+            using var timeout = new CancellationTokenSource(cluster.Options.Timeout);
+            while (await client.Admin.DescribeClusterAsync(Token) is var description && !holds(description))
+            {
+                Assert.False(timeout.IsCancellationRequested, $"{description}");
+                await Task.Delay(20, Token);
+            }
+        }
+    }
+
     private static bool IsRefused(HostAndPort address)
     {
         try

@@ -29,6 +29,7 @@ internal sealed class ClusterCollector(DebugBundle bundle, BrokerClient client)
         [
             $"cluster id: {cluster.ClusterId}",
             $"controller: {cluster.Controller}",
+            $"metadata leader: {(cluster.MetadataLeader == BrokerId.None ? "none" : cluster.MetadataLeader)}",
             .. _brokers.Select(broker => $"broker {broker.Id}: {broker.Address}, rack {broker.Rack ?? "none"}"),
         ]);
     }

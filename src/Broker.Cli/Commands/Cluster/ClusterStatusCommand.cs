@@ -28,7 +28,7 @@ internal sealed class ClusterStatusCommand()
             Json.Print(new JsonObject
             {
                 ["clusterId"] = cluster.ClusterId,
-                ["metadataLeader"] = cluster.Controller.Value,
+                ["metadataLeader"] = cluster.MetadataLeader.Value,
                 ["brokers"] = cluster.Brokers.Select(
                     broker => ForMachines(broker, partitions, draining.Contains(broker.Id))).ToJson(),
                 ["topics"] = topics.Count,
@@ -43,10 +43,12 @@ internal sealed class ClusterStatusCommand()
         TextTable.Print(
             ["BROKER", "ADDRESS", "RACK", "LEADERS", "REPLICAS", ""],
             cluster.Brokers.Select(broker => Row(
-                broker, partitions, State(broker.Id, cluster.Controller, draining.Contains(broker.Id)))));
+                broker, partitions, State(broker.Id, cluster.MetadataLeader, draining.Contains(broker.Id)))));
         Console.WriteLine(
             $"{CountText.Of(topics.Count, "topic")}, {CountText.Of(partitions.Length, "partition")}: "
             + $"{leaderless} without a leader, {underReplicated} under-replicated");
+        if (cluster.MetadataLeader == BrokerId.None)
+            Console.WriteLine("The metadata quorum has no known leader. Run 'broker cluster health' for the cause.");
         return false;
     }
 
