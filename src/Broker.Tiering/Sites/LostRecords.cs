@@ -44,10 +44,11 @@ internal sealed class LostRecords
         IFileSystem files, IObjectStore store, IReadOnlyList<string> roots, CancellationToken cancellation)
     {
         roots = [.. roots.Select(root => Path.TrimEndingDirectorySeparator(Path.GetFullPath(root))).Distinct()];
-        ClusterImage[] images = [.. roots.Select(root => new ImageCopyFile(files, root).Read()?.Image
+        var copies = roots.Select(root => new ImageCopyFile(files, root).Read()
             ?? throw new BackupException(files.DirectoryExists(root)
                 ? $"{root} is not the data directory of a retired broker."
-                : $"{root} does not exist."))];
+                : $"{root} does not exist.")).ToArray();
+        ClusterImage[] images = [.. copies.Select(copy => copy.Image)];
         ClusterImage newest = images.MaxBy(each => each.Index)!;
         if (Array.FindIndex(images, each => each.Index > 0 && each.ClusterId != newest.ClusterId) is >= 0 and int odd)
             throw new BackupException($"{roots[odd]} and {roots[images.IndexOf(newest)]} are of different clusters.");
@@ -58,6 +59,12 @@ internal sealed class LostRecords
             + "the data directories of the site that was lost.");
         BackupPoint? point = end.IsLossless ? null : await log.ReadPointAsync(end, cancellation);
         LostRecords lost = new(files, roots, newest, point);
+        if (copies.Any(copy => copy.Header.MinIndex > newest.Index))
+        {
+            lost._warnings.Add($"{ImageCopyFile.Name} is incomplete, so the newest topics and partitions may be "
+                + "missing. Add another broker's data directory, or read them with 'broker log dump'");
+        }
+
         if (end.AcceptsLoss)
         {
             lost._warnings.Add("the failover accepted a loss, so records before its point may be missing too. The new "

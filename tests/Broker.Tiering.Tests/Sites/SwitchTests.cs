@@ -1,5 +1,6 @@
 using Broker.Client;
 using Broker.Model;
+using Broker.Server.Controller.Copies;
 using Broker.Storage;
 using Broker.Testing;
 using Broker.Tiering.Backups;
@@ -94,6 +95,12 @@ public sealed class SwitchTests
         LostRecords lost =
             await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [sites.A[0].Options.DataDirectory], Token);
         Assert.Contains("accepted a loss", Assert.Single(lost.Warnings));
+
+        string root = sites.A[0].Options.DataDirectory;
+        var copy = new ImageCopyFile(files, root);
+        copy.Supersede(copy.Read()!.Value.Header with { MinIndex = long.MaxValue });
+        lost = await LostRecords.OpenAsync(files, sites.Files.Archive.Store, [root], Token);
+        Assert.Contains("metadata.copy is incomplete", lost.Warnings[0]);
     }
 
     // The records are Closing, Promoting and Active. A crash just before one leaves the log in the phase before it.
