@@ -316,7 +316,7 @@ public sealed class BrokerNode
             Rack = _options.Rack,
             Listeners = listeners.Advertised,
         };
-        var recovery = new StartupRecovery(_options.Id, directory, storage.Resources, _environment);
+        var recovery = new StartupRecovery(_options, directory, storage.Resources, _environment);
         await using var peers = new NodePeers(identity, recovery.Cluster, _options, _environment, Security.PeerKeys);
         var clock = new ClockSync(_clock, peers.Mesh, _options, metrics.ObserveClock(health, _logger));
         metrics.ObservePeerPort(peers, health, _logger);
@@ -331,7 +331,10 @@ public sealed class BrokerNode
         identity = identity with { Peer = NodeListeners.WithPort(_options.PeerAdvertised, bound) };
 
         await recovery.RunAsync(peers, stop);
-        var copy = new ImageCopy(_environment.Files, directory, stateFiles, _environment.Time, _logger, Fail);
+        var copy = new ImageCopy(_environment.Files, directory, stateFiles, _environment.Time, _logger, Fail)
+        {
+            MaxStaleness = _options.MaxMetadataStaleness,
+        };
         if (copy.Stored is { } stored)
             peers.Follow(stored);
         await rollbacks.MeetPeersAsync(() => peers.HasMetadataLeaderAsync(stop), stop);

@@ -27,7 +27,7 @@ public sealed record RecoveryPlan(
     public static RecoveryPlan? Make(ClusterId cluster, IEnumerable<SurvivorInventory> inventories)
     {
         SurvivorInventory[] survivors = [.. inventories.OrderBy(survivor => survivor.Broker)];
-        SurvivorInventory best = survivors.MaxBy(survivor => survivor.Metadata.Position)!;
+        MetadataChoice best = MetadataChoice.Of(survivors);
         ClusterImage old = best.Metadata.Image;
         if (old.ClusterId.IsEmpty)
             return null;

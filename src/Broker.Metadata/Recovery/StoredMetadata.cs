@@ -13,4 +13,18 @@ public sealed record StoredMetadata(ClusterImage Image, long LastTerm, Immutable
 
     /// <summary>Orders logs as a Raft election does: greater is more recent.</summary>
     public (long Term, long Index) Position => (LastTerm, Image.Index);
+
+    /// <summary>The entries up to this index are known to be committed.</summary>
+    internal long CommitIndex { get; init; }
+
+    /// <summary>The <see cref="ImageHash"/> after each later entry that has records.</summary>
+    internal ImmutableArray<(long Index, ulong Hash)> Tail { get; init; } = [];
+
+    /// <summary>
+    /// Whether the log has every change of a committed image. Its length does not show that, because a later leader
+    /// may have overwritten its tail on the other voters.
+    /// </summary>
+    internal bool Includes(ClusterImage committed) => Image.ClusterId == committed.ClusterId
+        ? committed.Index <= CommitIndex || Tail.Contains((committed.Index, ImageHash.Of(committed)))
+        : Image.ClusterId.Supersedes(committed.ClusterId);
 }

@@ -4,4 +4,11 @@ namespace Broker.Metadata;
 
 /// <summary>What a broker holds after the loss of a majority.</summary>
 public sealed record SurvivorInventory(
-    BrokerId Broker, StoredMetadata Metadata, IReadOnlyDictionary<PartitionId, ReplicaPosition> Replicas);
+    BrokerId Broker, StoredMetadata Metadata, IReadOnlyDictionary<PartitionId, ReplicaPosition> Replicas)
+{
+    /// <summary>
+    /// The committed image in the broker's copy of the metadata, with the configured voters and no term.
+    /// <see cref="StoredMetadata.None"/> if there is no copy, and null if the broker's release does not report it.
+    /// </summary>
+    internal StoredMetadata? Copy { get; init; }
+}

@@ -57,7 +57,9 @@ public sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetad
 
         var entries = new StoredEntries(files, directory);
         long term = snapshot?.Term ?? 0;
-        long last = ReadLastIndex(directory);
+        (long committed, long last) = ReadBounds(directory);
+        committed = Math.Max(committed, feed.Image.Index);
+        List<(long, ulong)> tail = [];
         for (long index = (snapshot?.Index ?? 0) + 1; index <= last; index++)
         {
             // A lower term marks the remains of a truncated tail.
@@ -65,20 +67,30 @@ public sealed class MetadataStore(IFileSystem files, TimeProvider time) : IMetad
                 break;
 
             term = entry.Term;
-            if (entry is { IsConfiguration: false, Payload.Length: > 0 })
-                feed.Apply(RecordCodec.Decode(new ReadOnlySequence<byte>(entry.Payload)), entry.Payload, index);
+            if (entry.IsConfiguration || entry.Payload.Length == 0)
+                continue;
+
+            feed.Apply(RecordCodec.Decode(new ReadOnlySequence<byte>(entry.Payload)), entry.Payload, index);
+            if (index > committed)
+                tail.Add((index, ImageHash.Of(feed.Image)));
         }
 
         return feed.Image.ClusterId.IsEmpty
             ? StoredMetadata.None
-            : new StoredMetadata(feed.Image, term, ReadVoters(directory));
+            : new StoredMetadata(feed.Image, term, ReadVoters(directory))
+            {
+                // A corrupt entry ends the log before its commit index.
+                CommitIndex = Math.Min(committed, feed.Image.Index),
+                Tail = [.. tail],
+            };
     }
 
-    private long ReadLastIndex(string directory)
+    private LogBounds ReadBounds(string directory)
     {
         long? stored = LogBounds.Decode(WholeFile.Read(files, Path.Combine(directory, LogBounds.FileName)))?.Last;
-        long? promised = Promises.Decode(WholeFile.Read(files, Path.Combine(directory, Promises.FileName)))?.LastIndex;
-        return stored is null ? long.MaxValue : Math.Max(stored.Value, promised ?? 0);
+        Promises? promised = Promises.Decode(WholeFile.Read(files, Path.Combine(directory, Promises.FileName)));
+        return new LogBounds(
+            promised?.CommitIndex ?? 0, Math.Max(stored ?? long.MaxValue, promised?.LastIndex ?? 0));
     }
 
     private SnapshotEntry? ReadSnapshot(string directory)

@@ -83,6 +83,9 @@ internal sealed class NodePeers : IAsyncDisposable
         _book.Update(image);
     }
 
+    /// <summary>Connects to a broker that the image may lack, if it has announced its address.</summary>
+    public void Require(BrokerId broker) => _book.Require(broker);
+
     public bool HasSession(BrokerId broker) => Mesh.SessionWith(broker) is not null;
 
     /// <summary>Completes when the broker responds, its session ends, or the timeout expires.</summary>

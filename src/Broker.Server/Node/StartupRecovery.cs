@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Configuration;
 using Broker.Server.Recovery;
 using Broker.Server.Security;
 using Broker.Storage;
@@ -26,6 +27,7 @@ internal sealed partial class StartupRecovery
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly BrokerId _self;
+    private readonly BrokerOptions _options;
     private readonly DataDirectory _directory;
     private readonly LogResources _resources;
     private readonly BrokerEnvironment _environment;
@@ -34,9 +36,10 @@ internal sealed partial class StartupRecovery
     private readonly RecoveryRequest? _request;
     private readonly ILogger _logger;
 
-    public StartupRecovery(BrokerId self, DataDirectory directory, LogResources logs, BrokerEnvironment environment)
+    public StartupRecovery(
+        BrokerOptions options, DataDirectory directory, LogResources logs, BrokerEnvironment environment)
     {
-        (_self, _directory, _resources, _environment) = (self, directory, logs, environment);
+        (_self, _options, _directory, _resources, _environment) = (options.Id, options, directory, logs, environment);
         _files = new RecoveryFiles(environment.Files, directory.Root);
         _replicas = new SurvivingReplicas(directory, logs);
         _logger = environment.Loggers.CreateLogger("Broker.Recovery");
@@ -86,15 +89,20 @@ internal sealed partial class StartupRecovery
         {
             if (!_files.Exists(own))
             {
-                SurvivorInventory held = new(_self, store.Read(_directory.MetadataPath), _replicas.Positions(_self));
-                _files.Write(own, RecoveryCodec.Encode(held));
+                SurvivorInventory held = SurvivingMetadata.Read(_options, _directory, _environment).Inventory;
+                _files.Write(own, RecoveryCodec.Encode(held with { Replicas = _replicas.Positions(_self) }));
             }
 
             await FetchInventoriesAsync(request, peers, stop);
         }
 
-        RecoveryPlan plan = RecoveryPlan.Make(request.Cluster, request.Survivors.Select(InventoryOf))
+        SurvivorInventory[] inventories = [.. request.Survivors.Select(InventoryOf)];
+        RecoveryPlan plan = RecoveryPlan.Make(request.Cluster, inventories)
             ?? throw new DataDirectoryException(ClusterRecovery.NoMetadata);
+        ReportChoice(inventories);
+
+        // The new voters need not be among the configured ones.
+        peers.Follow(plan.Metadata.Image);
         _directory.ReplaceCluster(request.Cluster);
         ApplyToReplicas(plan, stop);
         store.Replace(_directory.MetadataPath, _self, _directory.First, plan.Metadata);
@@ -118,18 +126,26 @@ internal sealed partial class StartupRecovery
                 LogWaiting(_logger, missing, string.Join(',', request.Survivors));
 
                 // Only the image has the addresses of survivors that are not configured as voters.
-                peers.Follow(request.Survivors.Except(missing).Select(survivor => InventoryOf(survivor).Metadata)
-                    .MaxBy(metadata => metadata.Position)!.Image);
+                peers.Follow(MetadataChoice.Of(request.Survivors.Except(missing).Select(InventoryOf)).Metadata.Image);
             }
 
             await Task.Delay(RetryDelay, _environment.Time, stop);
             foreach (BrokerId survivor in missing)
             {
+                peers.Require(survivor);
                 var reply = await peers.Mesh.SendAsync(survivor, InventoryCall, default, CallTimeout, stop);
                 if (reply is { IsOk: true, Value.IsEmpty: false })
                     _files.Write(RecoveryFiles.InventoryOf(survivor), reply.Value.ToArray());
             }
         }
+    }
+
+    private void ReportChoice(SurvivorInventory[] inventories)
+    {
+        (BrokerId broker, StoredMetadata metadata, bool isCopy) = MetadataChoice.Of(inventories);
+        LogMetadataChosen(_logger, isCopy ? "copy" : "log", broker, metadata.Image.Index);
+        foreach (SurvivorInventory older in inventories.Where(each => each.Copy is null))
+            LogCopiesIgnored(_logger, older.Broker);
     }
 
     private void ApplyToReplicas(RecoveryPlan plan, CancellationToken stop)
@@ -171,4 +187,13 @@ internal sealed partial class StartupRecovery
 
     [LoggerMessage(2703, LogLevel.Warning, "Recovered as cluster {Cluster} from brokers {Brokers}: {Count} partitions")]
     private static partial void LogRecovered(ILogger log, ClusterId cluster, IEnumerable<BrokerId> brokers, int count);
+
+    [LoggerMessage(2704, LogLevel.Warning,
+        "Recovering from the metadata {Store} of broker {Broker}. Changes after entry {Index}, if any, are lost")]
+    private static partial void LogMetadataChosen(ILogger log, string store, BrokerId broker, long index);
+
+    [LoggerMessage(2705, LogLevel.Warning,
+        "Broker {Broker} began this recovery with a release before 1.4.0, so only the voters' metadata logs are used. "
+        + "Check topics, configs, users and ACLs for missing changes, and stray/ for replicas of missing topics")]
+    private static partial void LogCopiesIgnored(ILogger log, BrokerId broker);
 }

@@ -14,14 +14,15 @@ namespace Broker.Server.Recovery;
 public sealed class ClusterRecovery : IDisposable
 {
     internal const string NoMetadata =
-        "No survivor has a readable metadata log. Name a former metadata voter in --survivors, or restore the metadata "
-        + "directory of one from a backup.";
+        "No survivor has a readable metadata log or metadata.copy. Name every broker that still has its data in "
+        + "--survivors, and run the same release on all. Otherwise restore a backup with 'broker restore'.";
 
     private readonly BrokerOptions _options;
     private readonly BrokerEnvironment _environment;
     private readonly DataDirectory _directory;
     private readonly RecoveryFiles _files;
     private readonly ClusterImage _image;
+    private readonly string? _copyProblem;
     private readonly RecoveryRequest? _pending;
     private readonly RecoveryRequest _request;
 
@@ -30,7 +31,8 @@ public sealed class ClusterRecovery : IDisposable
     {
         (_options, _environment, _directory) = (options, environment, directory);
         _files = new RecoveryFiles(environment.Files, directory.Root);
-        _image = environment.RequireMetadataStore().Read(directory.MetadataPath).Image;
+        (SurvivorInventory own, _copyProblem) = SurvivingMetadata.Read(options, directory, environment);
+        _image = MetadataChoice.Of([own]).Metadata.Image;
         _pending = _files.TryRead(RecoveryFiles.Pending) is { } bytes ? RecoveryCodec.DecodeRequest(bytes) : null;
         _request = _pending?.Cluster == directory.Cluster
             ? _pending
@@ -102,7 +104,10 @@ public sealed class ClusterRecovery : IDisposable
                     ? local.Contains(new PartitionId(topic.Id, i))
                     : partition.Replicas.Contains(survivor))],
                 InternalTopics.IsInternal(topic.Name) ? 1 : defaults.SettingsOf(topic).MinInSyncReplicas)))],
-            [.. local.Where(id => _image.FindPartition(id) is null).Order()]);
+            [.. local.Where(id => _image.FindPartition(id) is null).Order()])
+        {
+            CopyProblem = _copyProblem,
+        };
     }
 
     /// <summary>Accepts the data loss: the broker recovers at its next start. Repeating it changes nothing.</summary>
@@ -138,7 +143,7 @@ public sealed class ClusterRecovery : IDisposable
         if (_directory.Cluster.IsEmpty)
             throw NeverJoined(_directory.Root);
         if (_image.ClusterId.IsEmpty && named.Length == 1)
-            throw new DataDirectoryException(NoMetadata);
+            throw new DataDirectoryException(_copyProblem is null ? NoMetadata : $"{_copyProblem}. {NoMetadata}");
 
         var fence = new ClusterFence(_environment.Files, _directory, _ => { });
         if (fence.FencedBy is { } successor && successor != _request.Cluster)

@@ -22,12 +22,8 @@ internal static class RecoveryCodec
 
     public static byte[] Encode(SurvivorInventory inventory) => Write(writer =>
     {
-        byte[] image = ImageCodec.Encode(inventory.Metadata.Image);
         writer.Write(inventory.Broker.Value);
-        writer.Write(image.Length);
-        writer.Write(image);
-        writer.Write(inventory.Metadata.LastTerm);
-        WriteBrokers(writer, inventory.Metadata.Voters);
+        WriteMetadata(writer, inventory.Metadata);
         writer.Write(inventory.Replicas.Count);
         foreach ((PartitionId id, ReplicaPosition position) in inventory.Replicas)
         {
@@ -37,13 +33,25 @@ internal static class RecoveryCodec
             writer.Write(position.LastIndex.Value);
             writer.Write(position.CurrentTerm.Value);
         }
+
+        // Releases before 1.4.0 neither write nor read the rest.
+        if (inventory.Copy is null)
+            return;
+
+        WriteMetadata(writer, inventory.Copy);
+        writer.Write(inventory.Metadata.CommitIndex);
+        writer.Write(inventory.Metadata.Tail.Length);
+        foreach ((long index, ulong hash) in inventory.Metadata.Tail)
+        {
+            writer.Write(index);
+            writer.Write(hash);
+        }
     });
 
     public static SurvivorInventory DecodeInventory(byte[] bytes) => Read(bytes, reader =>
     {
         var broker = new BrokerId(reader.ReadInt32());
-        ClusterImage image = ImageCodec.Decode(new ReadOnlySequence<byte>(reader.ReadBytes(reader.ReadInt32())));
-        var metadata = new StoredMetadata(image, reader.ReadInt64(), ReadBrokers(reader));
+        StoredMetadata metadata = ReadMetadata(reader);
         Dictionary<PartitionId, ReplicaPosition> replicas = [];
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
@@ -52,8 +60,31 @@ internal static class RecoveryCodec
                 new Term(reader.ReadInt32()), new LogIndex(reader.ReadInt64()), new Term(reader.ReadInt32()));
         }
 
-        return new SurvivorInventory(broker, metadata, replicas);
+        if (reader.BaseStream.Position == bytes.Length)
+            return new SurvivorInventory(broker, metadata, replicas);
+
+        StoredMetadata copy = ReadMetadata(reader);
+        metadata = metadata with
+        {
+            CommitIndex = reader.ReadInt64(),
+            Tail = [.. Enumerable.Range(0, reader.ReadInt32()).Select(_ => (reader.ReadInt64(), reader.ReadUInt64()))],
+        };
+        return new SurvivorInventory(broker, metadata, replicas) { Copy = copy };
     });
+
+    private static void WriteMetadata(BinaryWriter writer, StoredMetadata metadata)
+    {
+        byte[] image = ImageCodec.Encode(metadata.Image);
+        writer.Write(image.Length);
+        writer.Write(image);
+        writer.Write(metadata.LastTerm);
+        WriteBrokers(writer, metadata.Voters);
+    }
+
+    private static StoredMetadata ReadMetadata(BinaryReader reader) => new(
+        ImageCodec.Decode(new ReadOnlySequence<byte>(reader.ReadBytes(reader.ReadInt32()))),
+        reader.ReadInt64(),
+        ReadBrokers(reader));
 
     private static void WriteBrokers(BinaryWriter writer, ImmutableArray<BrokerId> brokers)
     {

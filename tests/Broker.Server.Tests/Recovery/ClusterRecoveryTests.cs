@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Server.Controller.Copies;
 using Broker.Server.Recovery;
 using Broker.Server.Tests.Node;
 using Broker.Storage;
@@ -124,6 +125,44 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
+    public async Task An_observers_copy_is_used_beside_a_lagging_voter()
+    {
+        await using NodeCluster cluster = await StartAsync(4);
+        (NodeUnderTest observer, NodeUnderTest lagging) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await RemoveVoterAsync(observer);
+        await lagging.StopAsync();
+        await cluster.CreateTopicAsync("later", partitions: 1, replicas: 3, minInSync: 1);
+        await ProduceAsync(cluster, "a");
+        await observer.StopAsync();
+        await KillAsync(cluster.Nodes);
+
+        await AcceptAsync(observer, 1, 2);
+        await AcceptAsync(lagging, 1, 2);
+        await RunAsync(observer, lagging);
+
+        Assert.NotNull(lagging.Current!.Cluster!.Image.FindTopic("later"));
+        await AssertRecordsAsync(cluster, "a");
+    }
+
+    [Fact]
+    public async Task A_log_shows_that_it_includes_the_copy_even_without_its_commit_index()
+    {
+        await using NodeCluster cluster = await StartAsync(1);
+        NodeUnderTest node = cluster.Nodes[0];
+        await node.StopAsync();
+        using var files = new PosixFileSystem();
+        ClusterImage copy = new ImageCopyFile(files, node.Options.DataDirectory).Read()!.Value.Image;
+        string directory = Path.Combine(node.Options.DataDirectory, "metadata");
+        var store = new MetadataQuorum.MetadataStore(files, TimeProvider.System);
+        Assert.True(store.Read(directory).Includes(copy));
+
+        File.Delete(Path.Combine(directory, "promises"));
+
+        Assert.True(store.Read(directory).Includes(copy));
+        Assert.False(store.Read(directory).Includes(copy with { NextProducerId = 7 }));
+    }
+
+    [Fact]
     [Trait("Tier", "Full")]
     public async Task Replacements_that_were_started_before_the_recovery_join_the_recovered_cluster()
     {
@@ -167,11 +206,15 @@ public sealed class ClusterRecoveryTests
         Assert.Equal(before, Fingerprint(node));
     }
 
-    [Fact]
-    public async Task An_interrupted_recovery_resumes_at_the_next_start()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_interrupted_recovery_resumes_at_the_next_start(bool isVoter)
     {
         await using NodeCluster cluster = await StartAsync(3);
         NodeUnderTest survivor = cluster.Nodes[0];
+        if (!isVoter)
+            await RemoveVoterAsync(survivor);
         await ProduceAsync(cluster, "a");
         await KillAsync(cluster.Nodes);
 
@@ -217,6 +260,16 @@ public sealed class ClusterRecoveryTests
             brokers, "--raft.election.min.ms=600", "--raft.election.max.ms=1200");
         await cluster.CreateTopicAsync(Topic, partitions: 1, replicas: brokers, minInSync: 1);
         return cluster;
+    }
+
+    private static async Task RemoveVoterAsync(NodeUnderTest node)
+    {
+        VoterOutcome outcome = await node.Current!.Services!.Voters!.RemoveAsync(
+            node.Id, TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        Assert.Equal(VoterStatus.Done, outcome.Status);
+        await NodeCluster.UntilAsync(
+            () => DirectoryContents.IsDeleted(node.Files, Path.Combine(node.Options.DataDirectory, "metadata")),
+            "the metadata log is deleted");
     }
 
     private static ClusterRecovery Open(NodeUnderTest node, params int[] survivors) => ClusterRecovery.Open(

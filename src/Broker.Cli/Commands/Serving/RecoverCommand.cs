@@ -64,6 +64,8 @@ internal sealed class RecoverCommand : Command
 
         PrintPlan(plan, options.Id, survivors, lost);
         PrintWarnings(plan);
+        if (survivors.Length > 1)
+            Console.WriteLine("This plan is from the local metadata. The recovery uses the newest of any survivor.");
         if (!accepted && lost.MayReplaceLogs)
             Console.WriteLine("The backup replaces surviving logs that are older, unless you add --without-backup.");
         if (lost.MayBeInBackup && store is null)
@@ -77,6 +79,12 @@ internal sealed class RecoverCommand : Command
             : "Accepted. Run the same command on every other survivor, then start them all to complete the recovery.");
         if (accepted && plan.Lost.Count > 0)
             Console.WriteLine($"Then start the lost brokers ({Join(plan.Lost)}) with empty data directories.");
+        if (!options.MetadataVoters.Any(voter => survivors.Contains(voter.Id)))
+        {
+            Console.WriteLine(
+                "No broker in metadata.voters survives. Before you start the lost brokers, add a survivor to their "
+                + $"metadata.voters, such as {options.Id}@{options.PeerAdvertised}, or they bootstrap a new cluster.");
+        }
     }
 
     private static async Task ReadBackupAsync(LostPartitions lost, IObjectStore store, CancellationToken token)
@@ -137,6 +145,8 @@ internal sealed class RecoverCommand : Command
     private static void PrintWarnings(RecoveryPreview plan)
     {
         Console.WriteLine("Records, committed offsets and metadata changes that reached no survivor will be lost.");
+        if (plan.CopyProblem is { } problem)
+            Console.WriteLine($"{problem}. Metadata changes that no other log or copy has will be lost.");
         foreach (PartitionPreview blocked in plan.Partitions
             .Where(each => Math.Max(1, each.Surviving.Count) < each.MinInSyncReplicas).DistinctBy(each => each.Topic))
         {

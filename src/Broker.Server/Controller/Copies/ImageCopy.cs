@@ -22,8 +22,10 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
     /// <summary>Each attempt on a full disk encodes the whole image.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>How often an idle broker stores that its image is still current.</summary>
-    private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan UnsecuredConfirmationInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>Also applies without a staleness limit, because the next process may have one.</summary>
+    private static readonly TimeSpan SecuredConfirmationInterval = TimeSpan.FromSeconds(15);
 
     private readonly Lock _gate = new();
     private readonly Pulse _changes = new();
@@ -60,6 +62,9 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
         }
     }
 
+    /// <summary>metadata.max.staleness.ms; zero if it is not set.</summary>
+    public TimeSpan MaxStaleness { get; init; }
+
     /// <summary>The image found at the start; null if there was none, and once the broker is admitted.</summary>
     public ClusterImage? Stored { get; private set; }
 
@@ -72,6 +77,15 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
     /// <inheritdoc cref="ImageCopyHeader.ProducerIds"/>
     public ProducerIdRange ProducerIds => _header.ProducerIds;
 
+    /// <summary>
+    /// How often an idle broker stores that its image is still current, which writes one sector. After a crash the
+    /// image seems older by up to this time, which counts against the staleness limit if there are users or ACLs.
+    /// </summary>
+    internal TimeSpan ConfirmationInterval =>
+        _image.Access is { Acls.IsEmpty: true, Credentials.IsEmpty: true } ? UnsecuredConfirmationInterval
+        : MaxStaleness == TimeSpan.Zero ? SecuredConfirmationInterval
+        : new(Math.Clamp(MaxStaleness.Ticks / 10, WriteDelay.Ticks, SecuredConfirmationInterval.Ticks));
+
     private bool IsEnabled => _isActive && _image.Level >= FeatureLevel.ImageCopies;
 
     private bool IsDue
@@ -79,7 +93,7 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
         get
         {
             lock (_gate)
-                return IsEnabled && _pending is not [];
+                return IsEnabled && (_isUrgent || _pending is not []);
         }
     }
 
@@ -102,8 +116,8 @@ internal sealed partial class ImageCopy : IMetadataSubscriber
         (Stored, _isActive) = (null, true);
         while (true)
         {
-            await _changes.UntilAsync(() => IsDue, ConfirmationInterval, _time, cancellation);
-            await _changes.UntilAsync(() => _isUrgent, WriteDelay, _time, cancellation);
+            if (await _changes.UntilAsync(() => IsDue, ConfirmationInterval, _time, cancellation))
+                await _changes.UntilAsync(() => _isUrgent, WriteDelay, _time, cancellation);
             _isUrgent = false;
             await SaveAsync(header => header).OrCancelledAsync(cancellation);
             if (_hasFailed)

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Model;
+using Broker.Model.Acls;
 using Broker.Replication;
 using Broker.Server.Controller.Copies;
 using Broker.Server.Partitions.Reading;
+using Broker.Server.Recovery;
 using Broker.Simulation.Disks;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -165,6 +167,48 @@ public sealed class ImageCopyTests : IDisposable
         Assert.Equal((null, null, 0), (Open().Stored, Open().MinIndex, Open().ProducerIds.Count));
     }
 
+    [Theory]
+    [InlineData(false, 60, 600)]
+    [InlineData(true, 0, 15)]
+    [InlineData(true, 3600, 15)]
+    [InlineData(true, 60, 6)]
+    [InlineData(true, 1, 1)]
+    public void An_idle_broker_writes_often_only_if_access_can_be_revoked(bool hasAcl, int limit, int seconds)
+    {
+        ImageCopy copy = Open(TimeSpan.FromSeconds(limit));
+        Commit(copy, new ClusterCreated(Cluster, FeatureLevel.Newest));
+        if (hasAcl)
+            Commit(copy, new AccessChanged([new("User:a", AclOperation.Read, AclResourceType.Topic, "t")], [], []));
+
+        Assert.Equal(TimeSpan.FromSeconds(seconds), copy.ConfirmationInterval);
+    }
+
+    [Fact]
+    public async Task A_recovery_uses_the_intact_start_of_a_copy_of_its_own_cluster()
+    {
+        ImageCopy copy = await StartAsync(FeatureLevel.Newest);
+        Assert.True(await copy.RequireAsync(AddTopic(copy)));
+        using DataDirectory directory = OpenDirectory();
+        directory.BeginNewLife(new Random(2));
+        directory.ReplaceCluster(ClusterLineage.Successor(Cluster, [new(1)]));
+        Assert.Equal((3, null), Read());
+
+        _disk.CutOff(CopyPath, _disk.Contents(CopyPath).Length - 1);
+        Assert.Equal((2, "ends at entry 2 of 3"), Read());
+
+        directory.ReplaceCluster(ClusterId.New(new Random(2)));
+        Assert.Equal((null, $"belongs to another cluster, {Cluster}"), Read());
+
+        _disk.FlipBit(CopyPath, ImageCopyHeader.Size, 0);
+        Assert.Equal((null, "is corrupt"), Read());
+
+        (long?, string?) Read()
+        {
+            (ClusterImage? image, string? problem) = SurvivingMetadata.ReadCopy(_disk, directory);
+            return (image?.Index, problem);
+        }
+    }
+
     public void Dispose() => _loop.Dispose();
 
     private static async Task<bool> SucceedsAsync(Func<Task<bool>> write)
@@ -181,12 +225,15 @@ public sealed class ImageCopyTests : IDisposable
 
     private DataDirectory OpenDirectory() => DataDirectory.Open(_disk, "/data", new(1), new Random(1));
 
-    private ImageCopy Open()
+    private ImageCopy Open(TimeSpan maxStaleness = default)
     {
         using DataDirectory directory = OpenDirectory();
         if (directory.Cluster.IsEmpty)
             directory.JoinCluster(Cluster);
-        return new ImageCopy(_disk, directory, _loop, new FakeTimeProvider(), NullLogger.Instance, _ => Assert.Fail());
+        return new ImageCopy(_disk, directory, _loop, new FakeTimeProvider(), NullLogger.Instance, _ => Assert.Fail())
+        {
+            MaxStaleness = maxStaleness,
+        };
     }
 
     // The background task is cancelled, so only the test's own calls write.
