@@ -3,6 +3,7 @@ using Broker.Client.Queues;
 using Broker.Metadata;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Configuration.Live;
 
 namespace Broker.Cli.Setup;
 
@@ -30,15 +31,20 @@ internal static class OlderClusterReview
         return reviews;
     }
 
+    /// <summary>What the change of a topic, group or broker config discards; null for nothing.</summary>
+    public static string? LossOf(string key, Func<string, string?> before, Func<string, string?> after) =>
+        new DataLoss(before, after).Of(key) ?? DynamicSettings.Find(key)?.DescribeLoss(before(key), after(key));
+
     private static IEnumerable<DiscardedData> Discards(
         SetupPlan plan, Resource before, IReadOnlyDictionary<string, string?> configs)
     {
-        DataLoss loss = new(before.Effective, key => configs.GetValueOrDefault(key, before[key])
-            ?? plan.NewDefault(key) ?? before.Inherited.GetValueOrDefault(key));
         return from key in configs.Keys
-               let description = loss.Of(key)
+               let description = LossOf(key, before.Effective, After)
                where description is not null
                select new DiscardedData(description, key);
+
+        string? After(string key) => configs.GetValueOrDefault(key, before[key])
+            ?? plan.NewDefault(key) ?? before.Inherited.GetValueOrDefault(key);
     }
 
     private static async Task<string?> DescribeConsumersAsync(ClusterState cluster, string queue)

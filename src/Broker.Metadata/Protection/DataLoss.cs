@@ -3,7 +3,9 @@ using Broker.Metadata.Exchanges;
 
 namespace Broker.Metadata;
 
-/// <summary>Decides whether a config change discards data, from the effective values before and after it.</summary>
+/// <summary>
+/// Decides whether a change of a topic or group config discards data, from the effective values before and after it.
+/// </summary>
 internal sealed class DataLoss(Func<string, string?> before, Func<string, string?> after)
 {
     public const string OfTopic = "all its records are deleted";
@@ -13,18 +15,17 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
     /// <summary>What the change of this config discards; null for nothing.</summary>
     public string? Of(string key) => before(key) == after(key) ? null : key switch
     {
-        TopicConfigTable.RetentionMs or "log.retention.ms" when Shrinks(key) && HasPolicy("delete") =>
+        TopicConfigTable.RetentionMs when Shrinks(key) && HasPolicy("delete") =>
             $"records older than {Time(key)} are deleted",
-        TopicConfigTable.RetentionBytes or "log.retention.bytes" when Shrinks(key) && HasPolicy("delete") =>
+        TopicConfigTable.RetentionBytes when Shrinks(key) && HasPolicy("delete") =>
             $"records beyond {Units.Bytes.Format(Limit(after(key)))} per partition are deleted",
-        TopicConfigTable.CleanupPolicy or "log.cleanup.policy" when Gains(key, "compact") =>
+        TopicConfigTable.CleanupPolicy when Gains(key, "compact") =>
             "compaction keeps only the latest record of each key",
-        TopicConfigTable.CleanupPolicy or "log.cleanup.policy" when Gains(key, "delete") =>
+        TopicConfigTable.CleanupPolicy when Gains(key, "delete") =>
             "retention deletes old records, even the latest of a key",
-        TopicConfigTable.DeleteRetentionMs or "log.cleaner.delete.retention.ms"
+        TopicConfigTable.DeleteRetentionMs
             when Shrinks(key) && HasPolicy("compact") => $"tombstones are deleted after {Time(key)}",
         TopicConfigTable.MinCompactionLagMs or TopicConfigTable.MaxCompactionLagMs
-            or "log.cleaner.min.compaction.lag.ms" or "log.cleaner.max.compaction.lag.ms"
             when Shrinks(key) && HasPolicy("compact") => "superseded records are compacted sooner",
         "remote.storage.enable" when before(key) == "true" => "the records in remote storage are deleted",
         QueueConfigs.IsQueue => after(key) == "true"
@@ -45,20 +46,8 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
             $"jobs are dropped after {after(key)} deliveries",
         ShareConfigTable.AutoOffsetReset when before(key) != "latest" && after(key) != "earliest" =>
             "the group skips existing records in partitions that it has not read yet",
-        "log.retention.extension.ms" when Shrinks(key) =>
-            "records and offsets that only the extension kept are deleted",
-        "offsets.retention.minutes" when Shrinks(key) => "the offsets of inactive groups are deleted sooner",
-        "offsets.expire.unsubscribed.enable" when Rank(after(key)) > Rank(before(key)) =>
-            "running groups lose old offsets of the topics that they do not subscribe to",
-        "producer.id.expiration.ms" or "transactional.id.expiration.ms" when Shrinks(key) =>
-            "the state of idle producers is deleted sooner",
-        "backup.retained.hours" or "backup.retained.days" when KeepsFewerPoints(key) =>
-            "older backup points are deleted",
         _ => null,
     };
-
-    // "auto" may mean either.
-    private static int Rank(string? flag) => !bool.TryParse(flag, out bool isOn) ? 0 : isOn ? 1 : -1;
 
     /// <summary>What a declared queue discards if its effective arguments change; null for nothing.</summary>
     public static string? OfArguments(QueueArguments before, QueueArguments after)
@@ -95,7 +84,7 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
     private string Overflow => $"the oldest jobs beyond {after(QueueConfigs.MaxBacklogRecords)} per partition {Fate}";
 
     /// <summary>A value below <paramref name="min"/> means no limit.</summary>
-    private static long Limit(string? text, long min = 0) =>
+    public static long Limit(string? text, long min = 0) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out long value) && value >= min ? value : long.MaxValue;
 
     private bool Shrinks(string key) => Limit(after(key)) < Limit(before(key));
@@ -105,10 +94,6 @@ internal sealed class DataLoss(Func<string, string?> before, Func<string, string
 
     // A broker's default applies to topics of either policy.
     private bool HasPolicy(string policy) => after(TopicConfigTable.CleanupPolicy)?.Contains(policy) ?? true;
-
-    // -1 is a default that depends on the cluster's age: 24 hours and 7 days, or none.
-    private bool KeepsFewerPoints(string key) => (after(key) == "-1" ? 0 : Limit(after(key)))
-        < (before(key) != "-1" ? Limit(before(key)) : key == "backup.retained.days" ? 7 : 24);
 
     private string Time(string key) => Units.Milliseconds.Format(Limit(after(key)));
 }

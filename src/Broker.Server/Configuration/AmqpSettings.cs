@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Server.Configuration.Authentication;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -20,36 +21,39 @@ internal static class AmqpSettings
     /// <summary>Its name in <c>listener.name.NAME.KEY</c>, audit lines and metrics.</summary>
     public const string Listener = "amqp";
 
+    private const int RabbitMqMaxBodyBytes = 16 << 20;
+
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<AmqpOptions> Section =
+        new(Table, o => o.Amqp, (o, v) => o with { Amqp = v });
+
     public static readonly Setting<HostAndPort?> Bind = SettingKind.Address(
-        "amqp.bind", "", "The address for [AMQP 1.0](amqp.md) and [0-9-1](rabbitmq.md) clients; empty: disabled.");
+        "amqp.bind", "", "The address for [AMQP 1.0](amqp.md) and [0-9-1](rabbitmq.md) clients; empty: disabled.")
+        .Declare(Section, (o, v) => o with { Bind = v }, Local);
 
     public static readonly Setting<string> SecurityProtocol = SettingKind.Choice(
         "amqp.security.protocol", "PLAINTEXT", SecuritySettings.Protocols,
-        "TLS and SASL for AMQP. `listener.name.amqp.` prefixes its own security settings.");
+        "TLS and SASL for AMQP. `listener.name.amqp.` prefixes its own security settings.")
+        .Declare(Table, Local);
 
-    private static readonly Setting<int> MaxMessageBytes = SettingKind.Integer(
+    public static readonly Setting<int> MaxMessageBytes = SettingKind.Integer(
         "amqp.max.message.bytes", 5 << 20, 1024, 64 << 20,
-        "The largest AMQP message; if unset, 16 MiB for AMQP 0-9-1. The topic's `max.message.bytes` applies too.");
+        "The largest AMQP message; if unset, 16 MiB for AMQP 0-9-1. The topic's `max.message.bytes` applies too.")
+        .Declare(
+            Section, (o, v) => o with { MaxMessageBytes = v, MaxBodyBytes = v }, Local,
+            ifUnset: o => o with { MaxBodyBytes = RabbitMqMaxBodyBytes });
 
-    private static readonly Setting<TimeSpan> IdleTimeout = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> IdleTimeout = SettingKind.Milliseconds(
         "amqp.idle.timeout.ms", 60_000, 0, int.MaxValue,
-        "An AMQP client that sends nothing for this long is disconnected and loses its locks; 0: never.");
+        "An AMQP client that sends nothing for this long is disconnected and loses its locks; 0: never.")
+        .Declare(Section, (o, v) => o with { IdleTimeout = v }, Local);
 
-    private static readonly Setting<string> ReportedVersion = new(
+    public static readonly Setting<string> ReportedVersion = new Setting<string>(
         "amqp.rabbitmq.version", "", "a version such as 4.2.0, or empty",
         "The server version that AMQP 0-9-1 clients see, for those that require a RabbitMQ release.",
-        text => text == "" || (Version.TryParse(text, out Version? parsed) && parsed.Build >= 0) ? text : null);
-
-    public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Bind, SecurityProtocol, MaxMessageBytes, IdleTimeout, ReportedVersion];
-
-    public static AmqpOptions Read(SettingValues values) =>
-        new(values.Address(Bind), values.Get(MaxMessageBytes), values.Get(IdleTimeout))
-        {
-            // Unless it is set, RabbitMQ's clients get RabbitMQ's limit.
-            MaxBodyBytes = values.Given.ContainsKey(MaxMessageBytes.Key) ? values.Get(MaxMessageBytes) : 16 << 20,
-            ReportedVersion = values.Get(ReportedVersion) is { Length: > 0 } version ? version : null,
-        };
+        text => text == "" || (Version.TryParse(text, out Version? parsed) && parsed.Build >= 0) ? text : null)
+        .Declare(Section, (o, v) => o with { ReportedVersion = v.Length > 0 ? v : null }, Local);
 
     public static void Check(BrokerOptions options, List<string> errors)
     {

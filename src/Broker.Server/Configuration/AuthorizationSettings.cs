@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -7,26 +8,28 @@ internal static partial class AuthorizationSettings
 {
     private const string KafkaAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-    private static readonly Setting<string> ClassName = new(
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<AuthorizationOptions> Section =
+        new(Table, o => o.Authorization, (o, v) => o with { Authorization = v });
+
+    public static readonly Setting<string> ClassName = new Setting<string>(
         "authorizer.class.name", "", "StandardAuthorizer (with or without Kafka's package name), or empty",
         "Enables [ACLs](authorization.md). Without it every client may do everything.",
-        text => text is "" or "StandardAuthorizer" or KafkaAuthorizer ? text : null);
+        text => text is "" or "StandardAuthorizer" or KafkaAuthorizer ? text : null)
+        .Declare(
+            Section, (o, v) => o with { IsEnabled = !string.IsNullOrEmpty(v) },
+            MustAgree(o => o.Authorization.IsEnabled ? "StandardAuthorizer" : ""));
 
-    private static readonly Setting<string[]> SuperUsers = new(
+    public static readonly Setting<string[]> SuperUsers = new Setting<string[]>(
         "super.users", "", "User:NAME or Role:NAME, separated by semicolons",
-        "Principals that may do everything, whatever the ACLs say.", ParsePrincipals);
+        "Principals that may do everything, whatever the ACLs say.", ParsePrincipals)
+        .Declare(Section, (o, v) => o with { SuperUsers = v }, MustAgree(o => SetOf(o.Authorization.SuperUsers, ';')));
 
-    private static readonly Setting<bool> AllowIfNoAclFound = SettingKind.Flag(
-        "allow.everyone.if.no.acl.found", false, "Whether everyone may use a resource that no ACL matches.");
-
-    public static IReadOnlyList<SettingDefinition> All { get; } = [ClassName, SuperUsers, AllowIfNoAclFound];
-
-    public static AuthorizationOptions Read(SettingValues values) => new()
-    {
-        IsEnabled = !string.IsNullOrEmpty(values.Get(ClassName)),
-        SuperUsers = values.Get(SuperUsers) ?? [],
-        AllowIfNoAclFound = values.Get(AllowIfNoAclFound),
-    };
+    public static readonly Setting<bool> AllowIfNoAclFound = SettingKind.Flag(
+        "allow.everyone.if.no.acl.found", false, "Whether everyone may use a resource that no ACL matches.")
+        .Declare(
+            Section, (o, v) => o with { AllowIfNoAclFound = v }, MustAgree(o => o.Authorization.AllowIfNoAclFound));
 
     private static bool IsPrincipal(string text) => text.Split(':', 2) is ["User" or "Role", not ""];
 

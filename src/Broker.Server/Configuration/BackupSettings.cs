@@ -1,5 +1,5 @@
 using Broker.Metadata;
-using Broker.Server.Configuration.Live;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -33,75 +33,81 @@ internal sealed record BackupOptions
         VerifyBytesPerSecond >= 0 ? this : this with { VerifyBytesPerSecond = image.KeepsBackupHistory ? 1 << 20 : 0 };
 }
 
-/// <summary>The settings of continuous backup.</summary>
+/// <summary>The settings of continuous backup. They are bound after <see cref="SiteSettings"/>.</summary>
 internal static class BackupSettings
 {
-    private static readonly Setting<bool> Enable = SettingKind.Flag(
-        "backup.enable", true, "Writes [backups](backup.md) to `remote.storage.url`, if set. The same on all brokers.");
+    private const string FewerPoints = "older backup points are deleted";
 
-    private static readonly Setting<TimeSpan> Interval = SettingKind.Milliseconds(
+    private static readonly TimeSpan SiteInterval = TimeSpan.FromSeconds(10);
+
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<BackupOptions> Section =
+        new(Table, o => o.Backup, (o, v) => o with { Backup = v });
+
+    public static readonly Setting<bool> Enable = SettingKind.Flag(
+        "backup.enable", true, "Writes [backups](backup.md) to `remote.storage.url`, if set. The same on all brokers.")
+        .Declare(
+            Section, (o, v) => o with { IsEnabled = v },
+            CanDiscard(
+                o => o.Backup.IsEnabled,
+                DiscardRule.IfFalse("objects that only backup points need are deleted")));
+
+    public static readonly Setting<TimeSpan> Interval = SettingKind.Milliseconds(
         "backup.interval.ms", 60_000, 200, 86_400_000,
-        "The most that a restore should lose. A backup point starts twice per interval. With `site.name`: 10000.");
+        "The most that a restore should lose. A backup point starts twice per interval. With `site.name`: 10000.")
+        .Declare(
+            Table.Root, (o, v) => o with { Backup = o.Backup with { Interval = v } }, Local,
+            ifUnset: o => o.Site.Name is null ? o : o with { Backup = o.Backup with { Interval = SiteInterval } });
 
-    private static readonly Setting<int> RetainedPoints = SettingKind.Integer(
-        "backup.retained.points", 120, 1, 100_000, "The newest backup points to keep; the default is about an hour.");
+    public static readonly Setting<int> RetainedPoints = SettingKind.Integer(
+        "backup.retained.points", 120, 1, 100_000, "The newest backup points to keep; the default is about an hour.")
+        .Declare(
+            Section, (o, v) => o with { RetainedPoints = v },
+            CanDiscard(o => o.Backup.RetainedPoints, DiscardRule.Limit(FewerPoints)));
 
-    private static readonly Setting<int> RetainedHours = SettingKind.Integer(
+    public static readonly Setting<int> RetainedHours = SettingKind.Integer(
         "backup.retained.hours", -1, -1, 168,
-        "How many hourly backup points to keep; -1: the [default](backup.md#how-long-points-stay), 24 or 0.");
+        "How many hourly backup points to keep; -1: the [default](backup.md#how-long-points-stay), 24 or 0.")
+        .Declare(
+            Section, (o, v) => o with { RetainedHours = v },
+            CanDiscard(o => o.Backup.RetainedHours, DiscardRule.Count(automatic: 24, FewerPoints)),
+            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 
-    private static readonly Setting<int> RetainedDays = SettingKind.Integer(
-        "backup.retained.days", -1, -1, 366, "How many daily backup points to keep; -1: the default, 7 or 0.");
+    public static readonly Setting<int> RetainedDays = SettingKind.Integer(
+        "backup.retained.days", -1, -1, 366, "How many daily backup points to keep; -1: the default, 7 or 0.")
+        .Declare(
+            Section, (o, v) => o with { RetainedDays = v },
+            CanDiscard(o => o.Backup.RetainedDays, DiscardRule.Count(automatic: 7, FewerPoints)),
+            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 
-    private static readonly Setting<TimeSpan> MaxPause = SettingKind.Milliseconds(
-        "backup.max.pause.ms", 1000, 10, 10_000, "The longest time that a backup point delays an EndTxn request.");
+    public static readonly Setting<TimeSpan> MaxPause = SettingKind.Milliseconds(
+        "backup.max.pause.ms", 1000, 10, 10_000, "The longest time that a backup point delays an EndTxn request.")
+        .Declare(Section, (o, v) => o with { MaxPause = v }, Local);
 
-    private static readonly Setting<TimeSpan> VerifyInterval = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> VerifyInterval = SettingKind.Milliseconds(
         "backup.verify.interval.ms", 604_800_000, 200, 31_536_000_000,
-        "How often the metadata leader downloads and checks all that the backup points need.");
+        "How often the metadata leader downloads and checks all that the backup points need.")
+        .Declare(
+            Section, (o, v) => o with { VerifyInterval = v }, Local,
+            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 
-    private static readonly Setting<long> VerifyRate = SettingKind.Long(
+    public static readonly Setting<long> VerifyRate = SettingKind.Long(
         "backup.verify.bytes.per.second", -1, -1, long.MaxValue,
         "The rate of that check. With 0, it checks only that the data objects exist; "
-        + "-1: the [default](backup.md#verify), 1 MiB or 0.");
+        + "-1: the [default](backup.md#verify), 1 MiB or 0.")
+        .Declare(
+            Section, (o, v) => o with { VerifyBytesPerSecond = v }, Local,
+            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 
-    public static Setting<TimeSpan> RetentionExtension { get; } = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> RetentionExtension = SettingKind.Milliseconds(
         "log.retention.extension.ms", 0, 0, 1_000_000_000_000,
         "Added to the retention time of all topics and group offsets. "
-        + "A [restore](backup.md#retention-after-a-restore) may set it.");
-
-    public static IReadOnlyList<SettingDefinition> All { get; } =
-    [
-        Enable, Interval, RetainedPoints, RetainedHours, RetainedDays, MaxPause, VerifyInterval, VerifyRate,
-        RetentionExtension,
-    ];
-
-    public static IReadOnlyList<DynamicSetting> Dynamic { get; } =
-    [
-        OfCluster(RetainedHours, (backup, value) => backup with { RetainedHours = value }),
-        OfCluster(RetainedDays, (backup, value) => backup with { RetainedDays = value }),
-        OfCluster(VerifyInterval, (backup, value) => backup with { VerifyInterval = value }),
-        OfCluster(VerifyRate, (backup, value) => backup with { VerifyBytesPerSecond = value }),
-        OfCluster(RetentionExtension, (backup, value) => backup with { RetentionExtension = value }),
-    ];
-
-    public static BackupOptions Read(SettingValues values) => new()
-    {
-        IsEnabled = values.Get(Enable),
-        Interval = values.Given.ContainsKey(Interval.Key) || SiteSettings.Read(values).Name is null
-            ? values.Get(Interval)
-            : TimeSpan.FromSeconds(10),
-        RetainedPoints = values.Get(RetainedPoints),
-        RetainedHours = values.Get(RetainedHours),
-        RetainedDays = values.Get(RetainedDays),
-        MaxPause = values.Get(MaxPause),
-        VerifyInterval = values.Get(VerifyInterval),
-        VerifyBytesPerSecond = values.Get(VerifyRate),
-        RetentionExtension = values.Get(RetentionExtension),
-    };
-
-    private static DynamicSetting OfCluster<T>(Setting<T> setting, Func<BackupOptions, T, BackupOptions> with) =>
-        DynamicSetting.Of(
-            setting, (options, value) => options with { Backup = with(options.Backup, value) }, isOfCluster: true)
-            .From(FeatureLevel.VerifiedBackups);
+        + "A [restore](backup.md#retention-after-a-restore) may set it.")
+        .Declare(
+            Section, (o, v) => o with { RetentionExtension = v },
+            CanDiscard(
+                o => o.Backup.RetentionExtension,
+                DiscardRule.Limit("records and offsets that only the extension kept are deleted")),
+            DynamicScope.ClusterWide(FeatureLevel.VerifiedBackups));
 }

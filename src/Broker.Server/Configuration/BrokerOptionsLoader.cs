@@ -1,9 +1,5 @@
 using Broker.Model;
-using Broker.Server.Compaction;
 using Broker.Server.Configuration.Authentication;
-using Broker.Server.Groups;
-using Broker.Server.Groups.Consumer;
-using Broker.Server.Transactions;
 
 namespace Broker.Server.Configuration;
 
@@ -125,60 +121,12 @@ public static class BrokerOptionsLoader
 
     private static BrokerOptions? Bind(SettingValues values, List<string> errors)
     {
-        HostAndPort? peerBind = values.Address(Settings.PeerBind);
-        var options = new BrokerOptions
+        BrokerOptions options = SettingBinding.Bind(values);
+        options = options with
         {
-            Id = new BrokerId(values.Get(Settings.BrokerId)),
-            Rack = values.Get(Settings.Rack) is { Length: > 0 } rack ? rack : null,
-            HasNearReaders = values.Get(Settings.ReplicaSelector) == "rack",
-            DataDirectory = values.Get(Settings.DataDirectory) ?? "",
             Listeners = Listeners(values, errors),
-            PeerBind = peerBind.GetValueOrDefault(),
-            PeerAdvertised = (values.Address(Settings.PeerAdvertised) ?? peerBind).GetValueOrDefault(),
-            PeerConnectTimeout = values.Get(Settings.PeerConnectTimeout),
-            PeerAppendConnections = values.Get(Settings.PeerAppendConnections),
-            HttpBind = values.Address(Settings.HttpBind),
-            ServesHttpApi = values.Get(HttpApiSettings.Enable),
-            SchemaRegistry = SchemaRegistrySettings.Read(values),
-            HttpApi = HttpApiSettings.Read(values),
-            Amqp = AmqpSettings.Read(values),
-            Legacy = LegacySettings.Read(values),
-            Rehearses = values.Get(Settings.Rehearsal),
-            MetadataVoters = values.Get(Settings.Voters) ?? [],
-            FoundingLevel = values.Get(Settings.FoundingLevel),
-            MaxMetadataStaleness = values.Get(Settings.MaxMetadataStaleness),
-            Topics = TopicDefaultSetting.Bind(Topics(values), values.Given),
-            RemoteLog = RemoteLogSettings.Read(values),
-            Requests = Requests(values),
-            Connections = Connections(values),
-            Raft = Raft(values),
-            Moves = Moves(values),
-            Rebuilds = Rebuilds(values),
-            Balancer = BalancerSettings.Read(values),
-            Backup = BackupSettings.Read(values),
-            Site = SiteSettings.Read(values),
-            Leadership = Leadership(values),
-            Scrub = Scrub(values),
-            RemoteStorage = RemoteStorageSettings.Read(values),
-            Compaction = Compaction(values),
-            Offsets = Offsets(values),
-            Transactions = Transactions(values),
-            Groups = Groups(values),
-            Authorization = AuthorizationSettings.Read(values),
-            BudgetBytes = BudgetSettings.Read(values),
-            Metrics = MonitoringSettings.Read(values),
-            LogFormat = values.Get(MonitoringSettings.Format),
+            HttpApi = options.HttpApi with { Oidc = HttpApiSettings.ReadOidc(values) },
             Security = new SecurityOptionsReader(values, errors).Read(),
-            ClockStepDelay = values.Get(Settings.ClockStepDelay),
-            TailCacheBytes = values.Get(Settings.TailCacheBytes),
-            RemoteCacheBytes = values.Get(Settings.RemoteCacheBytes),
-            TrimsPageCache = values.Get(Settings.PageCacheTrim),
-            DiskReserveBytes = values.Get(Settings.DiskReserveBytes),
-            DiskStallTimeout = values.Get(Settings.DiskStallTimeout),
-            DemotesSlowBroker = SettingKind.FlagOrNull(values.Get(Settings.DemotesSlowBroker)),
-            JournalBytes = values.Get(Settings.JournalBytes),
-            Threads = ThreadSettings.Bind(values),
-            Given = values.Given,
         };
 
         // The rules would misread the defaults that stand in for invalid values.
@@ -205,128 +153,4 @@ public static class BrokerOptionsLoader
 
         return listeners;
     }
-
-    private static TopicOptions Topics(SettingValues values) => new()
-    {
-        Partitions = values.Get(Settings.Partitions),
-        ReplicationFactor = values.Get(Settings.ReplicationFactor),
-        HasReplicationFactor = values.Given.ContainsKey(Settings.ReplicationFactor.Key),
-        AllowedUnreplicated = values.Get(Settings.AllowedUnreplicated) ?? "",
-        MinInSyncReplicas = values.Get(Settings.MinInSyncReplicas),
-        AutoCreate = values.Get(Settings.AutoCreateTopics),
-        MaxNameLength = values.Get(Settings.TopicNameLength),
-        RetentionTime = values.Get(Settings.RetentionTime),
-        RetentionBytes = values.Get(Settings.RetentionBytes),
-        RetentionCheckInterval = values.Get(Settings.RetentionCheckInterval),
-        ProducerIdExpiration = values.Get(Settings.ProducerIdExpiration),
-        SegmentBytes = values.Get(Settings.SegmentBytes),
-        SegmentTime = values.Get(Settings.SegmentTime),
-        MaxMessageBytes = values.Get(Settings.MessageBytes),
-    };
-
-    private static RequestLimits Requests(SettingValues values) => new()
-    {
-        MaxRequestBytes = values.Get(Settings.RequestBytes),
-        MaxPartitions = values.Get(Settings.RequestPartitions),
-        QueuedRequestBytes = values.Get(Settings.QueuedRequestBytes),
-        QueuedResponseBytes = values.Get(Settings.QueuedResponseBytes),
-        MaxFetchBytes = values.Get(Settings.FetchBytes),
-        FetchSessions = values.Get(Settings.FetchSessions),
-        FetchSessionPatience = values.Get(Settings.FetchSessionPatience),
-    };
-
-    private static ConnectionLimits Connections(SettingValues values) => new()
-    {
-        MaxConnections = values.Get(Settings.Connections),
-        MaxConnectionsPerAddress = values.Get(Settings.ConnectionsPerAddress),
-        MaxInFlight = values.Get(Settings.InFlight),
-        MaxResponseBytes = values.Get(Settings.ConnectionResponseBytes),
-        IdleTime = values.Get(Settings.IdleTime),
-        StallTime = values.Get(Settings.StallTime),
-    };
-
-    private static RaftTimings Raft(SettingValues values) => new()
-    {
-        Tick = values.Get(Settings.Tick),
-        SpareLinger = values.Get(Settings.SpareLinger),
-        Heartbeat = values.Get(Settings.Heartbeat),
-        ElectionMin = values.Get(Settings.ElectionMin),
-        ElectionMax = values.Get(Settings.ElectionMax),
-        MetadataElectionMin = values.Get(Settings.MetadataElectionMin),
-        MetadataElectionMax = values.Get(Settings.MetadataElectionMax),
-        BrokerSession = values.Get(Settings.BrokerSession),
-        ReplicaLag = values.Get(Settings.ReplicaLag),
-    };
-
-    private static MoveLimits Moves(SettingValues values) => new()
-    {
-        ConcurrentPartitions = values.Get(Settings.ConcurrentReassignments),
-        CatchUpBytesPerSecond = values.Get(Settings.CatchUpBytes),
-        IsCatchUpRateSet = values.Given.ContainsKey(Settings.CatchUpBytes.Key),
-        CatchUpAddsWrites = bool.TryParse(values.Get(Settings.CatchUpAddsWrites), out bool adds) ? adds : null,
-    };
-
-    private static RebuildOptions Rebuilds(SettingValues values) => new()
-    {
-        IsOn = values.Get(Settings.RebuildReplicas),
-        Delay = values.Get(Settings.ReplicaRebuildDelay),
-        ConcurrentPartitions = values.Get(Settings.ConcurrentRebuilds),
-    };
-
-    private static LeadershipOptions Leadership(SettingValues values) => new()
-    {
-        IsRebalanced = values.Get(Settings.RebalanceLeaders),
-        RebalanceDelay = values.Get(Settings.RebalanceDelay),
-        RebalanceRate = values.Get(Settings.RebalanceRate),
-    };
-
-    private static ScrubOptions Scrub(SettingValues values) => new()
-    {
-        Interval = values.Get(Settings.ScrubInterval),
-        BytesPerSecond = values.Get(Settings.ScrubBytes),
-    };
-
-    private static CompactionOptions Compaction(SettingValues values) => new()
-    {
-        Interval = values.Get(Settings.CompactionInterval),
-        BytesPerSecond = values.Get(Settings.CompactionBytes),
-        TableBytes = values.Get(Settings.CompactionTableBytes),
-    };
-
-    private static OffsetOptions Offsets(SettingValues values) => new()
-    {
-        TopicPartitions = values.Get(Settings.OffsetsPartitions),
-        TopicReplicas = values.Get(Settings.OffsetsReplicas),
-        MaxMetadataLength = values.Get(Settings.OffsetMetadataLength),
-        Retention = TimeSpan.FromMinutes(values.Get(Settings.OffsetsRetention)),
-        ExpiresUnsubscribed =
-            SettingKind.FlagOrNull(values.Get(Settings.ExpireUnsubscribedOffsets)),
-        CommitTimeout = values.Get(Settings.OffsetCommitTimeout),
-    };
-
-    private static TransactionOptions Transactions(SettingValues values) => new()
-    {
-        TopicPartitions = values.Get(Settings.TransactionPartitions),
-        TopicReplicas = values.Get(Settings.TransactionReplicas),
-        MaxTimeout = values.Get(Settings.TransactionMaxTimeout),
-        IdExpiration = values.Get(Settings.TransactionalIdExpiration),
-    };
-
-    private static GroupOptions Groups(SettingValues values) => new()
-    {
-        InitialRebalanceDelay = values.Get(Settings.GroupInitialRebalanceDelay),
-        MinSessionTimeout = values.Get(Settings.GroupMinSession),
-        MaxSessionTimeout = values.Get(Settings.GroupMaxSession),
-        MaxSize = values.Get(Settings.GroupMaxSize),
-        Share = ShareSettings.Read(values),
-        Streams = StreamsSettings.Read(values),
-        Consumers = new ConsumerGroupOptions
-        {
-            SessionTimeout = values.Get(Settings.ConsumerSession),
-            HeartbeatInterval = values.Get(Settings.ConsumerHeartbeat),
-            MaxSize = values.Get(Settings.ConsumerMaxSize),
-            Assignors = values.Get(Settings.ConsumerAssignors)!,
-            Migration = values.Get(Settings.ConsumerMigration),
-        },
-    };
 }

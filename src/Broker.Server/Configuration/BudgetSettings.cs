@@ -1,5 +1,4 @@
 using Broker.Metadata;
-using Broker.Server.Configuration.Live;
 
 namespace Broker.Server.Configuration;
 
@@ -25,36 +24,20 @@ internal static class BudgetSettings
         new("access", 1, 32, "ACLs, users and quotas", "Use prefixes, roles and default quotas"),
     ];
 
-    public static IReadOnlyList<SettingDefinition> All { get; } = [.. Budgets.Select(budget => budget.Setting)];
+    public static SettingTable Table { get; } = DeclareAll();
 
-    /// <summary>The settings that enlarge a budget or free its state.</summary>
-    public static IReadOnlyList<DynamicSetting> Dynamic => field ??=
-    [
-        // Release 1.0.0 stores it without effect. Each replica expires on its own, so brokers need not agree.
-        DynamicSetting.Of(Settings.ProducerIdExpiration, (options, value) =>
-            options with { Topics = options.Topics with { ProducerIdExpiration = value } })
-            .From(FeatureLevel.ExtendedConfigs),
-        Of(Settings.TransactionalIdExpiration, (options, value) =>
-            options with { Transactions = options.Transactions with { IdExpiration = value } }),
-        Of(Settings.OffsetsRetention, (options, value) =>
-            options with { Offsets = options.Offsets with { Retention = TimeSpan.FromMinutes(value) } }),
-        Of(ShareSettings.MaxSessions, (options, value) =>
+    private static SettingTable DeclareAll()
+    {
+        var table = new SettingTable();
+        foreach (BudgetDefinition budget in Budgets)
         {
-            ShareGroupOptions share = options.Groups.Share with { MaxSessions = value };
-            return options with { Groups = options.Groups with { Share = share } };
-        }),
-        Of(SchemaRegistrySettings.MaxBytes, (options, value) =>
-            options with { SchemaRegistry = options.SchemaRegistry with { MaxBytes = value } }),
-        .. Budgets.Select(budget => Of(budget.Setting, (options, value) => WithSize(options, budget.Name, value))),
-    ];
+            budget.Setting.Declare(
+                table.Root, (o, v) => WithSize(o, budget.Name, v), SettingRole.Local,
+                DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
+        }
 
-    /// <summary>The sizes that are not left to be derived from the heap limit, by budget name.</summary>
-    public static IReadOnlyDictionary<string, long> Read(SettingValues values) => Budgets
-        .Select(budget => (budget.Name, Bytes: values.Get(budget.Setting))).Where(budget => budget.Bytes >= 0)
-        .ToDictionary();
-
-    private static DynamicSetting Of<T>(Setting<T> setting, Func<BrokerOptions, T, BrokerOptions> with) =>
-        DynamicSetting.Of(setting, with).From(FeatureLevel.DynamicBudgets);
+        return table;
+    }
 
     private static BrokerOptions WithSize(BrokerOptions options, string name, long bytes)
     {

@@ -5,11 +5,6 @@ namespace Broker.Server.Configuration;
 /// <summary>Raises the default cache sizes and compaction limits on a large host, if the operator allows it.</summary>
 internal static class HostScaling
 {
-    public static readonly Setting<bool> Enable = SettingKind.Flag(
-        "host.scaling.enable", false,
-        "Raise the default sizes of the caches, and the log cleaner's threads, memory and rate, with the cores and "
-        + "the heap. Configured values are kept.");
-
     /// <summary>Keeps the budget for responses below 2 GiB.</summary>
     private const int MaxCacheFactor = 7;
 

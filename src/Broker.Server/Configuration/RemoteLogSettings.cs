@@ -1,4 +1,5 @@
-using Broker.Server.Configuration.Live;
+using Broker.Metadata;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -29,58 +30,52 @@ internal static class RemoteLogSettings
 {
     private static readonly RemoteLogOptions Defaults = new();
 
-    private static readonly Setting<int> ObjectBytes = SettingKind.Integer(
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<RemoteLogOptions> Section =
+        new(Table, o => o.RemoteLog, (o, v) => o with { RemoteLog = v });
+
+    public static readonly Setting<int> ObjectBytes = SettingKind.Integer(
         "remote.log.object.bytes", Defaults.ObjectBytes, 1024, 64 << 20,
-        "A tiered partition uploads an object as soon as it has this many new bytes.");
+        "A tiered partition uploads an object as soon as it has this many new bytes.")
+        .Declare(Section, (o, v) => o with { ObjectBytes = v }, Local);
 
-    private static readonly Setting<TimeSpan> UploadInterval = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> UploadInterval = SettingKind.Milliseconds(
         "remote.log.upload.interval.ms", (long)Defaults.UploadInterval.TotalMilliseconds, 10, int.MaxValue,
-        "After this long, fewer bytes are uploaded too. Small objects are merged later.");
+        "After this long, fewer bytes are uploaded too. Small objects are merged later.")
+        .Declare(Section, (o, v) => o with { UploadInterval = v }, Local);
 
-    private static readonly Setting<TimeSpan> DeleteDelay = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> DeleteDelay = SettingKind.Milliseconds(
         "remote.log.delete.delay.ms", (long)Defaults.DeleteDelay.TotalMilliseconds, 0, int.MaxValue,
-        "The minimum time for which an unused object stays in remote storage, so that reads in flight can finish.");
+        "The minimum time for which an unused object stays in remote storage, so that reads in flight can finish.")
+        .Declare(Section, (o, v) => o with { DeleteDelay = v }, Local);
 
-    private static readonly Setting<TimeSpan> TaskInterval = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> TaskInterval = SettingKind.Milliseconds(
         "remote.log.manager.task.interval.ms", (long)Defaults.TaskInterval.TotalMilliseconds, 10, int.MaxValue,
-        "How often leaders apply retention to remote storage.");
+        "How often leaders apply retention to remote storage.")
+        .Declare(Section, (o, v) => o with { TaskInterval = v }, Local);
 
-    private static readonly Setting<int> ConcurrentUploads = SettingKind.Integer(
+    public static readonly Setting<int> ConcurrentUploads = SettingKind.Integer(
         "remote.log.manager.copier.thread.pool.size", Defaults.ConcurrentUploads, 1, 256,
-        "How many objects a broker uploads at a time, as far as they fit into an eighth of the heap.");
+        "How many objects a broker uploads at a time, as far as they fit into an eighth of the heap.")
+        .Declare(Section, (o, v) => o with { ConcurrentUploads = v }, Local);
 
-    private static readonly Setting<long> CopyRate = SettingKind.Long(
+    public static readonly Setting<long> CopyRate = SettingKind.Long(
         "remote.log.manager.copy.max.bytes.per.second", Defaults.CopyBytesPerSecond, 1, long.MaxValue,
-        "The rate at which a broker uploads the records of tiered topics.");
+        "The rate at which a broker uploads the records of tiered topics.")
+        .Declare(
+            Section, (o, v) => o with { CopyBytesPerSecond = v }, Local,
+            DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
 
-    private static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
+    public static readonly Setting<bool> CopyOrigin = SettingKind.Flag(
         "remote.log.origin.copy.enable", true,
         "Whether a copy of a cluster copies the original's tiered objects into its own prefix. "
-        + "A copy that 1.0.0 made does so only if this is set.");
+        + "A copy that 1.0.0 made does so only if this is set.")
+        .Declare(Section, (o, v) => o with { CopiesOrigin = v }, Local, ifUnset: o => o with { CopiesOrigin = null });
 
-    private static readonly Setting<int> SmallUploads = SettingKind.Integer(
+    public static readonly Setting<int> SmallUploads = SettingKind.Integer(
         "remote.log.small.uploads.per.minute", Defaults.SmallUploadsPerMinute, -1, 1_000_000,
         "How many small objects a broker uploads a minute, if "
-        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit; -1: the default, 10 or 0.");
-
-    public static IReadOnlyList<SettingDefinition> All { get; } =
-        [ObjectBytes, UploadInterval, DeleteDelay, TaskInterval, ConcurrentUploads, CopyRate, CopyOrigin, SmallUploads];
-
-    public static DynamicSetting DynamicCopyRate { get; } = DynamicSetting.Extended(
-        CopyRate,
-        (options, text) => CopyRate.Read(text) is long rate
-            ? options with { RemoteLog = options.RemoteLog with { CopyBytesPerSecond = rate } }
-            : null);
-
-    public static RemoteLogOptions Read(SettingValues values) => new()
-    {
-        ObjectBytes = values.Get(ObjectBytes),
-        UploadInterval = values.Get(UploadInterval),
-        DeleteDelay = values.Get(DeleteDelay),
-        TaskInterval = values.Get(TaskInterval),
-        ConcurrentUploads = values.Get(ConcurrentUploads),
-        CopyBytesPerSecond = values.Get(CopyRate),
-        CopiesOrigin = values.Given.ContainsKey(CopyOrigin.Key) ? values.Get(CopyOrigin) : null,
-        SmallUploadsPerMinute = values.Get(SmallUploads),
-    };
+        + "[backups cover them](tiered-storage.md#request-costs); 0: no limit; -1: the default, 10 or 0.")
+        .Declare(Section, (o, v) => o with { SmallUploadsPerMinute = v }, Local);
 }

@@ -1,3 +1,5 @@
+using static Broker.Server.Configuration.SettingRole;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>Where the object store is and how to reach it. A string that is not set is null.</summary>
@@ -41,83 +43,84 @@ internal static class RemoteStorageSettings
 {
     private static readonly RemoteStorageOptions Defaults = new();
 
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<RemoteStorageOptions> Section =
+        new(Table, o => o.RemoteStorage, (o, v) => o with { RemoteStorage = v });
+
     // The URLs are validated in Check, whose errors do not quote them: a wrong one may contain credentials.
-    private static readonly Setting<string> Url = SettingKind.Text(
+    public static readonly Setting<string> Url = SettingKind.Text(
         "remote.storage.url", "", $"{StoreLocation.Forms}, or empty",
-        "The store for [tiered storage](tiered-storage.md) and backups, the same on all brokers; empty: none.");
+        "The store for [tiered storage](tiered-storage.md) and backups, the same on all brokers; empty: none.")
+        .Declare(
+            Section, (o, v) => o with { Url = NullIfEmpty(v) },
+            MustAgree(o => o.RemoteStorage.Url?.TrimEnd('/') ?? ""));
 
-    private static readonly Setting<string> Endpoint = SettingKind.Text(
+    public static readonly Setting<string> Endpoint = SettingKind.Text(
         "remote.storage.endpoint", "", "an http or https URL, or empty",
-        "The S3-compatible server, or the Azure account's blob endpoint for a managed identity.");
+        "The S3-compatible server, or the Azure account's blob endpoint for a managed identity.")
+        .Declare(Section, (o, v) => o with { Endpoint = NullIfEmpty(v)?.TrimEnd('/') }, Local);
 
-    private static readonly Setting<TimeSpan> RequestTimeout = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> RequestTimeout = SettingKind.Milliseconds(
         "remote.storage.request.timeout.ms", (long)Defaults.RequestTimeout.TotalMilliseconds, 100, 600_000,
-        "The timeout of one attempt, plus as much again for every 16 MiB. A request gets three attempts.");
+        "The timeout of one attempt, plus as much again for every 16 MiB. A request gets three attempts.")
+        .Declare(Section, (o, v) => o with { RequestTimeout = v }, Local);
 
-    private static readonly Setting<int> MaxConcurrentRequests = SettingKind.Integer(
+    public static readonly Setting<int> MaxConcurrentRequests = SettingKind.Integer(
         "remote.storage.max.concurrent.requests", Defaults.MaxConcurrentRequests, 1, 1024,
-        "The most requests in flight, separately for reads, writes and lookups.");
+        "The most requests in flight, separately for reads, writes and lookups.")
+        .Declare(Section, (o, v) => o with { MaxConcurrentRequests = v }, Local);
 
-    private static readonly Setting<string> Region = SettingKind.Text(
+    public static readonly Setting<string> Region = SettingKind.Text(
         "remote.storage.s3.region", "", "a region, or empty",
-        "Empty: `us-east-1` with an endpoint, otherwise the region of the AWS environment. `gs://` ignores it.");
+        "Empty: `us-east-1` with an endpoint, otherwise the region of the AWS environment. `gs://` ignores it.")
+        .Declare(Section, (o, v) => o with { Region = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<bool> PathStyle = SettingKind.Flag(
+    public static readonly Setting<bool> PathStyle = SettingKind.Flag(
         "remote.storage.s3.path.style", Defaults.UsesPathStyle,
-        "Whether requests to `remote.storage.endpoint` name the bucket in the path instead of the host.");
+        "Whether requests to `remote.storage.endpoint` name the bucket in the path instead of the host.")
+        .Declare(Section, (o, v) => o with { UsesPathStyle = v }, Local);
 
-    private static readonly Setting<string> AccessKey = SettingKind.Text(
+    public static readonly Setting<string> AccessKey = SettingKind.Text(
         "remote.storage.s3.access.key", "", "an access key id, or empty",
-        "For `gs://`, an HMAC key. Empty: the credentials of the AWS environment, such as an instance or pod role.");
+        "For `gs://`, an HMAC key. Empty: the credentials of the AWS environment, such as an instance or pod role.")
+        .Declare(Section, (o, v) => o with { AccessKey = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<string> SecretKey = SettingKind.Text(
-        "remote.storage.s3.secret.key", "", "a secret, or empty", "The secret of that access key.");
+    public static readonly Setting<string> SecretKey = SettingKind.Text(
+        "remote.storage.s3.secret.key", "", "a secret, or empty", "The secret of that access key.")
+        .Declare(Section, (o, v) => o with { SecretKey = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<string> ConnectionString = SettingKind.Text(
+    public static readonly Setting<string> ConnectionString = SettingKind.Text(
         "remote.storage.azure.connection.string", "", "a connection string, or empty",
-        "Holds an account key or a shared access signature. Empty: a managed or workload identity.");
+        "Holds an account key or a shared access signature. Empty: a managed or workload identity.")
+        .Declare(Section, (o, v) => o with { ConnectionString = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<string> Encryption = SettingKind.Choice(
+    public static readonly Setting<string> Encryption = SettingKind.Choice(
         "remote.storage.s3.sse", "none", ["none", "AES256", "aws:kms", "aws:kms:dsse"],
-        "The server-side encryption that uploads request; `none` leaves it to the bucket's default.");
+        "The server-side encryption that uploads request; `none` leaves it to the bucket's default.")
+        .Declare(
+            Section, (o, v) => o with { Encryption = v == "none" ? null : v },
+            MustAgree(o => o.RemoteStorage.Encryption ?? "none"));
 
-    private static readonly Setting<string> KmsKey = SettingKind.Text(
+    public static readonly Setting<string> KmsKey = SettingKind.Text(
         "remote.storage.s3.kms.key.id", "", "a key id, alias or ARN, or empty",
-        "The key for `aws:kms` and `aws:kms:dsse`. Empty: the key that AWS manages.");
+        "The key for `aws:kms` and `aws:kms:dsse`. Empty: the key that AWS manages.")
+        .Declare(Section, (o, v) => o with { KmsKey = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<string> EncryptionScope = SettingKind.Text(
+    public static readonly Setting<string> EncryptionScope = SettingKind.Text(
         "remote.storage.azure.encryption.scope", "", "a name, or empty",
-        "The encryption scope of uploads. Empty: the container's default.");
+        "The encryption scope of uploads. Empty: the container's default.")
+        .Declare(Section, (o, v) => o with { EncryptionScope = NullIfEmpty(v) }, Local);
 
-    private static readonly Setting<bool> ConditionalWrites = SettingKind.Flag(
+    public static readonly Setting<bool> ConditionalWrites = SettingKind.Flag(
         "remote.storage.require.conditional.writes", true,
-        "Uploads no data to a store that ignores conditional writes, which keep other clusters out of the prefix.");
-
-    public static IReadOnlyList<SettingDefinition> All { get; } =
-    [
-        Url, Endpoint, RequestTimeout, MaxConcurrentRequests, Region, PathStyle, AccessKey, SecretKey, ConnectionString,
-        Encryption, KmsKey, EncryptionScope, ConditionalWrites,
-    ];
+        "Uploads no data to a store that ignores conditional writes, which keep other clusters out of the prefix.")
+        .Declare(
+            Section, (o, v) => o with { RequiresConditionalWrites = v },
+            MustAgree(o => o.RemoteStorage.RequiresConditionalWrites));
 
     public static string GoogleNeedsKey =>
         $"{Url.Key}: Google Cloud Storage needs a service account's HMAC key in {AccessKey.Key} and {SecretKey.Key}.";
-
-    public static RemoteStorageOptions Read(SettingValues values) => new()
-    {
-        Url = NullIfEmpty(values.Get(Url)),
-        Endpoint = NullIfEmpty(values.Get(Endpoint))?.TrimEnd('/'),
-        RequestTimeout = values.Get(RequestTimeout),
-        MaxConcurrentRequests = values.Get(MaxConcurrentRequests),
-        Region = NullIfEmpty(values.Get(Region)),
-        UsesPathStyle = values.Get(PathStyle),
-        AccessKey = NullIfEmpty(values.Get(AccessKey)),
-        SecretKey = NullIfEmpty(values.Get(SecretKey)),
-        ConnectionString = NullIfEmpty(values.Get(ConnectionString)),
-        Encryption = values.Get(Encryption) is not "none" and var method ? method : null,
-        KmsKey = NullIfEmpty(values.Get(KmsKey)),
-        EncryptionScope = NullIfEmpty(values.Get(EncryptionScope)),
-        RequiresConditionalWrites = values.Get(ConditionalWrites),
-    };
 
     public static void Check(BrokerOptions broker, List<string> errors)
     {

@@ -1,4 +1,6 @@
+using Broker.Metadata;
 using Broker.Model;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -13,22 +15,26 @@ internal static class SchemaRegistrySettings
     /// <summary>Its name in audit lines and metrics.</summary>
     public const string Listener = "schema-registry";
 
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<SchemaRegistryOptions> Section =
+        new(Table, o => o.SchemaRegistry, (o, v) => o with { SchemaRegistry = v });
+
     public static readonly Setting<HostAndPort?> Bind = SettingKind.Address(
-        "schema.registry.bind", "", "The address of the [schema registry](schemas.md)'s REST API; empty: disabled.");
+        "schema.registry.bind", "", "The address of the [schema registry](schemas.md)'s REST API; empty: disabled.")
+        .Declare(Section, (o, v) => o with { Bind = v }, Local);
 
     public static readonly Setting<long> MaxBytes = SettingKind.Long(
         "schema.registry.max.bytes", new SchemaRegistryOptions().MaxBytes, 1024, long.MaxValue,
-        "The memory for schemas and versions at which registrations are refused; at most a third of the heap.");
+        "The memory for schemas and versions at which registrations are refused; at most a third of the heap.")
+        .Declare(
+            Section, (o, v) => o with { MaxBytes = v }, Local, DynamicScope.PerBroker(FeatureLevel.DynamicBudgets));
 
-    private static readonly Setting<string> AdvertisedUrl = new(
+    public static readonly Setting<string> AdvertisedUrl = new Setting<string>(
         "schema.registry.advertised.url", "", "a URL such as https://host:8081, or empty",
         "The registry URL that this broker reports to clients; empty: the bound port on the broker's host.",
-        text => text.Length == 0 || ParseUrl(text) is not null ? text : null);
-
-    public static IReadOnlyList<SettingDefinition> All { get; } = [Bind, AdvertisedUrl, MaxBytes];
-
-    public static SchemaRegistryOptions Read(SettingValues values) =>
-        new(values.Address(Bind), ParseUrl(values.Get(AdvertisedUrl)), values.Get(MaxBytes));
+        text => text.Length == 0 || ParseUrl(text) is not null ? text : null)
+        .Declare(Section, (o, v) => o with { AdvertisedUrl = ParseUrl(v) }, Local);
 
     public static long MaxBytesOf(BrokerOptions options) =>
         Math.Min(options.SchemaRegistry.MaxBytes, HeapShare.Schemas.BytesOf(options.Resources));

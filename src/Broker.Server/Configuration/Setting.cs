@@ -18,4 +18,30 @@ public sealed class Setting<T>(
     };
 
     internal override object? Read(string text) => parse(text);
+
+    /// <summary>Makes this a setting of the broker.</summary>
+    /// <param name="apply">Applies a static, dynamic or default value.</param>
+    /// <param name="ifUnset">Runs after the default is applied, if that differs from setting the same value.</param>
+    internal Setting<T> Declare<TPart>(
+        SettingSection<TPart> section,
+        Func<TPart, T, TPart> apply,
+        SettingRole role,
+        DynamicScope? dynamic = null,
+        Func<TPart, TPart>? ifUnset = null)
+    {
+        section.Table.Add(new(this, role, dynamic)
+        {
+            Apply = (options, value) =>
+                section.With(options, apply(section.Of(options), value == SettingKind.NoAddress ? default! : (T)value)),
+            IfUnset = ifUnset is null ? null : options => section.With(options, ifUnset(section.Of(options))),
+        });
+        return this;
+    }
+
+    /// <summary>Declares a setting that a reader binds, because it has a meaning only together with others.</summary>
+    internal Setting<T> Declare(SettingTable table, SettingRole role)
+    {
+        table.Add(new(this, role, Dynamic: null));
+        return this;
+    }
 }

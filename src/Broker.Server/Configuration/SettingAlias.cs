@@ -13,19 +13,23 @@ internal sealed class SettingAlias(string key, string target, long unitMs, long 
     private const long WeekMs = 604_800_000;
     private const long LongestMs = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
-    public static readonly SettingAlias RollMs = new("log.roll.ms", "log.segment.ms", 1, 1, "milliseconds");
-
     /// <summary>In order of precedence.</summary>
     public static readonly IReadOnlyList<SettingAlias> All =
     [
         new("log.retention.minutes", "log.retention.ms", TimeSpan.MillisecondsPerMinute, -1, "minutes"),
         new("log.retention.hours", "log.retention.ms", TimeSpan.MillisecondsPerHour, -1, "hours"),
-        RollMs,
+        new("log.roll.ms", "log.segment.ms", 1, 1, "milliseconds")
+        {
+            Dynamic = DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs),
+        },
         new("log.roll.hours", "log.segment.ms", TimeSpan.MillisecondsPerHour, 1, "hours"),
     ];
 
     /// <summary>The key of the setting that this is a name for.</summary>
     public string Target { get; } = target;
+
+    /// <summary>Null if a dynamic config cannot use this name.</summary>
+    public DynamicScope? Dynamic { get; private init; }
 
     public override TopicConfigType Type => UnitMs == 1 ? TopicConfigType.Long : TopicConfigType.Int;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Broker.Model;
+using static Broker.Server.Configuration.SettingRole;
 
 namespace Broker.Server.Configuration;
 
@@ -24,31 +25,31 @@ internal static class SiteSettings
     /// <summary>Several polls of the site log fit into it.</summary>
     private static readonly TimeSpan MinLease = TimeSpan.FromSeconds(3);
 
-    private static readonly Setting<string> Name = new(
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<SiteOptions> Section =
+        new(Table, o => o.Site, (o, v) => o with { Site = v });
+
+    public static readonly Setting<string> Name = new Setting<string>(
         "site.name", "", "up to 32 letters, digits and hyphens, or empty",
         "The [site](second-site.md) of this broker; the same on all its brokers. Only the active site serves clients.",
-        text => text.Length <= 32 && text.All(each => char.IsAsciiLetterOrDigit(each) || each == '-') ? text : null);
+        text => text.Length <= 32 && text.All(each => char.IsAsciiLetterOrDigit(each) || each == '-') ? text : null)
+        .Declare(Section, (o, v) => o with { Name = v.Length > 0 ? v : null }, MustAgree(o => o.Site.Name ?? ""));
 
-    private static readonly Setting<bool> Standby = SettingKind.Flag(
-        "site.standby", false, "Waits for another site's backups, instead of creating a cluster at the first start.");
+    public static readonly Setting<bool> Standby = SettingKind.Flag(
+        "site.standby", false, "Waits for another site's backups, instead of creating a cluster at the first start.")
+        .Declare(Section, (o, v) => o with { IsStandby = v }, Local);
 
-    private static readonly Setting<IReadOnlyList<BrokerId>> Brokers = new(
+    public static readonly Setting<IReadOnlyList<BrokerId>> Brokers = new Setting<IReadOnlyList<BrokerId>>(
         "site.brokers", "", "a list of broker ids, or empty",
-        "The ids of all brokers of this site; the same on each. Default: the metadata voters.", IdsOrNull);
+        "The ids of all brokers of this site; the same on each. Default: the metadata voters.", IdsOrNull)
+        .Declare(
+            Section, (o, v) => o with { Brokers = v }, MustAgree(o => SetOf(o.Site.Brokers.Select(id => $"{id}"))));
 
-    private static readonly Setting<TimeSpan> Lease = SettingKind.Milliseconds(
+    public static readonly Setting<TimeSpan> Lease = SettingKind.Milliseconds(
         "site.lease.ms", 0, 0, 600_000,
-        "Closes the client listeners after this long [without the store](second-site.md#two-active-sites); 0: never.");
-
-    public static IReadOnlyList<SettingDefinition> All { get; } = [Name, Standby, Brokers, Lease];
-
-    public static SiteOptions Read(SettingValues values) => new()
-    {
-        Name = values.Get(Name) is { Length: > 0 } name ? name : null,
-        IsStandby = values.Get(Standby),
-        Brokers = values.Get(Brokers) ?? [],
-        Lease = values.Get(Lease),
-    };
+        "Closes the client listeners after this long [without the store](second-site.md#two-active-sites); 0: never.")
+        .Declare(Section, (o, v) => o with { Lease = v }, MustAgree(o => o.Site.Lease));
 
     public static void Check(BrokerOptions broker, List<string> errors)
     {

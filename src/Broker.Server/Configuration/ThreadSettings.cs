@@ -1,3 +1,5 @@
+using static Broker.Server.Configuration.SettingRole;
+
 namespace Broker.Server.Configuration;
 
 /// <summary>The settings for thread counts, and how their defaults follow from the cores and the heap.</summary>
@@ -25,34 +27,44 @@ internal static class ThreadSettings
     private const int MinReadThreads = 4;
     private const string Derived = "0: [derived from the cores](limits.md#threads).";
 
-    private static readonly Setting<int> Network = SettingKind.Integer(
+    public static readonly SettingTable Table = new();
+
+    private static readonly SettingSection<ThreadCounts> Section =
+        new(Table, o => o.Threads, (o, v) => o with { Threads = v });
+
+    public static readonly Setting<int> Network = SettingKind.Integer(
         "num.network.threads", 0, 0, 1024,
-        $"Threads that serve client and peer sockets, and handle requests, for all listeners together; {Derived}");
+        $"Threads that serve client and peer sockets, and handle requests, for all listeners together; {Derived}")
+        .Declare(Section, (o, v) => o with { Network = v }, Local);
 
-    private static readonly Setting<int> GroupLoops = SettingKind.Integer(
-        "num.group.loops", 0, 0, 1024, $"Loops that run the partitions' Raft groups in parallel; {Derived}");
+    public static readonly Setting<int> GroupLoops = SettingKind.Integer(
+        "num.group.loops", 0, 0, 1024, $"Loops that run the partitions' Raft groups in parallel; {Derived}")
+        .Declare(Section, (o, v) => o with { GroupLoops = v }, Local);
 
-    private static readonly Setting<int> DiskLoops = SettingKind.Integer(
-        "num.disk.loops", 0, 0, 32, $"Loops that write and flush logs, each with its own journal files; {Derived}");
+    public static readonly Setting<int> DiskLoops = SettingKind.Integer(
+        "num.disk.loops", 0, 0, 32, $"Loops that write and flush logs, each with its own journal files; {Derived}")
+        .Declare(Section, (o, v) => o with { DiskLoops = v }, Local);
 
-    private static readonly Setting<int> Read = SettingKind.Integer(
-        "num.disk.read.threads", 0, 0, 128, $"Threads for reads that are not served from memory; {Derived}");
+    public static readonly Setting<int> Read = SettingKind.Integer(
+        "num.disk.read.threads", 0, 0, 128, $"Threads for reads that are not served from memory; {Derived}")
+        .Declare(Section, (o, v) => o with { Read = v }, Local);
 
-    private static readonly Setting<int> Decompression = SettingKind.Integer(
+    public static readonly Setting<int> Decompression = SettingKind.Integer(
         "num.decompression.threads", 0, 0, 64,
-        $"Threads for batches that are expensive to decompress or recompress; {Derived}");
+        $"Threads for batches that are expensive to decompress or recompress; {Derived}")
+        .Declare(Section, (o, v) => o with { Decompression = v }, Local);
 
-    private static readonly Setting<int> Compaction = SettingKind.Integer(
+    public static readonly Setting<int> Compaction = SettingKind.Integer(
         "log.cleaner.threads", 0, 0, int.MaxValue,
         "Threads that compact logs, and share the log cleaner's memory and rate. At most 16 run, and one for each "
-        + "32 MiB of that memory; 0: one, unless `host.scaling.enable` is set.");
+        + "32 MiB of that memory; 0: one, unless `host.scaling.enable` is set.")
+        .Declare(Section, (o, v) => o with { Compaction = v }, Local);
 
-    public static IReadOnlyList<SettingDefinition> All { get; } =
-        [Network, GroupLoops, DiskLoops, Read, Decompression, Compaction, HostScaling.Enable];
-
-    public static ThreadCounts Bind(SettingValues values) => new(
-        values.Get(Network), values.Get(GroupLoops), values.Get(DiskLoops), values.Get(Read),
-        values.Get(Decompression), values.Get(Compaction), BulkWriters: 0, values.Get(HostScaling.Enable));
+    public static readonly Setting<bool> ScalesWithHost = SettingKind.Flag(
+        "host.scaling.enable", false,
+        "Raise the default sizes of the caches, and the log cleaner's threads, memory and rate, with the cores and "
+        + "the heap. Configured values are kept.")
+        .Declare(Section, (o, v) => o with { ScalesWithHost = v }, Local);
 
     /// <summary>A host's defaults. More loops than its cores can run only make rounds and flushes smaller.</summary>
     public static ThreadCounts DefaultsFor(int processors, long heapBytes)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
@@ -6,25 +7,27 @@ namespace Broker.Server.Configuration;
 internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition config)
     : SettingDefinition(key, config.Default, config.Allowed, $"The default of the topic config `{config.Name}`.")
 {
+    public static readonly SettingTable Table = new();
+
     public static readonly IReadOnlyList<TopicDefaultSetting> All =
     [
-        Of("log.message.timestamp.before.max.ms", TopicConfigTable.MessageTimestampBeforeMaxMs),
-        Of("log.message.timestamp.after.max.ms", TopicConfigTable.MessageTimestampAfterMaxMs),
-        Of("log.message.timestamp.type", TopicConfigTable.MessageTimestampType),
-        Of("log.cleanup.policy", TopicConfigTable.CleanupPolicy),
-        Of("log.cleaner.delete.retention.ms", TopicConfigTable.DeleteRetentionMs),
-        Of("log.cleaner.min.cleanable.ratio", TopicConfigTable.MinCleanableDirtyRatio),
-        Of("log.cleaner.min.compaction.lag.ms", TopicConfigTable.MinCompactionLagMs),
-        Of("log.cleaner.max.compaction.lag.ms", TopicConfigTable.MaxCompactionLagMs),
-        Of("log.flush.interval.messages", TopicConfigTable.FlushMessages),
-        Of("log.flush.interval.ms", TopicConfigTable.FlushMs),
-        Of("log.roll.jitter.ms", TopicConfigTable.SegmentJitterMs),
-        Of("log.local.retention.ms", TopicConfigTable.LocalRetentionMs),
-        Of("log.local.retention.bytes", TopicConfigTable.LocalRetentionBytes),
-        Of("compression.type", TopicConfigTable.CompressionType),
-        Of("compression.gzip.level", TopicConfigTable.GzipLevel),
-        Of("compression.lz4.level", TopicConfigTable.Lz4Level),
-        Of("compression.zstd.level", TopicConfigTable.ZstdLevel),
+        MustAgree("log.message.timestamp.before.max.ms", TopicConfigTable.MessageTimestampBeforeMaxMs),
+        MustAgree("log.message.timestamp.after.max.ms", TopicConfigTable.MessageTimestampAfterMaxMs),
+        MustAgree("log.message.timestamp.type", TopicConfigTable.MessageTimestampType),
+        CanDiscard("log.cleanup.policy", TopicConfigTable.CleanupPolicy, DiscardRule.PoliciesOf),
+        CanDiscard("log.cleaner.delete.retention.ms", TopicConfigTable.DeleteRetentionMs, DiscardRule.LimitOf),
+        MustAgree("log.cleaner.min.cleanable.ratio", TopicConfigTable.MinCleanableDirtyRatio),
+        CanDiscard("log.cleaner.min.compaction.lag.ms", TopicConfigTable.MinCompactionLagMs, DiscardRule.LimitOf),
+        CanDiscard("log.cleaner.max.compaction.lag.ms", TopicConfigTable.MaxCompactionLagMs, DiscardRule.LimitOf),
+        MustAgree("log.flush.interval.messages", TopicConfigTable.FlushMessages),
+        MustAgree("log.flush.interval.ms", TopicConfigTable.FlushMs),
+        MustAgree("log.roll.jitter.ms", TopicConfigTable.SegmentJitterMs),
+        MustAgree("log.local.retention.ms", TopicConfigTable.LocalRetentionMs),
+        MustAgree("log.local.retention.bytes", TopicConfigTable.LocalRetentionBytes),
+        MustAgree("compression.type", TopicConfigTable.CompressionType),
+        MustAgree("compression.gzip.level", TopicConfigTable.GzipLevel),
+        MustAgree("compression.lz4.level", TopicConfigTable.Lz4Level),
+        MustAgree("compression.zstd.level", TopicConfigTable.ZstdLevel),
     ];
 
     /// <summary>Never in a file, because all brokers must agree on it.</summary>
@@ -34,18 +37,39 @@ internal sealed class TopicDefaultSetting(string key, TopicConfigDefinition conf
 
     public override TopicConfigType Type => Config.Type;
 
-    /// <summary>Applies those of the validated settings that are topic defaults.</summary>
-    public static TopicOptions Bind(TopicOptions topics, IReadOnlyDictionary<string, string> given) =>
-        All.Where(setting => given.ContainsKey(setting.Key))
-            .Aggregate(topics, (bound, setting) => setting.Apply(bound, given[setting.Key]) ?? bound);
-
-    /// <summary>The options with this default changed, or null if the value is invalid.</summary>
-    public TopicOptions? Apply(TopicOptions topics, string text) => Read(text) is string value
-        ? topics with { OtherDefaults = topics.OtherDefaults.SetItem(Config.Name, value) }
-        : null;
-
     internal override object? Read(string text) =>
         Config.Normalize(text) is var value && Config.Allows(value) ? value : null;
 
     private static TopicDefaultSetting Of(string key, string config) => new(key, TopicConfigTable.Find(config)!);
+
+    private static TopicDefaultSetting MustAgree(string key, string config) =>
+        Of(key, config).Declare(SettingRole.MustAgree);
+
+    private static TopicDefaultSetting CanDiscard(string key, string config, Func<string, DiscardRule> rule) =>
+        Of(key, config).Declare(read => SettingRole.CanDiscard(read, rule(config)));
+
+    private TopicDefaultSetting Declare(Func<Func<BrokerOptions, object?>, SettingRole> role)
+    {
+        Table.Add(new(this, role(ValueIn), DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs))
+        {
+            Apply = (o, v) => o with
+            {
+                Topics = o.Topics with { OtherDefaults = o.Topics.OtherDefaults.SetItem(Config.Name, (string)v) },
+            },
+            IfUnset = o => o with
+            {
+                Topics = o.Topics with { OtherDefaults = o.Topics.OtherDefaults.Remove(Config.Name) },
+            },
+        });
+        return this;
+    }
+
+    private object ValueIn(BrokerOptions options)
+    {
+        string text = options.Topics.OtherDefaults.GetValueOrDefault(Config.Name, Config.Default);
+        return Type == TopicConfigType.List ? SettingRole.SetOf(ConfigValues.Items(text))
+            : long.TryParse(text, CultureInfo.InvariantCulture, out long whole) ? whole
+            : double.TryParse(text, CultureInfo.InvariantCulture, out double ratio) ? ratio
+            : text;
+    }
 }

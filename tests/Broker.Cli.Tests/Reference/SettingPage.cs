@@ -44,6 +44,10 @@ internal static class SettingPage
         broker or for all; a *cluster-wide* one only for all. That needs
         [feature level](../operate/upgrading.md#feature-levels) {FeatureLevel.BrokerConfigs}, or the level shown. Other
         settings need a restart. 1.0.0 brokers ignore a dynamic `producer.id.expiration.ms`.
+
+        If brokers differ in a setting that *can discard data*, all of them use the value that keeps more. Health
+        [reports](../operate/runbooks.md#settings-differ) that, and a difference in a setting on which *brokers must
+        agree*. The other settings are local to a broker.
         """,
         .. from setting in Settings.All.Concat(ListenerSettings.Patterns)
            group setting by Array.FindLastIndex(Subjects, each => Regex.IsMatch(setting.Key, $"^({each.Keys})"))
@@ -65,7 +69,15 @@ internal static class SettingPage
         from setting in settings
         let fallback = setting.Default is null ? "required" : Code(setting.Default)
         let allowed = setting.Allowed.Replace($" to {long.MaxValue}", " or more", StringComparison.Ordinal)
-        select new[] { Code(setting.Key), fallback, allowed, setting.Meaning + UpdateMode(setting.Key) });
+        let meaning = setting.Meaning + UpdateMode(setting.Key) + Role(setting.Key)
+        select new[] { Code(setting.Key), fallback, allowed, meaning });
+
+    private static string Role(string key) => Settings.Find(key)?.Role switch
+    {
+        { Discards: not null } => "\nCan discard data.",
+        { IsLocal: false } => "\nBrokers must agree.",
+        _ => "",
+    };
 
     private static string UpdateMode(string key) => DynamicSettings.Find(key) is { HasEffect: true } setting
         ? $"\nDynamic{(setting.IsOfCluster ? ", cluster-wide" : "")}"

@@ -56,8 +56,9 @@ public sealed class ComparisonTests
     {
         Resource after = change.Current!.Copy();
         change.Differences.ForEach(each => after[each.Key] = each.To);
-        DataLoss loss = new(change.Current.Effective, after.Effective);
-        return change.Differences.Select(each => loss.Of(each.Key)).OfType<string>().Distinct();
+        return change.Differences
+            .Select(each => OlderClusterReview.LossOf(each.Key, change.Current.Effective, after.Effective))
+            .OfType<string>().Distinct();
     }
 
     private static Change Compare(string section, string from, string to)

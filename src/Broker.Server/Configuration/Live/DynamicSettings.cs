@@ -10,51 +10,17 @@ public static class DynamicSettings
 {
     public static readonly IReadOnlyList<DynamicSetting> All =
     [
-        OfTopics(Settings.RetentionTime, (topics, value) => topics with { RetentionTime = value }),
-        OfTopics(Settings.RetentionBytes, (topics, value) => topics with { RetentionBytes = value }),
-        OfTopics(Settings.SegmentBytes, (topics, value) => topics with { SegmentBytes = value }),
-        OfTopics(Settings.SegmentTime, (topics, value) => topics with { SegmentTime = value }),
-        OfTopics(Settings.MessageBytes, (topics, value) => topics with { MaxMessageBytes = value }),
-        OfTopics(Settings.MinInSyncReplicas, (topics, value) => topics with { MinInSyncReplicas = value }),
-        OfTopics(Settings.AutoCreateTopics, (topics, value) => topics with { AutoCreate = value }),
-        OfReplication(Settings.ReplicationFactor, (topics, value) => topics with { ReplicationFactor = value }),
-        OfReplication(Settings.AllowedUnreplicated, (topics, value) => topics with { AllowedUnreplicated = value }),
-        DynamicSetting.Of(Settings.CatchUpBytes, (options, value) =>
-            options with { Moves = options.Moves with { CatchUpBytesPerSecond = value, IsCatchUpRateSet = true } }),
-        DynamicSetting.Of(Settings.ScrubBytes, (options, value) =>
-            options with { Scrub = options.Scrub with { BytesPerSecond = value } }),
-        DynamicSetting.Of(Settings.CompactionBytes, (options, value) =>
-            options with { Compaction = options.Compaction with { BytesPerSecond = value } }),
-        DynamicSetting.Of(Settings.RebalanceLeaders, (options, value) =>
-            options with { Leadership = options.Leadership with { IsRebalanced = value } }),
-        DynamicSetting.Of(Settings.RebalanceRate, (options, value) =>
-            options with { Leadership = options.Leadership with { RebalanceRate = value } }),
-        DynamicSetting.Of(
-            Settings.RebuildReplicas,
-            (options, value) => options with { Rebuilds = options.Rebuilds with { IsOn = value } },
-            isOfCluster: true),
-        DynamicSetting.Of(Settings.DemotesSlowBroker, (options, value) =>
-            options with { DemotesSlowBroker = SettingKind.FlagOrNull(value) })
-            .From(FeatureLevel.SlowBrokers),
-        DynamicSetting.Of(Settings.ExpireUnsubscribedOffsets, (options, value) => options with
-        {
-            Offsets = options.Offsets with { ExpiresUnsubscribed = SettingKind.FlagOrNull(value) },
-        }).From(FeatureLevel.UnsubscribedOffsets),
-        .. BalancerSettings.Dynamic,
-        .. BudgetSettings.Dynamic,
-        .. BackupSettings.Dynamic,
-        RemoteLogSettings.DynamicCopyRate,
-        DynamicSetting.Extended(SettingAlias.RollMs, (options, text) => SettingAlias.RollMs.Read(text) is TimeSpan age
-            ? options with { Topics = options.Topics with { SegmentTime = age } }
-            : null),
-        .. TopicDefaultSetting.All.Select(setting => DynamicSetting.Extended(setting, (options, text) =>
-            setting.Apply(options.Topics, text) is { } topics ? options with { Topics = topics } : null)),
+        .. from setting in Settings.All
+           let declared = Settings.Find(setting.Key)!
+           let scope = setting is SettingAlias alias ? alias.Dynamic : declared.Dynamic
+           where scope is not null
+           select new DynamicSetting(setting, scope, declared),
     ];
 
     /// <summary>Never in a file: other brokers read these from the metadata.</summary>
     internal static readonly IReadOnlyList<DynamicSetting> MetadataOnly =
     [
-        StoredOnly(TopicDefaultSetting.Racks).OfCluster().From(FeatureLevel.LeaderRacks),
+        DynamicSetting.StoredOnly(TopicDefaultSetting.Racks, DynamicScope.ClusterWide(FeatureLevel.LeaderRacks)),
         Throttle(ReplicationThrottles.LeaderRate, "Bytes per second that this broker's throttled leaders send."),
         Throttle(
             ReplicationThrottles.FollowerRate,
@@ -122,13 +88,5 @@ public static class DynamicSettings
         StoredOnly(SettingKind.Long(key, long.MaxValue, 0, long.MaxValue, meaning));
 
     private static DynamicSetting StoredOnly(SettingDefinition setting) =>
-        DynamicSetting.Extended(setting, (options, text) => setting.Read(text) is null ? null : options);
-
-    private static DynamicSetting OfReplication<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>
-        DynamicSetting.Of(
-            setting, (options, value) => options with { Topics = with(options.Topics, value) }, isOfCluster: true)
-            .From(FeatureLevel.DefaultReplication);
-
-    private static DynamicSetting OfTopics<T>(Setting<T> setting, Func<TopicOptions, T, TopicOptions> with) =>
-        DynamicSetting.Of(setting, (options, value) => options with { Topics = with(options.Topics, value) });
+        DynamicSetting.StoredOnly(setting, DynamicScope.PerBroker(FeatureLevel.ExtendedConfigs));
 }

@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Admin.Protecting;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 
 namespace Broker.Server.Services.Protecting;
 
@@ -47,7 +48,10 @@ internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, Clust
     public IEnumerable<DiscardedData> Discards(BrokerId broker, string[] keys)
     {
         var (first, last) = _brokers.GetValueOrDefault(broker, _brokers[BrokerId.None]);
-        return Find(new(first.OfBroker, last.OfBroker), keys);
+        return from key in keys
+               let description = DynamicSettings.Find(key)?.DescribeLoss(first.OfBroker(key), last.OfBroker(key))
+               where description is not null
+               select new DiscardedData(description, key);
     }
 
     /// <param name="remedy">Follows the description of a loss.</param>
