@@ -24,6 +24,7 @@ namespace Broker.Metadata;
 //   BrokerDraining        of a broker that is registered; outlives its processes and incarnations
 //   TopicConfigsChanged   of an existing topic
 //   BrokerConfigsChanged  of a broker that is registered, or of all; outlives their processes and incarnations
+//   StaticSettingsReported of a broker that is registered
 //   GroupConfigsChanged   always
 //   AccessChanged         always
 //   RemoteStorageClaimed  directly after the last claim
@@ -101,8 +102,20 @@ public sealed record ClusterImage
     public ImmutableDictionary<TopicId, bool> SingleReplicaByDefault { get; init; } =
         ImmutableDictionary<TopicId, bool>.Empty;
 
-    public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers { get; init; } =
-        ImmutableSortedDictionary<BrokerId, BrokerRegistration>.Empty;
+    public ImmutableSortedDictionary<BrokerId, BrokerRegistration> Brokers
+    {
+        get;
+        init => (field, StaticSettings) = (value, StaticSettings.RemoveRange(StaticSettings.Keys.Except(value.Keys)));
+    } = ImmutableSortedDictionary<BrokerId, BrokerRegistration>.Empty;
+
+    /// <summary>
+    /// See <see cref="StaticSettingsReported"/>. A broker's entry is removed with its registration, also by a restore.
+    /// </summary>
+    internal ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>> StaticSettings
+    {
+        get;
+        init;
+    } = ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>.Empty;
 
     /// <summary>By name, in ordinal order.</summary>
     public ImmutableSortedDictionary<string, TopicImage> Topics { get; init; } =
@@ -310,6 +323,7 @@ public sealed record ClusterImage
             AccessChanged changed => this with { Access = Access.Apply(changed) },
             GroupConfigsChanged changed => Configure(changed),
             BrokerConfigsChanged changed => Configure(changed),
+            StaticSettingsReported reported => Configure(reported),
             TopicRestoreChanged changed => Restore(changed),
             RemoteStorageClaimed claimed => Claim(claimed),
             TopicCharged charged => Charge(charged),
@@ -472,6 +486,12 @@ public sealed record ClusterImage
                 ? BrokerConfigs.Remove(record.Broker)
                 : BrokerConfigs.SetItem(record.Broker, record.Configs),
         };
+    }
+
+    private ClusterImage Configure(StaticSettingsReported record)
+    {
+        Require(Brokers.ContainsKey(record.Broker), record, $"broker {record.Broker} is not registered");
+        return this with { StaticSettings = StaticSettings.SetItem(record.Broker, record.Settings) };
     }
 
     private ClusterImage Configure(GroupConfigsChanged record) => this with

@@ -36,6 +36,7 @@ public static class ImageCodec
             KeepsBackupHistory = image.KeepsBackupHistory,
             AdaptsCatchUp = image.AdaptsCatchUp,
             CreatedAtLevel = image.CreatedAtLevel,
+            StaticSettings = image.StaticSettings,
             TopicRestores = [.. image.TopicRestores.OrderBy(pair => pair.Key.Value)
                 .Select(pair => new TopicRestoreChanged(pair.Key, pair.Value))],
             RemoteStorageClaim = image.RemoteStorageClaim,
@@ -94,6 +95,7 @@ public static class ImageCodec
             KeepsBackupHistory = snapshot.KeepsBackupHistory,
             AdaptsCatchUp = snapshot.AdaptsCatchUp,
             CreatedAtLevel = snapshot.CreatedAtLevel,
+            StaticSettings = snapshot.StaticSettings ?? ClusterImage.Empty.StaticSettings,
             TopicRestores = snapshot.TopicRestores.ToImmutableDictionary(each => each.Topic, each => each.Restore!),
             RemoteStorageClaim = snapshot.RemoteStorageClaim,
             Topology = snapshot.Topology.Aggregate(ClusterImage.Empty.Topology, (all, each) => all.Apply(each)),

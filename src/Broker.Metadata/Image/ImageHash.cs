@@ -23,6 +23,9 @@ public static class ImageHash
     /// <summary>Likewise, the fields that release 1.2.0 hashes at level 11.</summary>
     private const int Level11Fields = 22;
 
+    /// <summary>Likewise, the fields that release 1.3.0 hashes at level 12.</summary>
+    private const int Level12Fields = 27;
+
     /// <summary>
     /// Identifies this build's snapshot layout; hashes are comparable only between equal layouts. It is the hash of a
     /// sample image, so it changes when a field is added to a broker, topic or partition.
@@ -38,6 +41,7 @@ public static class ImageHash
             <= LayoutLevel => LayoutFields,
             LayoutLevel + 1 => NextLevelFields,
             LayoutLevel + 2 => Level11Fields,
+            LayoutLevel + 3 => Level12Fields,
             _ => fields,
         };
         return HashOfNext(ref reader, hashed, asArray: true);

@@ -75,4 +75,7 @@ public sealed record ImageSnapshot(
 
     [Key(26)]
     public int CreatedAtLevel { get; init; }
+
+    [Key(27)]
+    public ImmutableSortedDictionary<BrokerId, ImmutableSortedDictionary<string, string>>? StaticSettings { get; init; }
 }

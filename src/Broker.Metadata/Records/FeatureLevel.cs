@@ -218,4 +218,7 @@ public static class FeatureLevel
 
     /// <summary>A redrive leases the dead letters that it copies from their partition's leader.</summary>
     internal const int RedriveLeases = 12;
+
+    /// <summary>The image stores each broker's static settings that can discard data or must agree.</summary>
+    internal const int StaticSettings = 13;
 }

@@ -44,6 +44,7 @@ namespace Broker.Metadata;
 [Union(43, typeof(ProtectionChanged))]
 [Union(44, typeof(PolicyDeclaration))]
 [Union(45, typeof(PoliciesApplied))]
+[Union(46, typeof(StaticSettingsReported))]
 public abstract record MetadataRecord
 {
     /// <summary>The feature level from which on this record may be proposed.</summary>

@@ -291,11 +291,7 @@ internal sealed class ControllerService
     {
         BrokerRegistered details = request.Wish.Details;
         ControllerReply reply = await _decisions.DecideAsync(
-            image => Decision.Of(
-                BrokerPlanner.Register(
-                    image, request.Wish, _sight.Seen(details.Broker), IsRunningImpaired(image, details.Broker)),
-                new ControllerReply(ControllerStatus.Done)),
-            cancellation);
+            image => Decision.Of(Register(image, request), new ControllerReply(ControllerStatus.Done)), cancellation);
         if (reply.Status == ControllerStatus.Done)
         {
             lock (_gate)
@@ -303,6 +299,16 @@ internal sealed class ControllerService
         }
 
         return reply;
+    }
+
+    // One entry, so that no image has a process with the settings of its predecessor.
+    private Plan Register(ClusterImage image, RegisterBroker request)
+    {
+        BrokerId broker = request.Wish.Details.Broker;
+        Plan plan = BrokerPlanner.Register(image, request.Wish, _sight.Seen(broker), IsRunningImpaired(image, broker));
+        return plan.Refusal is null && StaticSettingsReported.IfChanged(image, broker, request.Settings) is { } settings
+            ? Plan.Of([.. plan.Records, settings])
+            : plan;
     }
 
     private ControllerReply Hear(BrokerHeartbeat heartbeat)

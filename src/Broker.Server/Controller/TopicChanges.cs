@@ -11,10 +11,11 @@ internal sealed class TopicChanges
     private HashSet<TopicId>? _topics;
 
     /// <summary>Returns whether the records change any topic.</summary>
-    /// <param name="records">Null if the image was loaded from a snapshot.</param>
+    /// <param name="records">Null if any topic may have changed, as when a snapshot is loaded.</param>
     public bool Add(IReadOnlyList<MetadataRecord>? records)
     {
-        bool isAll = records?.Any(record => record is BrokerConfigsChanged or TopicRestoreChanged) ?? true;
+        bool isAll = records is null || records.Any(record => record is BrokerConfigsChanged or TopicRestoreChanged)
+            || records.Any(record => record is StaticSettingsReported or BrokerUnregistered);
         TopicId[] topics = [.. records?.SelectMany(TopicsOf) ?? []];
         _topics?.UnionWith(topics);
         if (isAll || _topics?.Count > MaxTopics)

@@ -79,7 +79,7 @@ internal static class AdminTable
         services.Admin.Add(ProtectionOperations.Remove, protections.RemoveAsync);
         ChangeReviewer reviewer = new(
             services.Cluster, new(readers, router.Subscriptions, consumers, services.Authorizer),
-            services.LiveOptions.Own, services.Authorizer);
+            services.LiveOptions, services.Authorizer);
         services.Admin.Add(ProtectionOperations.Review, reviewer.ReviewAsync);
     }
 

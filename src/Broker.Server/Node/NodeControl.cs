@@ -70,7 +70,8 @@ internal sealed class NodeControl
             Balancer = _balancer,
             IsLeftOut = () => Liveness!.SeemsLeftOut,
             FindFrozen = peers.FindFrozenAsync,
-            CheckProtections = (origin, image, records) => ConfigImpact.Check(options, origin, image, records),
+            CheckProtections = (origin, image, records) =>
+                ConfigImpact.Check(LiveOptions.StaticAt(image), origin, image, records),
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);
@@ -115,10 +116,14 @@ internal sealed class NodeControl
                 parts.Copy.Confirm(time.GetUtcNow().ToUnixTimeMilliseconds());
             },
             Lease = lease,
+            Settings = LiveOptions.OwnValues.NonDefault,
         };
         Teams = new TeamUsage(View, identity.Process, id => hosted()?.Find(id), peers.Mesh, time);
         Unreplicated = new UnreplicatedTopics(View, LiveOptions, defaults);
         Unreplicated.Register(parts.Health);
+        var differences = new SettingDifferences(
+            View, LiveOptions, () => (log as IMetadataVoters)?.Voters.Count ?? options.MetadataVoters.Count);
+        differences.Register(parts.Health);
         AccessWarnings = new AccessMonitor(View);
         AccessWarnings.Register(parts.Health);
         BalancerMonitor.Register(_balancer, BlockedMoves, View, parts.Metrics.Meter, parts.Health);

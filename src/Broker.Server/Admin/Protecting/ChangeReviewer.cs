@@ -4,7 +4,7 @@ using Broker.Model;
 using Broker.Model.Acls;
 using Broker.Protocol;
 using Broker.Protocol.Admin.Protecting;
-using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
 using Broker.Server.Security;
 using Broker.Server.Services;
@@ -19,7 +19,7 @@ namespace Broker.Server.Admin.Protecting;
 /// tool shows this result instead of having rules of its own. Thread-safe.
 /// </summary>
 internal sealed class ChangeReviewer(
-    IClusterView cluster, DeletionReviewer deletions, BrokerOptions own, Authorizer authorizer)
+    IClusterView cluster, DeletionReviewer deletions, LiveOptions options, Authorizer authorizer)
 {
     private const int MaxChanges = 200_000;
     private const int MaxNameLength = 4096;
@@ -118,7 +118,7 @@ internal sealed class ChangeReviewer(
             after = after with { BrokerConfigs = after.BrokerConfigs.SetItem(BrokerOf(change), configs) };
         }
 
-        var impact = new ConfigImpact(own, image, after);
+        var impact = new ConfigImpact(options.StaticAt(image), image, after);
         foreach (ProposedChange change in isOfBroker[false])
         {
             impact.Proposed.TryAdd(change.Name, []);

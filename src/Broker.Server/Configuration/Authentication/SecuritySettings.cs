@@ -176,7 +176,7 @@ internal static class SecuritySettings
         "The claim with the token's scopes, as a list or separated by spaces.")
         .Declare(Table, MustAgreeAsGiven());
 
-    public static readonly Setting<(string Scope, string Role)[]> ScopeRoles = new Setting<(string Scope, string Role)[]>(
+    public static readonly Setting<(string Scope, string Role)[]> ScopeRoles = new Setting<(string, string)[]>(
         "sasl.oauthbearer.scope.roles", "", "a list of SCOPE=ROLE, or empty", "The roles that scopes grant.",
         ParseScopeRoles)
         .Declare(Table, MustAgreeAsGiven(isSet: true));

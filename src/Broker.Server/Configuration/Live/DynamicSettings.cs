@@ -1,4 +1,5 @@
 using Broker.Metadata;
+using Broker.Model;
 
 namespace Broker.Server.Configuration.Live;
 
@@ -32,6 +33,11 @@ public static class DynamicSettings
     public static DynamicSetting? Find(string key) =>
         All.Concat(MetadataOnly).Append(BalancerSettings.Maintenance).FirstOrDefault(setting => setting.Key == key)
         ?? (IgnoredSetting.Find(key) is { } ignored ? StoredOnly(ignored) : null);
+
+    /// <summary>The dynamic value that overrides a setting on one broker, or on all; null if there is none.</summary>
+    internal static string? ValueIn(ClusterImage image, BrokerId broker, string key) => SettingAlias.NamesOf(key)
+        .Where(name => image.ConfigsOf(broker).ContainsKey(name) && Find(name) is { HasEffect: true })
+        .Select(name => image.ConfigsOf(broker)[name]).FirstOrDefault();
 
     /// <summary>Returns null if the key can be changed in this scope, and otherwise the reason.</summary>
     internal static string? CheckName(string key, bool ofAllBrokers)

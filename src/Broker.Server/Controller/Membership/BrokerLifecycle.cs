@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Broker.Server.Controller.Membership;
 
 /// <summary>
-/// Maintains this broker's membership. Registers it, again whenever the metadata leader does not know this process, and
-/// then sends heartbeats with its leadership reports.
+/// Maintains this broker's membership. Registers it, again whenever the metadata leader does not know this process or
+/// its static settings, and then sends heartbeats with its leadership reports.
 /// </summary>
 internal sealed class BrokerLifecycle(
     Func<BrokerWish> wish,
@@ -24,6 +24,7 @@ internal sealed class BrokerLifecycle(
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _leaving;
     private (long Since, int Beats) _burst;
+    private long _registeredAt;
 
     /// <summary>Must not touch the disk.</summary>
     public Func<int> DiskPercent { get; init; } = () => 0;
@@ -34,6 +35,9 @@ internal sealed class BrokerLifecycle(
     public Action Acknowledged { get; init; } = () => { };
 
     public ImageLease? Lease { get; init; }
+
+    /// <summary>See <see cref="StaticSettingsReported"/>.</summary>
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
 
     /// <summary>Completes when this process's first registration is accepted.</summary>
     public Task Registered => _registered.Task;
@@ -64,12 +68,14 @@ internal sealed class BrokerLifecycle(
 
     private async Task<bool> RegisterAsync(CancellationToken cancellation)
     {
-        ControllerReply? reply = await route.AskAsync(new RegisterBroker(wish()), timings.Call, cancellation);
+        var request = new RegisterBroker(wish()) { Settings = Settings };
+        ControllerReply? reply = await route.AskAsync(request, timings.Call, cancellation);
         switch (reply?.Status)
         {
             case ControllerStatus.Done:
                 ControllerLog.Registered(logger, wish().Details.Broker, reply.Index);
                 Acknowledged();
+                _registeredAt = reply.Index;
                 _registered.TrySetResult();
                 return true;
             case ControllerStatus.Refused when reply.Refusal is { } refusal && IsForGood(refusal.Reason):
@@ -101,10 +107,17 @@ internal sealed class BrokerLifecycle(
         {
             Acknowledged();
             Lease?.Renew(sentAt, reply.Index);
+
+            // A registration would unfence an impaired broker.
+            return beat.IsImpaired || !LacksSettings(watch.Image, self.Broker);
         }
 
         return reply?.Status != ControllerStatus.RegisterFirst;
     }
+
+    // True if the feature level was raised after the registration.
+    private bool LacksSettings(ClusterImage image, BrokerId self) =>
+        image.Index >= _registeredAt && StaticSettingsReported.IfChanged(image, self, Settings) is not null;
 
     // A heartbeat is sent before the interval ends only if there is a report. Repeated ones are a tick apart.
     private async Task RestAsync(CancellationToken cancellation)

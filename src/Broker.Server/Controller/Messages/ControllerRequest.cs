@@ -46,7 +46,11 @@ internal abstract record ControllerRequest
     public virtual ControllerRequest Again() => this;
 }
 
-internal sealed record RegisterBroker(BrokerWish Wish) : ControllerRequest;
+internal sealed record RegisterBroker(BrokerWish Wish) : ControllerRequest
+{
+    /// <summary>See <see cref="StaticSettingsReported"/>. Null from an older release.</summary>
+    public IReadOnlyDictionary<string, string>? Settings { get; init; }
+}
 
 internal sealed record UnregisterBroker(BrokerId Broker) : ControllerRequest
 {

@@ -61,10 +61,7 @@ internal static class BrokerConfigEntries
             synonyms[^1] = synonyms[^1] with { Value = internalReplicas.ToString(CultureInfo.InvariantCulture) };
         if (setting == Settings.ReplicationFactor)
         {
-            // An embedding program's value has no source of its own.
-            int factor = own.Given.ContainsKey(setting.Key)
-                ? DefaultReplication.BuiltIn(image, internalReplicas)
-                : own.Topics.ReplicationFactorIn(image, internalReplicas);
+            int factor = DefaultReplication.BuiltIn(image, internalReplicas);
             synonyms[^1] = synonyms[^1] with { Value = factor.ToString(CultureInfo.InvariantCulture) };
         }
 

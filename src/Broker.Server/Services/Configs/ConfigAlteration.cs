@@ -183,11 +183,11 @@ internal sealed class ConfigAlteration(
         GroupConfigPlanner.Require(image, group.Changes) is { } tooOld
             ? RefusalCode.Of(ControllerFault.Refused, tooOld)
             : options.Own.Groups.Streams.Check(group.Changes) is { } excess ? (ErrorCode.InvalidConfig, excess)
-            : ShareConfigCheck.Of(call, group, options.Own.Groups.Share, image, authorizer);
+            : ShareConfigCheck.Of(call, group, options.At(image).Groups.Share, image, authorizer);
 
     private GroupConfigSpec SpecOf(in CallContext call, ConfigResource group, ClusterImage image) => new(
         group.Name, group.ReplacesAll, DeadLetterOwner.Record(call, group.Changes),
-        GroupConfigEntries.Defaults(options.Own, image));
+        GroupConfigEntries.Defaults(options.StaticAt(image), image));
 
     private async Task<(ErrorCode, string?)> AlterGroupAsync(
         CallContext call, ConfigResource resource, bool validateOnly, CancellationToken cancellation)

@@ -54,7 +54,7 @@ internal sealed class ConfigService(
         Dictionary<string, string> configs = [];
         foreach ((string name, string? value) in topic.Configs)
             configs[name] = value!;
-        return TopicConfigEntry.All(configs, options.Own, cluster.Image);
+        return TopicConfigEntry.All(configs, options.StaticAt(cluster.Image), cluster.Image);
     }
 
     /// <summary>The resources whose configs the caller may read.</summary>
@@ -127,9 +127,9 @@ internal sealed class ConfigService(
         ConfigQuery resource, ClusterImage image) => resource.ResourceType switch
         {
             ConfigResource.Topic => TopicConfigEntry
-                .All(image.Topics[resource.ResourceName].Configs, options.Own, image)
+                .All(image.Topics[resource.ResourceName].Configs, options.StaticAt(image), image)
                 .Select(entry => ConfigEntry.Of(entry.Definition, entry.Synonyms, entry.IsReadOnly)),
-            ConfigResource.Group => GroupConfigEntries.Of(resource.ResourceName, options.Own, image),
+            ConfigResource.Group => GroupConfigEntries.Of(resource.ResourceName, options.StaticAt(image), image),
             ConfigResource.BrokerLogger => loggers.Entries,
             _ => EntriesOfBroker(resource.ResourceName, image),
         };
@@ -139,8 +139,10 @@ internal sealed class ConfigService(
         _ = BrokerConfigRequest.ReadBroker(name, out BrokerId broker);
         if (broker == BrokerId.None)
             return BrokerConfigEntries.OfCluster(image);
+
+        // Not the agreed values: other brokers read these, and could otherwise never lower one.
         return broker == options.Own.Id
-            ? BrokerConfigEntries.OfBroker(options.Own, image, coordinators.DefaultReplicas)
+            ? BrokerConfigEntries.OfBroker(options.Described, image, coordinators.DefaultReplicas)
             : [BrokerConfigEntries.Draining(broker, image)];
     }
 }

@@ -20,7 +20,7 @@ internal readonly record struct TopicConfigEntry(
         Definition.Name is TopicConfigTable.UncleanLeaderElection or TopicConfigTable.Durability;
 
     /// <summary>All configs of a topic that has these overrides, ordered by name.</summary>
-    /// <param name="own">This broker's static configuration.</param>
+    /// <param name="own">The agreed static configuration.</param>
     public static IEnumerable<TopicConfigEntry> All(
         IReadOnlyDictionary<string, string> configs, BrokerOptions own, ClusterImage image)
     {
