@@ -70,6 +70,25 @@ public sealed class ImageCodecTests
         0x088AFA3FBF222334UL, ImageHash.Of(ClusterImage.Empty.Then(new ClusterCreated(Cluster.Id, 11))));
 
     [Fact]
+    public void An_image_of_level_12_has_the_hash_that_release_1_3_computes() =>
+        Assert.Equal(0xHASHUL, ImageHash.Of(ClusterImage.Empty with { Level = 12 }));
+
+    [Fact]
+    public void Static_settings_are_in_a_snapshot_and_end_with_the_registration()
+    {
+        Dictionary<string, string> settings = new() { ["log.retention.ms"] = "-1" };
+        ClusterImage before = ClusterImage.Empty.Then(new ClusterCreated(Cluster.Id, 13)).Then(Cluster.Broker(1, "a"));
+        ClusterImage image = before.Then(StaticSettingsReported.IfChanged(before, new(1), settings)!);
+        ClusterImage read = ImageCodec.Decode(new ReadOnlySequence<byte>(ImageCodec.Encode(image)));
+
+        Assert.Null(StaticSettingsReported.IfChanged(read, new(1), settings));
+        Assert.Null(StaticSettingsReported.IfChanged(before with { Level = 12 }, new(1), settings));
+        Assert.NotEqual(ImageHash.Of(before with { Index = read.Index }), ImageHash.Of(read));
+        Assert.Empty(read.Then(new BrokerUnregistered(new(1))).StaticSettings);
+        Assert.Empty((read with { Brokers = read.Brokers.Clear() }).StaticSettings);
+    }
+
+    [Fact]
     public void The_remote_storage_claim_is_in_a_snapshot_and_has_one_successor()
     {
         var claim = new RemoteStorageClaimed(1, 7, 99, 98, [new(Guid.NewGuid())]);

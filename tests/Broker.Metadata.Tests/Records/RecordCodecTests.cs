@@ -19,6 +19,7 @@ public sealed class RecordCodecTests
         [
             new ClusterCreated(Cluster.Id, 1),
             new ReplicationDefaultSet(3),
+            new StaticSettingsReported(new(3), Config("log.retention.ms", "-1")),
             new TeamSet(new("red.", 1, 2, null, AllowRestore: true)),
             new TeamRemoved("red."),
             new ProtectionChanged("red.", IsPrefix: true),

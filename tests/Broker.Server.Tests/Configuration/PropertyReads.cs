@@ -12,11 +12,13 @@ internal static class PropertyReads
     private static readonly Dictionary<short, OpCode> Codes = typeof(OpCodes).GetFields()
         .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value);
 
-    /// <summary>Names as <c>Type.Property</c>. Printing or validating a value does not count as reading it.</summary>
+    /// <summary>Names as <c>Type.Property</c>. Printing, validating or declaring a value is not reading it.</summary>
     public static HashSet<string> In(IEnumerable<Type> types) =>
     [
         .. types.SelectMany(type => type.GetMembers(Declared).OfType<MethodBase>())
             .Where(method => method.Name is not ("PrintMembers" or "Deconstruct" or "Validate"))
+            .Where(method => method.DeclaringType!.DeclaringType?.Name.EndsWith("Settings", StringComparison.Ordinal)
+                != true || !method.Name.StartsWith("<.cctor>", StringComparison.Ordinal))
             .SelectMany(Calls)
             .Where(called => called.Name.StartsWith("get_", StringComparison.Ordinal))
             .Select(getter => $"{getter.DeclaringType!.Name}.{getter.Name["get_".Length..]}"),

@@ -1,5 +1,5 @@
+using System.Reflection;
 using Broker.Server.Configuration;
-using Broker.Server.Configuration.Authentication;
 using Xunit;
 
 namespace Broker.Server.Tests.Configuration;
@@ -10,19 +10,22 @@ public sealed class SettingsTests
         [.. Settings.All, .. ListenerSettings.Patterns];
 
     [Fact]
-    public void Every_definition_is_in_the_list() =>
+    public void Every_definition_is_declared_in_a_table_that_is_listed()
+    {
+        object?[] values =
+        [
+            .. from type in typeof(Settings).Assembly.GetTypes()
+               where type.Namespace?.StartsWith(typeof(Settings).Namespace!, StringComparison.Ordinal) == true
+               where !type.ContainsGenericParameters
+               from member in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+               select member.GetValue(null),
+        ];
+
+        Assert.Empty(values.OfType<SettingTable>().SelectMany(each => each.Declarations).Except(Settings.Declarations));
         Assert.Equal(
-            typeof(Settings).GetFields().Where(field => typeof(SettingDefinition).IsAssignableFrom(field.FieldType))
-                .Select(field => (SettingDefinition)field.GetValue(null)!)
-                .Concat(MonitoringSettings.All).Concat(ShareSettings.All).Concat(HttpApiSettings.All)
-                .Concat(RemoteStorageSettings.All).Concat(StreamsSettings.All)
-                .Concat(TopicDefaultSetting.All).Concat(SettingAlias.All).Concat(AuthorizationSettings.All)
-                .Concat(RemoteLogSettings.All).Concat(BackupSettings.All).Concat(SiteSettings.All)
-                .Concat(BalancerSettings.All).Concat(ThreadSettings.All).Concat(AmqpSettings.All)
-                .Concat(SchemaRegistrySettings.All).Concat(LegacySettings.All)
-                .Concat(SecuritySettings.All).Concat(BudgetSettings.All)
-                .Select(setting => setting.Key).Order(StringComparer.Ordinal),
-            Settings.All.Select(setting => setting.Key).Order(StringComparer.Ordinal));
+            ["broker.maintenance", "leader.racks"],
+            values.OfType<SettingDefinition>().Except(Settings.All).Select(each => each.Key).Order());
+    }
 
     [Fact]
     public void Every_default_is_a_value_that_is_allowed() =>

@@ -192,6 +192,9 @@ public sealed record WorldOptions
     /// <summary>Further settings of whole brokers, each as <c>key=value</c>.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
+    /// <summary>The initial feature level of a cluster of whole brokers. Null leaves it to the scenario.</summary>
+    public int? FoundingLevel { get; init; }
+
     /// <summary>0 draws it.</summary>
     public int Groups { get; init; }
 }

@@ -40,6 +40,14 @@ internal sealed class RoutedWorld : IDisposable
         Until(World.AllReady);
     }
 
+    /// <summary>Starts the brokers of a prepared cluster.</summary>
+    public RoutedWorld(ClusterWorld world)
+    {
+        World = world;
+        World.StartAll();
+        Until(World.AllReady);
+    }
+
     public ClusterWorld World { get; }
 
     public static OutgoingRecord[] Records(params IEnumerable<string> values) =>
@@ -93,7 +101,7 @@ internal sealed class RoutedWorld : IDisposable
     public Task DelayAsync(BrokerId broker, int milliseconds) => Task.Delay(
         TimeSpan.FromMilliseconds(milliseconds), new SimulatedTime(World.Queue, World.Seat(broker).Life));
 
-    /// <summary>Returns once every broker knows the topic and its leaders.</summary>
+    /// <summary>Returns once every running broker knows the topic and its leaders.</summary>
     /// <param name="localMs">With tiering, how long records stay local. By default they are evicted at once.</param>
     public Destination Create(
         string name, int partitions = 1, bool isQueue = true, int? localMs = null, short replicas = 3,
@@ -110,7 +118,7 @@ internal sealed class RoutedWorld : IDisposable
             [new(QueueConfigs.IsQueue, $"{isQueue}"), .. tiering, .. configs ?? []]);
         var topics = World.Seat(first).Node!.Services!.TopicService;
         Assert.Equal(ErrorCode.None, Run(first, () => topics.CreateAsync(Caller, [spec], false))[0].Code);
-        Until(() => World.Seats.All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic
+        Until(() => World.Seats.Where(seat => seat.IsUp).All(seat => seat.Cluster!.Image.FindTopic(name) is { } topic
             && topic.Partitions.All(partition => partition.Leader != BrokerId.None)));
         return Run(first, async () => await Open(first).ResolveAsync(name, AclOperation.Describe)).Value!;
     }

@@ -37,6 +37,9 @@ internal sealed class BrokerSeat : Machine
     public BrokerSeat(ClusterWorld world, BrokerId id)
         : base(world, id, NewDisk(world.Queue)) => _world = world;
 
+    /// <summary>They override <see cref="WorldOptions.Settings"/> from this broker's next start.</summary>
+    public IReadOnlyList<string> Settings { get; set => (field, _options) = (value, null); } = [];
+
     /// <summary>Null while it is down.</summary>
     public BrokerNode? Node => _node;
 

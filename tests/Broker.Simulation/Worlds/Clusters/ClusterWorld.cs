@@ -44,7 +44,7 @@ public sealed class ClusterWorld : World
         var drained = new DrainedGetsNothing(Findings);
         Metadata = new MetadataGroup(Queue, [.. brokers.Take(Voters)], Reaches)
         {
-            FoundingLevel = SeatOptions.FoundingLevelOf(options, seed),
+            FoundingLevel = options.FoundingLevel ?? SeatOptions.FoundingLevelOf(options, seed),
             HasHungDisk = broker => Seat(broker).Pace.IsHung,
             Committed = (entry, before) =>
             {

@@ -30,7 +30,7 @@ internal static class SeatOptions
               "peer.bind": "{{SimulatedNetwork.AddressOf(id)}}", "metadata.voters": "{{voters}}"
             }
             """);
-        string[] arguments = [.. world.Options.Settings.Select(setting => $"--{setting}")];
+        string[] arguments = [.. world.Options.Settings.Concat(world.Seat(id).Settings).Select(each => $"--{each}")];
         BrokerOptions loaded = BrokerOptionsLoader.Load("simulated", json, [], arguments);
         loaded = world.Bucket?.Configure(loaded) ?? loaded;
         return loaded with

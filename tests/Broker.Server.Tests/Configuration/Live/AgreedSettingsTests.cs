@@ -1,0 +1,209 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
+using Broker.Server.Monitoring;
+using Broker.Server.Security;
+using Broker.Server.Services.Configs;
+using Broker.Server.Services.Protecting;
+using Broker.Server.Tests.Handlers;
+using Broker.Server.Tests.Network;
+using Xunit;
+
+namespace Broker.Server.Tests.Configuration.Live;
+
+public sealed class AgreedSettingsTests
+{
+    private const string Retention = "log.retention.ms";
+
+    private static readonly BrokerId Second = new(2), Third = new(3);
+
+    private readonly FakeCluster _cluster = new();
+
+    [Theory]
+    [InlineData(Retention, "5", "-1", "-1")]
+    [InlineData(Retention, "5", "604800000", "604800000")]
+    [InlineData("log.retention.bytes", "0", "-1", "-1")]
+    [InlineData("log.retention.bytes", "9", "10", "10")]
+    [InlineData("log.retention.extension.ms", "0", "10", "10")]
+    [InlineData("log.cleanup.policy", "delete,compact", "compact", "compact")]
+    [InlineData("log.cleanup.policy", "delete", "compact", "")]
+    [InlineData("log.cleaner.delete.retention.ms", "9", "10", "10")]
+    [InlineData("log.cleaner.min.compaction.lag.ms", "0", "10", "10")]
+    [InlineData("log.cleaner.max.compaction.lag.ms", "9", "10", "10")]
+    [InlineData("log.cleaner.backoff.ms", "9", "0", "0")]
+    [InlineData("offsets.retention.minutes", "9", "2147483647", "2147483647")]
+    [InlineData("offsets.expire.unsubscribed.enable", "true", "auto", "auto")]
+    [InlineData("offsets.expire.unsubscribed.enable", "False", "auto", "false")]
+    [InlineData("producer.id.expiration.ms", "9", "10", "10")]
+    [InlineData("transactional.id.expiration.ms", "9", "10", "10")]
+    [InlineData("group.share.delivery.count.limit", "9", "10", "10")]
+    [InlineData("group.share.min.delivery.count.limit", "9", "10", "10")]
+    [InlineData("group.share.max.delivery.count.limit", "9", "10", "10")]
+    [InlineData("backup.enable", "false", "true", "true")]
+    [InlineData("backup.retained.points", "9", "10", "10")]
+    [InlineData("backup.retained.hours", "0", "-1", "-1")]
+    [InlineData("backup.retained.days", "7", "-1", "7")]
+    [InlineData("legacy.amqp.keep.backlog", "false", "true", "true")]
+    [InlineData("legacy.queue.delete.group.only", "false", "true", "true")]
+    public void Both_brokers_use_the_value_that_keeps_more(string key, string one, string other, string agreed)
+    {
+        foreach ((string own, string peer) in new[] { (one, other), (other, one) })
+        {
+            LiveOptions live = Pair($"--{key}={own}", $"--{key}={peer}");
+            Assert.Equal(agreed, Settings.Find(key)!.ValueIn(live.At(_cluster.Image)));
+            Assert.Contains($": {key} (", Warning(live));
+        }
+    }
+
+    [Theory]
+    [InlineData("--log.retention.hours=1", "--log.retention.ms=3600000")]
+    [InlineData("--log.retention.minutes=10080", "")]
+    [InlineData("--log.cleanup.policy=compact,delete", "--log.cleanup.policy=delete,compact")]
+    [InlineData("--log.cleaner.min.cleanable.ratio=0.50", "")]
+    [InlineData("--log.cleaner.backoff.ms=9", "")]
+    [InlineData("--default.replication.factor=1", "")]
+    [InlineData("--auto.create.topics.enable=True", "--auto.create.topics.enable=true")]
+    [InlineData("--super.users=User:a;User:b", "--super.users=User:b;User:a")]
+    [InlineData("--sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256", "")]
+    [InlineData("--broker.rack=a --tail.cache.bytes=5 --peer.secret=0123456789abcdef", "")]
+    [InlineData(
+        "--authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "--authorizer.class.name=StandardAuthorizer")]
+    public void Other_spellings_and_local_settings_are_no_difference(string own, string peer)
+    {
+        LiveOptions live = Pair(own, peer);
+        Assert.Null(Warning(live));
+        Assert.Same(live.Own, live.At(_cluster.Image));
+        Assert.Same(live.Own, live.Described);
+    }
+
+    [Fact]
+    public void Settings_that_must_agree_are_reported_without_free_text_and_not_applied()
+    {
+        LiveOptions live = Pair(
+            "--super.users=User:ann",
+            "--super.users=User:bob --min.insync.replicas=2 --listener.security.protocol.map=client:SASL_PLAINTEXT");
+
+        Assert.Same(live.Own, live.At(_cluster.Image));
+        Assert.Contains("super.users (one value on broker 1; another value on broker 2;", Warning(live));
+        Assert.Contains("min.insync.replicas (1 on broker 1; 2 on broker 2; each uses its own)", Warning(live));
+        Assert.Contains("(no login on broker 1; login required on broker 2;", Warning(live));
+    }
+
+    [Fact]
+    public void No_secret_is_compared() =>
+        Assert.DoesNotContain(StaticValues.Compared, each => each.Definition.Type == TopicConfigType.Password);
+
+    [Fact]
+    public void A_dynamic_config_without_effect_hides_no_difference()
+    {
+        LiveOptions live = Pair("--log.cleaner.backoff.ms=0", "");
+        _cluster.Apply(Dynamic(BrokerId.None, "log.cleaner.backoff.ms"));
+        Assert.Contains("(0 on broker 1; above 0 on broker 2;", Warning(live));
+    }
+
+    [Fact]
+    public void A_value_is_explained_by_its_source()
+    {
+        LiveOptions live = Pair("", $"--{Retention}=-1");
+        Assert.Equal("log.retention.bytes=-1 (default)", live.Explain("log.retention.bytes", _cluster.Image));
+        Assert.Equal($"{Retention}=-1 (static setting of broker 2)", live.Explain(Retention, _cluster.Image));
+        _cluster.Apply(Dynamic(BrokerId.None, Retention));
+        Assert.Equal($"{Retention}=7 (dynamic config of all brokers)", live.Explain(Retention, _cluster.Image));
+        _cluster.Apply(Dynamic(live.Own.Id, Retention));
+        Assert.Equal($"{Retention}=7 (dynamic config of broker 1)", live.Explain(Retention, _cluster.Image));
+    }
+
+    [Fact]
+    public void The_options_of_each_broker_have_its_values_and_the_dynamic_configs()
+    {
+        LiveOptions live = Pair("--backup.retained.points=500", "--backup.retained.hours=3");
+        _cluster.Apply(Dynamic(BrokerId.None, "backup.retained.days"));
+        Assert.Equal(
+            [(500, -1, 7), (120, 3, 7)],
+            live.OfEachBroker(_cluster.Image).Select(each => each.Backup)
+                .Select(each => (each.RetainedPoints, each.RetainedHours, each.RetainedDays)));
+    }
+
+    [Fact]
+    public void A_live_broker_is_unknown_until_its_current_process_has_responded()
+    {
+        LiveOptions live = new(Load($"--{Retention}=5"));
+        Assert.Equal([Second, Third], live.UnknownBrokers(_cluster.Image));
+        Assert.Empty(live.UnknownBrokers(new FakeCluster(FeatureLevel.ClientTunnels - 1).Image));
+
+        live.Learn(Second, _cluster.Image.Brokers[Second].Process, StaticValues.Of(Load($"--{Retention}=6")));
+        live.Learn(Third, _cluster.Image.Brokers[Third].Process, null);
+        BrokerOptions agreed = live.At(_cluster.Image);
+        Assert.Equal(6, agreed.Topics.RetentionTime.TotalMilliseconds);
+        Assert.Empty(live.UnknownBrokers(_cluster.Image));
+
+        _cluster.Apply(_cluster.Image.Brokers[Second].Details with { Process = default });
+        Assert.Equal([Second], live.UnknownBrokers(_cluster.Image));
+        _cluster.Apply(new BrokerFenced(Second, default));
+        Assert.Empty(live.UnknownBrokers(_cluster.Image));
+        Assert.Same(agreed, live.At(_cluster.Image));
+    }
+
+    [Fact]
+    public void The_values_of_an_embedding_program_are_described_even_beyond_the_range_of_a_file()
+    {
+        BrokerOptions loaded = Load("--log.retention.hours=1");
+        LiveOptions peer = new(loaded with
+        {
+            Topics = loaded.Topics with { RetentionTime = TimeSpan.FromDays(-1) },
+            Transactions = loaded.Transactions with { IdExpiration = TimeSpan.FromDays(90) },
+        });
+        LiveOptions live = new(loaded);
+        live.Learn(Second, default, StaticValues.OfGiven(peer.Described.Given));
+
+        Assert.Equal(-1, live.At(_cluster.Image).Topics.RetentionTime.TotalMilliseconds);
+        Assert.Equal(90, live.At(_cluster.Image).Transactions.IdExpiration.TotalDays);
+    }
+
+    [Fact]
+    public async Task Topics_and_groups_are_described_with_the_agreed_values_and_a_broker_with_its_own()
+    {
+        using var bench = new HandlerBench("--log.retention.hours=1");
+        bench.Cluster.AddTopic("t", 1);
+        Report(bench.Cluster, $"--{Retention}=-1 --group.share.delivery.count.limit=9");
+
+        List<DescribedConfigs> described = await bench.Services.ConfigService.DescribeAsync(
+            CallContext.OfBroker(Second, TestContext.Current.CancellationToken),
+            [
+                new(ConfigResource.Topic, "t", ["retention.ms"]),
+                new(ConfigResource.Group, "g", ["share.delivery.count.limit"]),
+                new(ConfigResource.Broker, "1", [Retention]),
+            ]);
+        Assert.Equal(["-1", "9", "1"], described.Select(each => each.Entries.Single().Synonyms[0].Value));
+    }
+
+    [Fact]
+    public void A_protection_refuses_a_dynamic_config_below_the_agreed_value()
+    {
+        LiveOptions live = Pair($"--{Retention}=5", $"--{Retention}=-1");
+        _cluster.AddTopic("t", 1);
+        _cluster.Apply(new ProtectionChanged("t", IsPrefix: false));
+        ClusterImage image = _cluster.Image;
+
+        Assert.NotNull(ConfigImpact.Check(live.StaticAt(image), image, image, [Dynamic(BrokerId.None, Retention)]));
+    }
+
+    private static BrokerOptions Load(string arguments) =>
+        TestOptions.With(arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+
+    private static BrokerConfigsChanged Dynamic(BrokerId broker, string key) =>
+        new(broker, ClusterImage.Empty.ConfigsOf(broker).Add(key, "7"));
+
+    private static void Report(FakeCluster cluster, string arguments) => cluster.Apply(
+        StaticSettingsReported.IfChanged(cluster.Image, Second, StaticValues.Of(Load(arguments)).NonDefault)!);
+
+    private LiveOptions Pair(string own, string peer)
+    {
+        Report(_cluster, peer);
+        return new(Load(own));
+    }
+
+    private string? Warning(LiveOptions live) => new SettingDifferences(_cluster, live, () => 3).Describe();
+}

@@ -1,0 +1,173 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Controller;
+using Broker.Server.Routing;
+using Broker.Simulation.Worlds;
+using Broker.Simulation.Worlds.Clusters;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>Brokers keep records for a second, unless a test starts them with <see cref="Forever"/>.</summary>
+public sealed class SettingAgreementTests
+{
+    private const string Retention = "log.retention.ms", Forever = $"{Retention}=-1";
+    private const string Authorizer = "authorizer.class.name=StandardAuthorizer";
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public void A_broker_that_keeps_more_counts_while_it_is_down_and_until_it_is_unregistered(int level)
+    {
+        using var cluster = new Cluster(level, [], [], [], [Forever]);
+        cluster.End(4);
+        cluster.Write();
+        cluster.AssertKept();
+        Assert.Contains($"{Retention} (1000 on brokers 1, 2, 3; -1 on broker 4;", Assert.Single(cluster.Warnings));
+        Assert.EndsWith("unregistered: broker 4.", cluster.Warnings[0]);
+
+        cluster.Change(each => each.UnregisterBrokerAsync(new(4), RoutedWorld.Caller.Timeout, default));
+        cluster.AssertDeleted();
+        Assert.Empty(cluster.Warnings);
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public void A_rolling_restart_lowers_a_value_with_its_last_broker(int level)
+    {
+        using var cluster = new Cluster(level, [Forever], [Forever], [Forever]);
+        Assert.Empty(cluster.Warnings);
+        cluster.Restart(1);
+        cluster.Restart(2);
+        cluster.Write();
+        cluster.AssertKept();
+
+        cluster.Restart(3);
+        cluster.AssertDeleted();
+        Assert.Empty(cluster.Warnings);
+    }
+
+    [Fact]
+    public void After_finalize_the_values_of_a_stopped_broker_survive_restarts_of_the_others()
+    {
+        using var cluster = new Cluster(12, [], [], [], [Forever]);
+        cluster.Change(each => each.RaiseFeatureLevelAsync(13, false, RoutedWorld.Caller.Timeout, default));
+        cluster.World.RunFor(TimeSpan.FromSeconds(5));
+        cluster.End(4);
+        cluster.Write();
+        foreach (int broker in Enumerable.Range(1, 3))
+            cluster.Restart(broker);
+
+        cluster.AssertKept();
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public void A_dynamic_config_overrides_the_agreed_value_while_it_is_set(int level)
+    {
+        using var cluster = new Cluster(level, [], [], [Forever]);
+        Configure(new(Retention, ConfigOperation.Set, "1000"));
+        cluster.Write();
+        cluster.AssertDeleted();
+        Assert.Empty(cluster.Warnings);
+
+        // It reads the static values of the others while the dynamic config hides them.
+        cluster.Restart(1);
+        Configure(new(Retention, ConfigOperation.Delete, null));
+        cluster.Write();
+        cluster.AssertKept();
+
+        void Configure(ConfigChange change) => cluster.Change(each => each.AlterBrokerConfigsAsync(
+            new(BrokerId.None, false, [change], null), false, RoutedWorld.Caller.Timeout, default));
+    }
+
+    [Theory]
+    [InlineData(12)]
+    [InlineData(13)]
+    public void A_broker_without_the_authorizer_is_reported_and_still_learns_the_settings(int level)
+    {
+        using var cluster = new Cluster(level, [], [Authorizer, Forever], [Authorizer, Forever]);
+
+        string warning = Assert.Single(cluster.Warnings);
+        Assert.Contains("authorizer.class.name (empty on broker 1; StandardAuthorizer on brokers 2, 3;", warning);
+        Assert.Equal(-1, cluster.World.Seats[0].Node!.Host!.Options.Topics.RetentionTime.TotalMilliseconds);
+    }
+
+    private sealed class Cluster : IDisposable
+    {
+        private static readonly BrokerId First = new(1);
+
+        private readonly RoutedWorld _routed;
+        private Destination? _topic;
+
+        public Cluster(int level, params string[][] settings)
+        {
+            World = new(seed: 2, new WorldOptions
+            {
+                Brokers = settings.Length,
+                HasNemesis = false,
+                HasClients = false,
+                FoundingLevel = level,
+                Settings = [$"{Retention}=1000"],
+            });
+            foreach ((BrokerSeat seat, string[] own) in World.Seats.Zip(settings))
+                seat.Settings = own;
+            _routed = new(World);
+            UntilKnown();
+        }
+
+        public ClusterWorld World { get; }
+
+        public string[] Warnings =>
+        [
+            .. Running.SelectMany(seat => seat.Node!.Host!.Health.Current())
+                .Where(each => each.Kind == "settings_differ").Select(each => each.Message),
+        ];
+
+        private IEnumerable<BrokerSeat> Running => World.Seats.Where(seat => seat.IsUp);
+
+        public void Write()
+        {
+            _topic ??= _routed.Create("ledger", isQueue: false);
+            _routed.Produce(First, _topic, "record");
+        }
+
+        public void AssertKept() => AssertRetention(-1, records: 1);
+
+        public void AssertDeleted() => AssertRetention(1000, records: 0);
+
+        public void End(int broker)
+        {
+            World.Seat(new(broker)).Stop();
+            _routed.Until(() => !World.Seat(new(broker)).IsUp && !World.Metadata.Image.IsAlive(new(broker)));
+        }
+
+        /// <summary>Without settings of its own.</summary>
+        public void Restart(int broker)
+        {
+            End(broker);
+            World.Seat(new(broker)).Settings = [];
+            World.Seat(new(broker)).Start();
+            UntilKnown();
+        }
+
+        public void Change(Func<IController, Task<(ControllerFault, Refusal?)>> change) => Assert.Equal(
+            (ControllerFault.None, null),
+            _routed.Run(First, () => change(World.Seat(First).Node!.Services!.Controller)));
+
+        public void Dispose() => _routed.Dispose();
+
+        private void UntilKnown() => _routed.Until(() => Running.All(seat => seat.IsReady
+            && seat.Cluster!.Image.Index == World.Metadata.Image.Index
+            && seat.Node!.Host!.LiveOptions.UnknownBrokers(seat.Cluster.Image).Count == 0));
+
+        private void AssertRetention(long milliseconds, int records)
+        {
+            World.RunFor(TimeSpan.FromSeconds(15));
+            Assert.All(Running, seat => Assert.Equal(milliseconds, seat.SettingsOf(new(_topic!.Id, 0))!.RetentionMs));
+            Assert.Equal(records, _routed.ReadAll(First, _topic!).Count);
+        }
+    }
+}
