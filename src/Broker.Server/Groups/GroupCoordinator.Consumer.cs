@@ -76,7 +76,7 @@ internal sealed partial class GroupCoordinator
             return (ErrorCode.CoordinatorNotAvailable, null, null);
         if (group.IsIdle)
             return (ErrorCode.None, null, null);
-        return Migration.ToConsumer(group.Describe(), _topics.Current) is { } moved
+        return GroupMigration.ToConsumer(group.Describe(), _topics.Current) is { } moved
             ? (ErrorCode.None, null, moved)
             : (ErrorCode.GroupIdNotFound, $"The member metadata of group '{group.GroupId}' cannot be parsed.", null);
     }

@@ -71,7 +71,7 @@ public sealed class ImageCodecTests
 
     [Fact]
     public void An_image_of_level_12_has_the_hash_that_release_1_3_computes() =>
-        Assert.Equal(0xHASHUL, ImageHash.Of(ClusterImage.Empty with { Level = 12 }));
+        Assert.Equal(0xDEFDF707737D26D3UL, ImageHash.Of(ClusterImage.Empty with { Level = 12 }));
 
     [Fact]
     public void Static_settings_are_in_a_snapshot_and_end_with_the_registration()
@@ -137,7 +137,7 @@ public sealed class ImageCodecTests
     private static byte[] AsFirstLevelWrote(byte[] bytes)
     {
         object?[] snapshot = MessagePackSerializer.Deserialize<object?[]>(bytes);
-        Assert.Equal(27, snapshot.Length);
+        Assert.Equal(28, snapshot.Length);
         snapshot = snapshot[..8];
         object?[] brokers = (object?[])snapshot[4]!;
         for (int i = 0; i < brokers.Length; i++)

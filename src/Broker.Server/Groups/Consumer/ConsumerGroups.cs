@@ -198,7 +198,7 @@ internal sealed partial class ConsumerGroups(
     private GroupRecord[] RecordsOf(ConsumerGroup before, ConsumerGroup after)
     {
         long now = resources.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (Migration.IsClassic(after))
+        if (GroupMigration.IsClassic(after))
         {
             // The heartbeat that would have upgraded the group was rejected.
             if (before.Members.IsEmpty)
@@ -208,7 +208,7 @@ internal sealed partial class ConsumerGroups(
                 return
                 [
                     .. Changes.Between(before, new ConsumerGroup(after.Id)),
-                    new GroupMetadataRecord(after.Id, new StoredGroup(Migration.ToClassic(after), now)),
+                    new GroupMetadataRecord(after.Id, new StoredGroup(GroupMigration.ToClassic(after), now)),
                 ];
             }
         }

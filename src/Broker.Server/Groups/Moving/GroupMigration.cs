@@ -8,7 +8,7 @@ namespace Broker.Server.Groups.Moving;
 /// Converts a running group between the protocols: upgrades it when the first consumer protocol member joins, and
 /// downgrades it when the last one leaves. The conversion preserves every member's assignment.
 /// </summary>
-internal static class Migration
+internal static class GroupMigration
 {
     /// <summary>Returns null if a subscription or assignment cannot be parsed. The group then stays classic.</summary>
     /// <param name="group">A stable classic group.</param>
