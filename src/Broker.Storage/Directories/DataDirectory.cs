@@ -74,7 +74,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     private string TopicsPath => Path.Combine(Root, "topics");
 
     /// <summary>Locks the directory and reads its identity, or initializes it for this broker if it is empty.</summary>
-    /// <exception cref="DataDirectoryException">Another process has locked it, or it is not this broker's.</exception>
+    /// <exception cref="DataDirectoryException">It is locked, is not this broker's, or has lost topics/.</exception>
     public static DataDirectory Open(IFileSystem files, string path, BrokerId broker, Random random)
     {
         string root = Path.GetFullPath(path);
@@ -92,6 +92,8 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
                 ? Read(files, meta, broker)
                 : Found(files, root, new DirectoryIdentity(ClusterId.Empty, broker, Incarnation.New(random)));
             var directory = new DataDirectory(files, root, held, identity);
+            MissingLogs.Verify(files, root);
+            KeptDirectories.Make(files, directory.TopicsPath);
             directory.AttachVolumes();
             return directory;
         }
@@ -103,14 +105,19 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     }
 
     /// <summary>Checks, without locking or writing, that the directory is this broker's or can become so.</summary>
-    /// <exception cref="DataDirectoryException">It is not.</exception>
+    /// <exception cref="DataDirectoryException">It is not, or it has lost topics/.</exception>
     public static void Verify(IFileSystem files, string path, BrokerId broker)
     {
         string root = Path.GetFullPath(path);
         if (files.FileExists(MetaPath(root)))
+        {
             Read(files, MetaPath(root), broker);
+            MissingLogs.Verify(files, root);
+        }
         else
+        {
             RequireNoTopics(files, root);
+        }
     }
 
     /// <summary>Records the broker's cluster id; durable on return.</summary>
@@ -199,8 +206,12 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
         return kept;
     }
 
-    /// <summary>Records the current boot id, so that the next start can detect a power loss.</summary>
-    public PowerMark BeginWriting(string boot, VoteJournal votes) => PowerMark.Begin(_files, Root, boot, votes);
+    /// <summary>Records missing logs, and the boot id, so that the next start can detect a power loss.</summary>
+    public PowerMark BeginWriting(string boot, VoteJournal votes)
+    {
+        MissingLogs.Distrust(_files, this, votes);
+        return PowerMark.Begin(_files, Root, boot, votes);
+    }
 
     /// <summary>The replicas in this directory, sorted. Directories with other names are skipped.</summary>
     public IReadOnlyList<PartitionId> Partitions()
@@ -351,7 +362,7 @@ public sealed class DataDirectory : IJournalDirectory, IDisposable
     // Flushing each further volume covers what the previous process left there, and includes it in all later flushes.
     private void AttachVolumes()
     {
-        if (_files.VolumeOf(Root) is not { } own || !_files.DirectoryExists(TopicsPath))
+        if (_files.VolumeOf(Root) is not { } own)
             return;
 
         string[] logs = [.. Partitions().Select(PartitionPath)];

@@ -49,6 +49,8 @@ internal sealed record ReplicaDirectory(string Path, string Partition, GroupStat
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
         if (!files.DirectoryExists(path))
             throw new StorageException($"{path} is not a directory");
+        if (files.FileExists(System.IO.Path.Combine(path, "meta.json")))
+            MissingLogs.Verify(files, path);
         string topics = System.IO.Path.Combine(path, "topics");
         if (files.DirectoryExists(topics))
         {

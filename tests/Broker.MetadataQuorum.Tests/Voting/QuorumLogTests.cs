@@ -1,3 +1,4 @@
+using Broker.Storage;
 using FsCheck.Xunit;
 using Xunit;
 
@@ -23,6 +24,23 @@ public sealed class QuorumLogTests : IDisposable
             Assert.Equal<long>(await log.TermsAsync(), await after.TermsAsync());
             Assert.Equal(1, after.Term);
         }
+    }
+
+    [Fact]
+    public async Task An_unused_log_opens_without_its_empty_directories()
+    {
+        string home = Home;
+        using var files = new PosixFileSystem();
+        new LogFiles(files, home, TimeProvider.System).Create();
+        Assert.NotEmpty(Directory.GetDirectories(home));
+        Array.ForEach(Directory.GetDirectories(home), Directory.Delete);
+
+        new LogVerifier(files, home).Run();
+        await using var log = new TestLog(home);
+        await log.BeginTermAsync(1);
+        await log.FollowAsync(1, 1);
+
+        await AssertTermsAsync(log, 1);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Simulation.Disks;
+using Broker.Storage.Inspection;
 using Xunit;
 
 namespace Broker.Storage.Tests.Directories;
@@ -7,12 +8,15 @@ namespace Broker.Storage.Tests.Directories;
 public sealed class DataDirectoryTests : IDisposable
 {
     private static readonly BrokerId Self = new(1);
+    private static readonly PartitionId Replica = new(TopicId.New(new Random(1)), 0);
 
     private readonly PosixFileSystem _files = new();
     private readonly string _root = Directory.CreateTempSubdirectory("data-directory-").FullName;
     private readonly Random _random = new(3);
 
     private string Place => Path.Combine(_root, "a", "broker-1");
+
+    private string Topics => Path.Combine(Place, "topics");
 
     public void Dispose()
     {
@@ -149,6 +153,76 @@ public sealed class DataDirectoryTests : IDisposable
 
         Assert.Equal([ids[2]], directory.Partitions());
         Assert.Equal("kept", File.ReadAllText(Path.Combine(kept, "file")));
+    }
+
+    [Theory]
+    [InlineData("unused")]
+    [InlineData("deleted")]
+    [InlineData("moved away")]
+    public void Creates_a_dropped_topics_directory_that_held_no_log(string history)
+    {
+        DropTopicsAfter(history);
+
+        DataDirectory.Verify(_files, Place, Self);
+        Assert.False(Directory.Exists(Topics));
+        using DataDirectory directory = Open();
+        Assert.Empty(directory.Partitions());
+    }
+
+    [Theory]
+    [InlineData("voted", "lists 1 replica")]
+    [InlineData("restored", "lists 1 replica")]
+    [InlineData("lost votes", "contents are unknown")]
+    [InlineData("unmounted", "a link whose target is missing")]
+    public void Refuses_a_missing_topics_directory_that_may_have_held_a_log(string history, string cause)
+    {
+        DropTopicsAfter(history);
+
+        Assert.Throws<DataDirectoryException>(() => DataDirectory.Verify(_files, Place, Self));
+        Assert.Throws<DataDirectoryException>(() => ReplicaDirectory.Find(_files, Place));
+        Assert.Matches($"{cause}.* Mount its volume", Assert.Throws<DataDirectoryException>(Open).Message);
+        Assert.False(Directory.Exists(Topics));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replica_with_only_a_term_has_an_uncertain_tail_if_its_directory_is_missing(bool isMissing)
+    {
+        DropTopicsAfter("voted");
+        Directory.CreateDirectory(Topics);
+        using DataDirectory directory = Open();
+        if (!isMissing)
+            directory.MakePartition(Replica);
+
+        using (VoteJournal votes = directory.OpenVotes())
+            directory.BeginWriting("boot", votes);
+
+        using VoteJournal reopened = directory.OpenVotes();
+        Assert.Equal(isMissing, reopened.Get(Replica).HasUncertainTail);
+    }
+
+    private void DropTopicsAfter(string history)
+    {
+        using (DataDirectory directory = Open())
+        {
+            using VoteJournal votes = directory.OpenVotes();
+            if (history is "voted" or "deleted" or "moved away")
+                votes.RecordVote(Replica, new Term(1), Self);
+            if (history == "restored")
+                votes.RecordMark(Replica, new LogIndex(5));
+            if (history == "deleted")
+                votes.Forget(Replica);
+            if (history == "moved away")
+                votes.RecordLogLoss(Replica);
+            votes.Flush();
+        }
+
+        Directory.Delete(Topics);
+        if (history == "lost votes")
+            Directory.Delete(Path.Combine(Place, "votes"), recursive: true);
+        if (history == "unmounted")
+            Directory.CreateSymbolicLink(Topics, Path.Combine(_root, "volume"));
     }
 
     private DataDirectory Open() => DataDirectory.Open(_files, Place, Self, _random);
