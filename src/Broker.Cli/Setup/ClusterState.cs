@@ -78,7 +78,7 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
         return kind == ResourceKinds.Queues ? await DeclaredQueueKind.ExcludeTopicsAsync(this, found) : found;
     }
 
-    public Task<TopologyDefinitions> TopologyAsync() => _topology ??= client.Exchanges.ListAsync(token: token);
+    public Task<TopologyDefinitions> TopologyAsync() => _topology ??= ReadTopologyAsync();
 
     /// <summary>Runs a request for each change that has not failed, several at a time.</summary>
     public Task ForEachAsync(IEnumerable<Change> changes, Func<Change, Task> request) => Parallel.ForEachAsync(
@@ -174,6 +174,13 @@ internal sealed class ClusterState(BrokerClient client, SetupFile? file, Cancell
         Gaps.Add("groups that have configs but were never used cannot be listed by this user or cluster");
         Gaps.AddRange(survey.Silent.Select(each => $"groups of broker {each.Key} may be missing: {each.Value}"));
         return survey.Groups.Select(group => group.Id);
+    }
+
+    // A setup file has the policies in their own section, so its queues have only their declared values.
+    private async Task<TopologyDefinitions> ReadTopologyAsync()
+    {
+        TopologyDefinitions all = await client.Exchanges.ListAsync(token: token);
+        return all with { Queues = [.. all.Queues.Select(at => at with { Policy = at.DeclaredPolicy ?? at.Policy })] };
     }
 }
 

@@ -23,7 +23,7 @@ public sealed class ExchangeClient : IExchangeClient
 
     /// <summary>Lists what the caller may describe in one virtual host, or with null in all.</summary>
     public Task<TopologyDefinitions> ListAsync(string? virtualHost = null, CancellationToken token = default) =>
-        RunAsync(ExchangeOperations.List, new(virtualHost), "list definitions", token);
+        RunAsync(ExchangeOperations.List, new(virtualHost) { IncludesPolicyValues = true }, "list definitions", token);
 
     /// <summary>Like <see cref="ListAsync"/>, but only the exchanges, with their current rates.</summary>
     public async Task<IReadOnlyList<ExchangeDefinition>> ListWithRatesAsync(

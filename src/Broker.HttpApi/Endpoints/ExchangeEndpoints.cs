@@ -191,7 +191,8 @@ internal static class ExchangeEndpoints
         (await ExplainAsync(call.RunAsync(ExchangeOperations.ChangePolicies, request))).Effects[0];
 
     private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host, bool hasRates = false) =>
-        ExplainAsync(call.RunAsync(ExchangeOperations.List, new(host) { IncludesRates = hasRates }));
+        ExplainAsync(call.RunAsync(
+            ExchangeOperations.List, new(host) { IncludesRates = hasRates, IncludesPolicyValues = true }));
 
     private static async Task<Declared> DeclareAsync<T>(
         ApiCall call, AdminOperation<DeclareRequest<T>, DeclarationResponse> operation, T definition)

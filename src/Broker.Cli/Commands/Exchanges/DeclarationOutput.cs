@@ -55,6 +55,7 @@ internal static class DeclarationOutput
         ["exclusive"] = queue.Exclusive,
         ["arguments"] = Json.OfArguments(queue.Arguments),
         ["policy"] = Json.OfArguments(queue.Policy),
+        ["declaredPolicy"] = Json.OfArguments(queue.DeclaredPolicy ?? queue.Policy),
         ["appliedPolicies"] = NamesOf(queue.AppliedPolicies).ToJson(),
     };
 

@@ -262,13 +262,13 @@ internal sealed class DefinitionsImport(SetupFile file, Problems problems)
         declared = declared with { Policy = FieldJson.ToTable(policy) };
         if (_imported.TryGetValue(queue.Name, out QueueDefinition? existing))
         {
-            string? wanted = ArgumentTable.Format(policies.ArgumentsFor(entry, declared).Concat(policy));
+            string? wanted = ArgumentTable.Format(policies.ArgumentsFor(entry, declared));
             if (ArgumentTable.Format(policy = existing.Policy!.ToDictionary()) != wanted)
                 Omit(entry, $"other values for {declared}, which keeps those that an earlier import copied");
         }
         else if (_copying is not null)
         {
-            policy = policies.ArgumentsFor(entry, declared).Concat(policy).ToDictionary();
+            policy = policies.ArgumentsFor(entry, declared);
         }
 
         queue[DeclaredQueueKind.Policy] = ArgumentTable.Format(policy);

@@ -37,23 +37,17 @@ internal sealed class PolicyImport
 
     public static bool IsOperatorPolicy(Definition parameter) => parameter.Text("component") == "operator_policy";
 
-    /// <summary>The values of the queue's policies as arguments.</summary>
+    /// <summary>The queue's own policy values, and those of the file's policies as arguments.</summary>
     public Dictionary<string, JsonElement> ArgumentsFor(Definition entry, QueueDeclaration queue)
     {
-        if (PolicyRules.Select(_byHost[queue.VirtualHost], queue) is not { } applied)
-            return [];
-        QueueArguments settings = (queue with { Applied = applied }).Settings;
+        queue = queue with { Applied = PolicyRules.Select(_byHost[queue.VirtualHost], queue) };
         if (_copying is not null && queue.Arguments["x-overflow"] is { IsMissing: false } own
-            && settings["x-overflow"] != own)
+            && queue.Settings["x-overflow"] != own)
         {
             _omit(entry, $"the policy's overflow for {queue}, which has that argument, because {_copying}");
         }
 
-        return FieldJson.FromTable(FieldTable.Of(
-            from name in PolicyRules.QueueArguments
-            where !applied[name].IsMissing
-            where name != "x-dead-letter-routing-key" || settings.DeadLetterExchange is not null
-            select (name, name == "x-overflow" && settings.IsQuorum ? settings[name] : applied[name]))) ?? [];
+        return FieldJson.FromTable(PolicyArguments.Of(queue)) ?? [];
     }
 
     /// <summary>Null if it is invalid, or cannot match anything.</summary>

@@ -9,4 +9,10 @@ public sealed record ListDefinitionsRequest(string? VirtualHost = null)
 
     /// <summary>Sets <see cref="ExchangeDefinition.Rates"/>, which needs a call to every broker.</summary>
     public bool IncludesRates { get; init; }
+
+    /// <summary>
+    /// Adds the values of a queue's policies to <see cref="QueueDefinition.Policy"/>. Older command lines do not set
+    /// this, because they would export those values as the queue's own.
+    /// </summary>
+    public bool IncludesPolicyValues { get; init; }
 }

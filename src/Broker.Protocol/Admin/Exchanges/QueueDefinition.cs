@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Broker.Protocol.Admin.Exchanges;
 
@@ -7,7 +8,8 @@ namespace Broker.Protocol.Admin.Exchanges;
 /// <param name="Arguments">Such as <c>x-message-ttl</c>. A later declaration must have the same ones.</param>
 /// <param name="Policy">
 /// Further arguments, which later declarations need not repeat, like those of a RabbitMQ policy. Of two limits, the
-/// lower applies; otherwise <paramref name="Arguments"/> take precedence.
+/// lower applies; otherwise <paramref name="Arguments"/> take precedence. A listed queue also has the values of its
+/// <see cref="AppliedPolicies"/> here, for the arguments that <see cref="DeclaredPolicy"/> lacks.
 /// </param>
 public sealed record QueueDefinition(
     string Name,
@@ -28,6 +30,10 @@ public sealed record QueueDefinition(
 
     /// <summary>The delayed exchange whose waiting messages it holds; otherwise null. Set by the broker.</summary>
     public string? DelayedExchange { get; init; }
+
+    /// <summary>The part of <see cref="Policy"/> that was declared; null if all of it was. Set by the broker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, JsonElement>? DeclaredPolicy { get; init; }
 
     /// <summary>Null if no policy matches it. Set by the broker.</summary>
     public PolicyStatus? AppliedPolicies { get; init; }

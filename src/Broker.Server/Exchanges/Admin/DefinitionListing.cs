@@ -55,7 +55,7 @@ internal sealed class DefinitionListing(
                    select new VirtualHostDefinition(host.Key) { Prefix = host.Value },
             ],
             [.. exchanges.Select(each => Describe(each.Declaration, ratesOf))],
-            [.. queues.Select(each => Describe(image, each))],
+            [.. queues.Select(each => Describe(image, each, PolicyOf(each)))],
             [.. bindings.Where(SeesBinding).Select(Describe)])
         {
             Policies = image.Level < FeatureLevel.Policies ? null : [.. VisiblePolicies().Select(Describe)],
@@ -75,6 +75,9 @@ internal sealed class DefinitionListing(
                   where seesAll || applied.Contains(policy.Id)
                   select policy;
         }
+
+        FieldTable PolicyOf(QueueDeclaration queue) =>
+            request.IncludesPolicyValues ? PolicyArguments.Of(queue) : queue.Policy;
 
         bool IsWanted(string host) => (request.VirtualHost ?? host) == host;
 
@@ -103,10 +106,11 @@ internal sealed class DefinitionListing(
             Rates = ratesOf?.Invoke(exchange.VirtualHost, exchange.Name),
         };
 
-    private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue) => new(
+    private static QueueDefinition Describe(ClusterImage image, QueueDeclaration queue, FieldTable policy) => new(
         queue.Name, queue.VirtualHost, queue.IsDurable, queue.IsAutoDelete, FieldJson.FromTable(queue.Arguments),
-        FieldJson.FromTable(queue.Policy))
+        FieldJson.FromTable(policy))
     {
+        DeclaredPolicy = policy == queue.Policy ? null : FieldJson.FromTable(queue.Policy) ?? [],
         Topic = queue.IsTransient ? null : queue.Topic,
         Owner = queue.IsTransient ? queue.Owner.Value : null,
         Exclusive = queue.IsExclusive,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Metadata.Exchanges;
+using Broker.Metadata.Exchanges.Policies;
 using Broker.Metadata.Fields;
 using Broker.Model.Acls;
 using Broker.Protocol;
@@ -71,6 +72,26 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             ? (BindingKind)kind
             : throw Invalid("the destination type must be queue, exchange or topic");
 
+    /// <summary>
+    /// A listed queue can be declared again. If policies supply its listed values here too, it gets no copy of them,
+    /// which would outlast a change of those policies.
+    /// </summary>
+    private static FieldTable OwnPolicyOf(QueueDefinition queue, ExchangeTopology topology)
+    {
+        QueueDeclaration? own = topology.FindDeclared(queue.VirtualHost, queue.Name);
+        if (own is null && queue.DeclaredPolicy is not null)
+        {
+            own = new(queue.VirtualHost, queue.Name, Arguments: FieldJson.ToTable(queue.Arguments))
+            {
+                Policy = FieldJson.ToTable(queue.DeclaredPolicy),
+            };
+            own = own with { Applied = PolicyRules.Select(topology.PoliciesOf(queue.VirtualHost), own) };
+        }
+
+        FieldTable given = FieldJson.ToTable(queue.Policy);
+        return own is not null && PolicyArguments.Of(own) == given ? own.Policy : given;
+    }
+
     private async Task<bool> ChangeHostAsync(CallContext call, TopologyRecord change, bool validateOnly)
     {
         access.Require(call, AclOperation.Alter, Resource.Cluster);
@@ -108,7 +129,7 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
         TopologySession session = await topology.OpenForAdminAsync(call, queue.VirtualHost, validateOnly);
         QueueSpec spec = new(queue.Name, queue.Durable, false, queue.AutoDelete, FieldJson.ToTable(queue.Arguments))
         {
-            Policy = FieldJson.ToTable(queue.Policy),
+            Policy = OwnPolicyOf(queue, log.Image.Topology),
         };
         return (await session.DeclareQueueAsync(spec)).IsNew;
     }

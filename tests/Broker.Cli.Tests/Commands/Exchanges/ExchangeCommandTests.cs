@@ -38,6 +38,7 @@ public sealed class ExchangeCommandTests(CliFixture cli)
 
         string explained = (await RunAsync("policy explain q --vhost pol")).Success();
         Assert.Matches("expires +900000 +argument\nmessage-ttl +5 +policy p", explained);
+        Assert.Contains("""p,{"x-message-ttl":5}""", (await RunAsync("vhost describe pol")).Success());
         CliResult exported = await RunAsync("export --prefix pol.");
         Assert.Contains("policies:", exported.Success());
         Assert.DoesNotContain("is not exported, because", exported.Error);

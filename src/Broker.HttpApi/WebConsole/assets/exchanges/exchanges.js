@@ -84,7 +84,7 @@ const KINDS = {
                 topic ? link(path`/queues/${topic}`, topic) : [brokerName(owner), muted(" (memory)")]],
             SHARED.flags,
             SHARED.arguments,
-            ["Policy", item => [...pairs(item.policy), ...settings(item)]],
+            ["Policy", item => [...pairs(item.declaredPolicy ?? item.policy), ...settings(item)]],
         ],
     },
     policies: {
