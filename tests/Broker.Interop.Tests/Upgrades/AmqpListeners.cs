@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Broker.Interop.Tests.Cluster;
+using RabbitMQ.Client;
 
 namespace Broker.Interop.Tests.Upgrades;
 
@@ -11,6 +12,14 @@ internal sealed class AmqpListeners
     public void Configure(JsonObject settings) => settings["amqp.bind"] = AddressOf((int)settings["broker.id"]!);
 
     public string UrlOf(int broker) => $"amqp://{AddressOf(broker)}";
+
+    public async Task WithChannelAsync(Round round, int broker, Func<IChannel, Task> use)
+    {
+        ConnectionFactory factory = new() { Uri = new(UrlOf(broker)), AutomaticRecoveryEnabled = false };
+        await using IConnection connection = await factory.CreateConnectionAsync(round.Token);
+        await using IChannel channel = await connection.CreateChannelAsync(new(true, true), round.Token);
+        await use(channel);
+    }
 
     private string AddressOf(int broker) => $"127.0.0.1:{_ports[broker - 1]}";
 }

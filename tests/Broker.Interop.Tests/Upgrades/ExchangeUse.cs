@@ -20,7 +20,7 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
     private readonly List<string> _keys = [];
     private readonly List<string> _rejected = [];
 
-    public Task CreateAsync(Round round) => WithChannelAsync(round, round.Leader, async channel =>
+    public Task CreateAsync(Round round) => listeners.WithChannelAsync(round, round.Leader, async channel =>
     {
         await channel.ExchangeDeclareAsync(Exchange, ExchangeType.Topic, true, cancellationToken: round.Token);
         await channel.ExchangeDeclareAsync(Failed, ExchangeType.Fanout, true, cancellationToken: round.Token);
@@ -32,7 +32,7 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
     public async Task RunAsync(Round round)
     {
         _keys.Add($"round{round.Number}");
-        await WithChannelAsync(round, round.Leader, async channel =>
+        await listeners.WithChannelAsync(round, round.Leader, async channel =>
         {
             // This is refused unless the stored arguments are equal.
             await DeclareQueueAsync(round, channel);
@@ -41,7 +41,7 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
         await PublishAsync(round, [.. _keys.Select(key => (key, round.Own(key))), (_keys[0], round.Own("rejected"))]);
 
         string[] expected = [.. round.Previous("stored"), .. _keys.Select(round.Own), round.Own("rejected")];
-        await WithChannelAsync(round, round.Leader, channel => ConsumeAsync(round, channel, expected));
+        await listeners.WithChannelAsync(round, round.Leader, channel => ConsumeAsync(round, channel, expected));
         _rejected.Add(round.Own("rejected"));
 
         // Dead letters are written at least once.
@@ -106,26 +106,20 @@ internal sealed class ExchangeUse(AmqpListeners listeners) : IFeatureUse
         await channel.QueueDeleteAsync(queue, cancellationToken: round.Token);
     }
 
-    private Task UseTransientAsync(Round round, int owner, int user) => WithChannelAsync(round, owner, async channel =>
-    {
-        Dictionary<string, object?> arguments = new() { ["x-max-priority"] = 9 };
-        string queue = await channel.QueueDeclareAsync("", false, false, false, arguments, false, false, round.Token);
-        await WithChannelAsync(round, user, remote => UseTransientAsync(round, remote, queue));
-    });
+    private Task UseTransientAsync(Round round, int owner, int user) =>
+        listeners.WithChannelAsync(round, owner, async channel =>
+        {
+            Dictionary<string, object?> arguments = new() { ["x-max-priority"] = 9 };
+            string queue =
+                await channel.QueueDeclareAsync("", false, false, false, arguments, false, false, round.Token);
+            await listeners.WithChannelAsync(round, user, remote => UseTransientAsync(round, remote, queue));
+        });
 
     // A message that no binding matches is returned, which throws.
     private Task PublishAsync(Round round, (string Key, string Body)[] messages) =>
-        WithChannelAsync(round, round.Follower, async channel =>
+        listeners.WithChannelAsync(round, round.Follower, async channel =>
         {
             foreach ((string key, string body) in messages)
                 await channel.BasicPublishAsync(Exchange, key, true, Encoding.UTF8.GetBytes(body), round.Token);
         });
-
-    private async Task WithChannelAsync(Round round, int broker, Func<IChannel, Task> use)
-    {
-        ConnectionFactory factory = new() { Uri = new(listeners.UrlOf(broker)), AutomaticRecoveryEnabled = false };
-        await using IConnection connection = await factory.CreateConnectionAsync(round.Token);
-        await using IChannel channel = await connection.CreateChannelAsync(new(true, true), round.Token);
-        await use(channel);
-    }
 }

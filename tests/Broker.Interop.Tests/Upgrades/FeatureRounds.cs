@@ -32,6 +32,9 @@ internal sealed class FeatureRounds : IDisposable
             _uses.AddRange(
                 new ExchangeUse(_amqp), new QueuePolicyUse(), new TeamUse(), new SetupFileUse(oldExecutable));
         }
+
+        if (Version.Parse(release) >= new Version(1, 3, 0))
+            _uses.AddRange(new SavedPlanUse(oldExecutable), new DelayedExchangeUse(_amqp));
     }
 
     private bool HasLevel11 => Version.Parse(_release) >= new Version(1, 2, 0);

@@ -33,7 +33,7 @@ internal static class JobCatalog
 
     private static readonly Entry[] Interop =
     [
-        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.2.0")] },
+        Default("upgrade", "UpgradeTests.") with { IsAlwaysInGate = true, Needs = [Steps.Release("1.3.0")] },
         // The .NET tool is the JIT build, so one cluster runs on that.
         Default("jit", "Installation.PortableIoTests.") with { IsAlwaysInGate = true, IsRepeat = true, UsesJit = true },
         // The matrix and the silent host test run all stock clients at once.
@@ -48,6 +48,7 @@ internal static class JobCatalog
             Parts = 2,
             GateOn = "src/ scripts/ cluster-configs/ docs/reference/metrics.md",
         },
+        new("upgrade-1.2", "UpgradeTests.Release_1_2") { Needs = [Steps.Release("1.2.0")] },
         new("upgrade-1.1", "UpgradeTests.Release_1_1") { Needs = [Steps.Release("1.1.0")] },
         new("upgrade-1.0", "UpgradeTests.Release_1_0") { Needs = [Steps.Release("1.0.0")] },
         new("upgrade-0.1", "UpgradeTests.") { Needs = [Steps.Release("0.1.0-level8"), Steps.Release("0.1.0-level6")] },
