@@ -37,6 +37,12 @@ internal abstract class ClientCommand : Command
     /// <summary>0, unless what was found is to be told to scripts.</summary>
     protected int ExitCode { get; set; }
 
+    /// <summary>
+    /// Set it once configs, policies or protections are changed. The command then ends with the
+    /// <see cref="ConfirmationWarning"/>, even if a later step fails.
+    /// </summary>
+    protected bool HasChangedRules { get; set; }
+
     /// <summary>The options of the client that <see cref="RunAsync"/> got.</summary>
     protected ClientOptions Connection => _connection!;
 
@@ -87,6 +93,11 @@ internal abstract class ClientCommand : Command
                 $"{e.Message.TrimEnd('.')}. Check that the brokers are running, and name them with -b HOST:PORT; "
                 + "`broker dev` starts a local cluster.",
                 e);
+        }
+        finally
+        {
+            if (HasChangedRules)
+                await ConfirmationWarning.PrintAsync(client, token);
         }
     }
 }

@@ -1,5 +1,6 @@
 using Broker.Client.Connections;
 using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
 using Broker.Protocol.Messages;
 
 namespace Broker.Client.Administration;
@@ -81,6 +82,19 @@ public sealed class ConfigClient : IConfigClient
             resource.Configs.Add(new() { Name = key, Value = value });
         var result = (await SendAsync(type, name, request, token).ConfigureAwait(false)).Responses.Single();
         AdminClient.ThrowIfFailed(result.ErrorCode, $"{type} '{name}': replacing configs failed", result.ErrorMessage);
+    }
+
+    /// <summary>
+    /// Returns the brokers that may lack a change of configs, policies or protections that was made before this call.
+    /// </summary>
+    /// <exception cref="RequestException">With <c>UnsupportedVersion</c> if the cluster cannot check this.</exception>
+    public async Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default)
+    {
+        const string Failed = "cannot list the unconfirmed brokers";
+        return await _admin.Operations.TryRunAsync(HealthOperations.ListUnconfirmedBrokers, new(), Failed, token)
+            .ConfigureAwait(false)
+            ?? throw new RequestException(
+                ErrorCode.UnsupportedVersion, Failed, "upgrade every broker, then run 'broker cluster finalize'");
     }
 
     private async Task<TResponse> SendAsync<TResponse>(

@@ -1,3 +1,5 @@
+using Broker.Protocol.Admin.Health;
+
 namespace Broker.Client.Administration;
 
 /// <inheritdoc cref="ConfigClient"/>
@@ -23,4 +25,8 @@ public interface IConfigClient
         string name,
         IReadOnlyDictionary<string, string?> configs,
         CancellationToken token = default);
+
+    /// <inheritdoc cref="ConfigClient.ListUnconfirmedBrokersAsync"/>
+    Task<UnconfirmedBrokers> ListUnconfirmedBrokersAsync(CancellationToken token = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListUnconfirmedBrokersAsync)}.");
 }

@@ -76,7 +76,8 @@ internal static class ConfigEndpoints
     {
         ConfigChange change = await JsonBody.ReadAsync(call, ApiJson.Default.ConfigChange);
         Dictionary<string, string?> values = ValuesOf(change.Configs);
-        return await call.ChangeAsync(caller => call.Admin.Configs.AlterAsync(caller, type, name, values));
+        return await call.ConfirmAsync(
+            call.RunAsync(caller => call.Admin.Configs.AlterAsync(caller, type, name, values)));
     }
 }
 

@@ -187,8 +187,11 @@ internal static class ExchangeEndpoints
         : Convert.ToHexString(
             SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(binding, ApiJson.Default.BindingDefinition)), 0, 8);
 
-    private static async Task<PolicyEffect> ChangeAsync(ApiCall call, ChangePoliciesRequest request) =>
-        (await ExplainAsync(call.RunAsync(ExchangeOperations.ChangePolicies, request))).Effects[0];
+    private static async Task<PolicyEffect> ChangeAsync(ApiCall call, ChangePoliciesRequest request)
+    {
+        var change = ExplainAsync(call.RunAsync(ExchangeOperations.ChangePolicies, request));
+        return (await (request.ValidateOnly ? change : call.ConfirmAsync(change))).Effects[0];
+    }
 
     private static Task<TopologyDefinitions> ListAsync(ApiCall call, string? host, bool hasRates = false) =>
         ExplainAsync(call.RunAsync(

@@ -70,13 +70,14 @@ internal static class ProtectionEndpoints
         if (call.Http.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true })
             throw ProblemException.Invalid("This route takes no body.", "For a prefix, add ?prefixed=true.");
         var protection = new Protection(name, prefixed == true);
-        return new(name, protection.IsPrefix, (await call.RunAsync(ProtectionOperations.Add, new(protection))).Topics);
+        var added = await call.ConfirmAsync(call.RunAsync(ProtectionOperations.Add, new(protection)));
+        return new(name, protection.IsPrefix, added.Topics);
     }
 
     internal static async Task<NoContent> RemoveAsync(ApiCall call, string name, bool? prefixed)
     {
         var protection = new Protection(name, prefixed == true);
-        return (await call.RunAsync(ProtectionOperations.Remove, new(protection))).Changed
+        return (await call.ConfirmAsync(call.RunAsync(ProtectionOperations.Remove, new(protection)))).Changed
             ? TypedResults.NoContent()
             : throw KafkaErrors.Of(ErrorCode.ResourceNotFound, $"There is no protection of {protection}.");
     }

@@ -97,7 +97,8 @@ internal static class QueueEndpoints
     internal static async Task<NoContent> ConfigureAsync(ApiCall call, string group)
     {
         QueueChange change = await JsonBody.ReadAsync(call, ApiJson.Default.QueueChange);
-        return await call.ChangeAsync(call.RunAsync(QueueOperations.Configure, new(group, change.ToConfigs())));
+        await call.ConfirmAsync(call.RunAsync(QueueOperations.Configure, new(group, change.ToConfigs())));
+        return TypedResults.NoContent();
     }
 
     internal static async Task<NoContent> DeleteAsync(ApiCall call, string group, bool? force)

@@ -85,9 +85,5 @@ internal sealed class TeamAdmin(
         (ErrorCode code, string? message) = RefusalCode.Of(fault, refusal);
         audit.Changed(call, action, Resource.Topic($"{prefix}*"), code, detail);
         AdminException.ThrowIfFailed(code, message);
-
-        // The caller expects the change to apply to its next write, on any broker.
-        if (controller.Lease is { } lease)
-            await lease.AwaitPeersAsync(cluster.Image.Index, call.Cancellation);
     }
 }

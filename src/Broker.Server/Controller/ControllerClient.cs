@@ -178,26 +178,16 @@ internal sealed class ControllerClient(
     {
         long began = time.GetTimestamp();
         ControllerReply? reply = await route.AskAsync(request, timeout, cancellation);
-        TimeSpan left = timeout - time.GetElapsedTime(began);
+        if (Lease is null || reply is not { Status: ControllerStatus.Done })
+            return reply;
 
-        // Once a revocation has returned, no connected broker may deliver a later record under the old ACLs.
-        if (Lease is not null && reply is { Status: ControllerStatus.Done } && left > TimeSpan.Zero
-            && (MayEndQueue(request) || request is AlterAccess))
-        {
+        // The timeout does not shorten the first wait: success means that no broker deletes by the old rules.
+        if (PeerWaits.ChangesRules(request))
+            await Lease.SupersedeAsync(reply.Index, cancellation);
+        else if (PeerWaits.MayRevoke(request) && timeout - time.GetElapsedTime(began) is { Ticks: > 0 } left)
             await Lease.AwaitPeersAsync(reply.Index, cancellation).WithinAsync(left, time, cancellation);
-        }
-
         return reply;
     }
-
-    private static bool MayEndQueue(ControllerRequest request) => request switch
-    {
-        DeleteTopics or BeginQueueDeletion or CommitQueueDeletion => true,
-        AlterTopicConfigs { ValidateOnly: false } alter =>
-            alter.Wishes.SelectMany(each => each.Changes).Any(change => change.Name == QueueConfigs.IsQueue),
-        AtomicChange change => change.Steps.Any(MayEndQueue),
-        _ => false,
-    };
 
     private static ControllerFault FaultOf(ControllerReply? reply) => reply?.Status switch
     {

@@ -30,6 +30,11 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     public bool IsHeld => watch.Image.Level >= Call.RequiredLevel
         && Volatile.Read(ref _renewedAt) is not Never and long renewedAt && time.GetElapsedTime(renewedAt) < Duration;
 
+    /// <summary>See <see cref="IClusterView.IsAlive"/>. Set once, during startup.</summary>
+    public Predicate<BrokerId> IsAlive { private get; set; } = _ => true;
+
+    private IEnumerable<BrokerId> Others => watch.Image.Brokers.Keys.Where(peer => peer != self);
+
     /// <param name="sentAt">The timestamp from before the heartbeat.</param>
     /// <param name="index">The metadata leader's index in its response.</param>
     public void Renew(long sentAt, long index)
@@ -47,27 +52,38 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     }
 
     /// <summary>Waits until the other brokers have applied an index, for at most <see cref="Duration"/>.</summary>
-    public Task AwaitPeersAsync(long index, CancellationToken cancellation)
+    /// <returns>The registered brokers that have not confirmed it.</returns>
+    public async Task<BrokerId[]> AwaitPeersAsync(long index, CancellationToken cancellation)
     {
-        return Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != self).Select(SendAsync)]);
+        var calls = Others.Select(peer => (peer, confirms: ConfirmAsync(peer, index, cancellation))).ToArray();
+        List<BrokerId> unconfirmed = [];
+        foreach ((BrokerId peer, Task<bool> confirms) in calls)
+        {
+            if (!await confirms)
+                unconfirmed.Add(peer);
+        }
 
-        async Task SendAsync(BrokerId peer) => await peers.SendAsync(peer, Call, index, Duration, cancellation);
+        return [.. unconfirmed];
     }
 
     /// <summary>Like <see cref="AwaitPeersAsync"/>, but outlasts the lease of an unreachable peer.</summary>
-    public async Task SupersedeAsync(long index, Predicate<BrokerId> isAlive, CancellationToken cancellation)
+    public async Task SupersedeAsync(long index, CancellationToken cancellation)
     {
+        // No peer can confirm below the level, so every change would take a whole lease.
+        if (watch.Image.Level < Call.RequiredLevel)
+            return;
+
         long began = time.GetTimestamp();
         KnownBrokers brokers = _membership;
-        await Waiting.AllAsync([.. watch.Image.Brokers.Keys.Where(peer => peer != self).Select(SendAsync)]);
+        await Waiting.AllAsync(Others.Select(OutlastAsync));
 
-        async Task SendAsync(BrokerId peer)
+        async Task OutlastAsync(BrokerId peer)
         {
-            if ((await peers.SendAsync(peer, Call, index, Duration, cancellation)).IsOk)
+            if (await ConfirmAsync(peer, index, cancellation))
                 return;
 
             // A firewall's reset looks like an exit, and gets a broker fenced while its lease still holds.
-            bool isFenced = !brokers.Unfenced.Contains(peer) && !isAlive(peer);
+            bool isFenced = !brokers.Unfenced.Contains(peer) && !IsAlive(peer);
             if (Duration - time.GetElapsedTime(isFenced ? brokers.Since : began) is { Ticks: > 0 } left)
                 await Task.Delay(left, time, cancellation);
         }
@@ -77,6 +93,14 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     {
         await watch.UntilAppliedAsync(index, Duration, cancellation);
         return default;
+    }
+
+    private async Task<bool> ConfirmAsync(BrokerId peer, long index, CancellationToken cancellation)
+    {
+        // A peer also responds when its own wait has timed out.
+        long began = time.GetTimestamp();
+        return (await peers.SendAsync(peer, Call, index, Duration, cancellation)).IsOk
+            && time.GetElapsedTime(began) < Duration;
     }
 
     private sealed record KnownBrokers(object? Source, BrokerId[] Unfenced, long Since);

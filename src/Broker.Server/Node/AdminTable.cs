@@ -38,6 +38,7 @@ internal static class AdminTable
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
         NodeParts parts, BrokerReports reports, NodeWork work)
     {
+        control.Client.Lease!.IsAlive = services.Cluster.IsAlive;
         QueueDeleter deleter = AddQueues(services, control, router, consumers, parts, work);
         AddJobs(services, router);
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
@@ -270,5 +271,7 @@ internal static class AdminTable
         services.Admin.Add(HealthOperations.CanStop, stop.RunAsync);
         services.Admin.Add(HealthOperations.DescribeLinks, inspection.DescribeLinksAsync);
         services.Admin.Add(HealthOperations.DescribeReplicas, inspection.DescribeReplicasAsync);
+        ConfirmationCheck confirmations = new(services.Cluster, control.Client.Lease!);
+        services.Admin.Add(HealthOperations.ListUnconfirmedBrokers, confirmations.RunAsync);
     }
 }

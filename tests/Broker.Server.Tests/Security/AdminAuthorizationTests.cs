@@ -112,6 +112,7 @@ public sealed class AdminAuthorizationTests
             [OnCluster(Describe), OnTopic(Describe, "brief")]),
         new("CheckHealth", "{}", [OnCluster(Describe)]),
         new("CanStop", "{'Brokers':[1]}", [OnCluster(Describe)]),
+        new("ListUnconfirmedBrokers", "{}", []),
         new("DescribeLinks", "{}", [OnCluster(Describe)]),
         new("DescribeReplicas", "{'Partitions':[]}", [OnCluster(Describe)]),
         new("DescribeDiagnostics", "{'Broker':1}", [OnCluster(Describe), OnCluster(DescribeConfigs)]),

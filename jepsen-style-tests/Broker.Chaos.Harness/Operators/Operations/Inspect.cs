@@ -16,6 +16,7 @@ internal sealed class Inspect() : OperatorAction("inspect", weight: 2)
         OperatorCalls calls = context.Calls;
         await calls.RunAsync(HealthOperations.Check, new());
         await calls.RunAsync(HealthOperations.DescribeLinks, new());
+        await calls.RunAsync(HealthOperations.ListUnconfirmedBrokers, new());
         await calls.RunAsync(HealthOperations.DescribeDiagnostics, new(calls.Entry));
         await calls.RunAsync(AccessOperations.ListDependencies, new());
         await calls.RunAsync(QueueOperations.DescribeUsage, new(step.Name));

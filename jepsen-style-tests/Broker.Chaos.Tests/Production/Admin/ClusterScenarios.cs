@@ -52,6 +52,8 @@ internal static class ClusterScenarios
             string.Join('\n', (await run.RunAsync(HealthOperations.Check, new(), Cluster(Describe))).Problems));
         await ExpectAsync(0, () => CountBlockersAsync(Last));
         Assert.NotEqual(0, await CountBlockersAsync(new(1), new(2)));
+        await ExpectAsync(0, async () =>
+            (await run.RunAsync(HealthOperations.ListUnconfirmedBrokers, new())).Brokers.Count);
         var links = await run.RunAsync(HealthOperations.DescribeLinks, new(), Cluster(Describe));
         Assert.Equal(ProductionCluster.Brokers, links.DistinctBy(link => link.From).Count());
         ReplicasResponse found = await run.RunAsync(

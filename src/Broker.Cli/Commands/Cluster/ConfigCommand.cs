@@ -47,6 +47,7 @@ internal sealed class ConfigCommand : ClientCommand
         string[] changed = [.. configs.Keys, .. deleted];
         if (changed.Length > 0)
             await client.BrokerConfigs.AlterAsync(broker, configs, deleted, token);
+        HasChangedRules = changed.Length > 0;
         foreach (string name in configs.Keys.Where(name => DynamicSettings.Find(name) is { HasEffect: false }))
             Console.Error.WriteLine($"warning: {name} is stored for Kafka's tools, but a dynamic value has no effect");
 

@@ -50,6 +50,7 @@ internal sealed class ChangePolicyCommand : ClientCommand
         bool applies = !parsed.GetValue(_dryRun) && !needsConsent;
         if (applies)
             await client.Exchanges.ChangePoliciesAsync(request, token);
+        HasChangedRules = applies && (_sets || effect.Existed);
         Print(effect, applies, parsed.GetValue(_format));
         if (request.Set is [var policy])
             await WarnOfMissingExchangesAsync(client, policy, token);

@@ -32,6 +32,7 @@ internal sealed class ConfigureGroupCommand : ClientCommand
             throw new UsageException($"{other}: use a consumer. or streams. config, or 'broker queue configure'");
         if (changes.Count > 0)
             await client.Configs.AlterAsync(ConfigResourceType.Group, group, changes, token);
+        HasChangedRules = changes.Count > 0;
 
         var configs = (await client.Configs.DescribeAsync(ConfigResourceType.Group, group, token))
             .Where(each => IsOfGroup(each.Name));

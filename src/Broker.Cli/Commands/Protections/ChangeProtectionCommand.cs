@@ -30,6 +30,7 @@ internal sealed class ChangeProtectionCommand : ClientCommand
         (bool changed, int topics, Protection? remaining) = await (_adds
             ? client.Protections.AddAsync(protection, token: token)
             : client.Protections.RemoveAsync(protection, token));
+        HasChangedRules = _adds || changed;
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["name"] = protection.Name, ["changed"] = changed, ["topics"] = topics });
         else if (_adds)

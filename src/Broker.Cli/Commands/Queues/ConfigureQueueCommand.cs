@@ -49,6 +49,7 @@ internal sealed class ConfigureQueueCommand : ClientCommand
 
         if (all.Count > 0)
             await client.Queues.ConfigureAsync(group, all, token);
+        HasChangedRules = all.Count > 0;
         var configs = await client.Queues.DescribeConfigsAsync(group, token);
         QueuePolicies? policies = await DescribePoliciesAsync(client, group, token);
 

@@ -59,6 +59,7 @@ internal sealed class CreateQueueCommand : ClientCommand
             settings = settings with { MaxBytes = limit };
 
         bool isNew = await client.Queues.CreateAsync(name, settings, token);
+        HasChangedRules = isNew && settings.ConvertTopic;
         if (parsed.GetValue(_format) == OutputFormat.Json)
             Json.Print(new JsonObject { ["name"] = name, ["created"] = isNew });
         else

@@ -115,6 +115,7 @@ internal sealed class ApplyCommand : ClientCommand
 
         string next = parsed.GetValue(_save) is { } saved ? $"`broker apply {saved} --yes`" : "with --yes";
         bool failed = applies && !await plan.ApplyAsync();
+        HasChangedRules = plan.Changes.Any(change => change.IsApplied && ChangesRules(change, plan.Options));
         foreach (string line in failed ? PlanOutput.Failures(plan) : [])
             await Console.Error.WriteLineAsync($"broker: {line}");
         if (!isText)
@@ -125,6 +126,13 @@ internal sealed class ApplyCommand : ClientCommand
             throw new UsageException("the plan discards data, so it can be neither saved nor applied");
         ExitCode = failed ? 1 : checks && plan.Changes.Length > 0 ? Drifted : 0;
     }
+
+    /// <summary>No broker has older rules for a new topic or queue.</summary>
+    private static bool ChangesRules(Change change, PlanOptions options) =>
+        change.Kind == ResourceKinds.Topics || change.Kind == ResourceKinds.Queues
+            ? change.Action == ChangeAction.Update || options.ConvertsTopics
+            : change.Kind.Configs is not null || change.Kind == ResourceKinds.Policies
+                || change.Kind == ResourceKinds.Protections;
 
     private async Task<SetupPlan> PlanAsync(
         BrokerClient client, ParseResult parsed, PlanOptions options, CancellationToken token)

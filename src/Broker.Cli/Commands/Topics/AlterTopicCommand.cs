@@ -50,6 +50,7 @@ internal sealed class AlterTopicCommand : ClientCommand
 
         var configs = changes.Where(each => each.Value is not null).ToDictionary();
         await client.Admin.AlterTopicConfigsAsync(name, configs, [.. deleted.Distinct()], token);
+        HasChangedRules = true;
         IReadOnlyDictionary<string, string?> now = await client.Admin.DescribeTopicConfigsAsync(name, token);
         if (parsed.GetValue(_format) == OutputFormat.Json)
         {

@@ -21,6 +21,10 @@ public static class HealthOperations
     public static AdminOperation<DiagnosticsRequest, DiagnosticsResponse> DescribeDiagnostics { get; } =
         new("DescribeDiagnostics", Json.DiagnosticsRequest, Json.DiagnosticsResponse) { IsIdempotent = true };
 
+    /// <summary>Unlike the others, it needs the metadata quorum, and no ACL.</summary>
+    public static AdminOperation<HealthRequest, UnconfirmedBrokers> ListUnconfirmedBrokers { get; } =
+        new("ListUnconfirmedBrokers", Json.HealthRequest, Json.UnconfirmedBrokers) { IsIdempotent = true };
+
     private static HealthJson Json => HealthJson.Default;
 }
 
@@ -37,4 +41,5 @@ public static class HealthOperations
 [JsonSerializable(typeof(ReplicasResponse))]
 [JsonSerializable(typeof(DiagnosticsRequest))]
 [JsonSerializable(typeof(DiagnosticsResponse))]
+[JsonSerializable(typeof(UnconfirmedBrokers))]
 internal sealed partial class HealthJson : JsonSerializerContext;

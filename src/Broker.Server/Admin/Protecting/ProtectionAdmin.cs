@@ -95,9 +95,5 @@ internal sealed class ProtectionAdmin(
             call, change.IsProtected ? "AddProtection" : "RemoveProtection",
             Resource.Topic(change.IsPrefix ? $"{change.Name}*" : change.Name), code);
         AdminException.ThrowIfFailed(code, message);
-
-        // Partition leaders and coordinators check their own images.
-        if (controller.Lease is { } lease)
-            await lease.SupersedeAsync(cluster.Image.Index, cluster.IsAlive, call.Cancellation);
     }
 }

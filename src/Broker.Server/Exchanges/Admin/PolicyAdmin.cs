@@ -44,7 +44,8 @@ internal sealed class PolicyAdmin(TopologyService topology, TopologyLog log, Top
             return new(effects);
         if (changes.Where((_, i) => effects[i].Changed).ToArray() is [_, ..] needed)
             await log.ChangePoliciesAsync(call, needed);
-        await log.PublishAsync(call);
+        else
+            await log.PublishAsync(call);
         return new(effects);
     }
 

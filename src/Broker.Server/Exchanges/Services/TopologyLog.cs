@@ -123,7 +123,7 @@ internal sealed class TopologyLog(
             return;
         }
 
-        await lease.SupersedeAsync(image.Index, cluster.IsAlive, call.Cancellation);
+        await lease.SupersedeAsync(image.Index, call.Cancellation);
         _published = new(image.Topology, image.Totals);
     }
 

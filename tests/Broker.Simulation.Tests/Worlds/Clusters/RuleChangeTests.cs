@@ -1,0 +1,134 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Protocol;
+using Broker.Protocol.Admin.Health;
+using Broker.Protocol.Admin.Protecting;
+using Broker.Server.Controller;
+using Broker.Server.Controller.Messages;
+using Broker.Server.Services.Configs;
+using Xunit;
+
+namespace Broker.Simulation.Tests.Worlds.Clusters;
+
+/// <summary>How long a change waits for other brokers, in simulated time.</summary>
+[Trait("Tier", "Default")]
+public sealed class RuleChangeTests
+{
+    private const string Name = "jobs";
+
+    private static readonly string[] Kinds = ["topic", "group", "broker", "protection"];
+
+    [Theory]
+    [InlineData("cut")]
+    [InlineData("reject")]
+    public void A_change_of_rules_outlasts_the_lease_of_a_broker_that_misses_it(string fault)
+    {
+        foreach (string kind in Kinds)
+        {
+            using var cluster = new Cluster();
+            cluster.Inject(fault);
+            cluster.Change("topic", validateOnly: true);
+            Assert.True(cluster.VictimHasLease);
+
+            cluster.Change(kind);
+
+            Assert.False(cluster.VictimHasLease, kind);
+            Assert.Equal([cluster.Victim], cluster.ListUnconfirmed());
+        }
+    }
+
+    [Theory]
+    [InlineData("none")]
+    [InlineData("kill")]
+    [InlineData("freeze")]
+    [InlineData("cut")]
+    [InlineData("reject")]
+    public void A_broker_that_has_long_been_fenced_is_named_and_delays_no_change(string fault)
+    {
+        using var cluster = new Cluster();
+        cluster.Inject(fault);
+        cluster.World.World.RunFor(TimeSpan.FromSeconds(10));
+        for (int second = 0; second < 20; second++)
+        {
+            Assert.InRange(cluster.Change(Kinds[second % Kinds.Length]), TimeSpan.Zero, ImageLease.Duration / 2);
+            cluster.World.World.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(fault == "none" ? [] : [cluster.Victim], cluster.ListUnconfirmed());
+    }
+
+    [Fact]
+    public void Policies_are_rules_but_the_configs_of_a_new_queue_replace_none()
+    {
+        CreateTopics create = new([new(Name, TopicId.Empty, 1, 3, [], [])], ValidateOnly: false);
+
+        Assert.False(PeerWaits.ChangesRules(new AtomicChange([Configure(Name), create])));
+        Assert.True(PeerWaits.ChangesRules(new AtomicChange([Configure("other"), create])));
+        Assert.True(PeerWaits.ChangesRules(new AtomicChange([new ChangePolicies([])])));
+
+        static AlterGroupConfigs Configure(string group) => new(new(group, true, [], default!), ValidateOnly: false);
+    }
+
+    private sealed class Cluster : IDisposable
+    {
+        private readonly BrokerId _entry;
+        private int _value = 30_000;
+
+        public Cluster()
+        {
+            World.Create(Name, isQueue: false);
+            BrokerId controller = World.World.Seats[0].Cluster!.Controller;
+            BrokerId[] others = [.. World.World.Seats.Select(seat => seat.Id).Where(id => id != controller)];
+            (_entry, Victim) = (others[0], others[1]);
+            World.World.RunFor(TimeSpan.FromSeconds(3));
+        }
+
+        public RoutedWorld World { get; } = new();
+
+        public BrokerId Victim { get; }
+
+        public bool VictimHasLease =>
+            ((ControllerClient)World.World.Seat(Victim).Node!.Services!.Controller).Lease!.IsHeld;
+
+        public void Inject(string fault)
+        {
+            var world = World.World;
+            if (fault == "kill")
+                world.Seat(Victim).Kill();
+            if (fault == "freeze")
+                world.Seat(Victim).Life.PausedUntil = world.Queue.Now + TimeSpan.FromMinutes(5).Ticks;
+            foreach (var other in world.Seats.Where(seat => seat.Id != Victim && fault is "cut" or "reject"))
+            {
+                world.Network.Block(Victim, other.Id, rejects: fault == "reject");
+                world.Network.Block(other.Id, Victim, rejects: fault == "reject");
+            }
+        }
+
+        public TimeSpan Change(string kind, bool validateOnly = false)
+        {
+            long began = World.World.Queue.Now;
+            if (kind == "topic")
+                Alter(ConfigResource.Topic, Name, "retention.ms");
+            else if (kind == "group")
+                Alter(ConfigResource.Group, Name, "share.record.lock.duration.ms");
+            else if (kind == "broker")
+                Alter(ConfigResource.Broker, "", "log.retention.ms");
+            else
+                World.Finish(World.Start(_entry, ProtectionOperations.Add, new(new($"p{_value++}", false))));
+            return TimeSpan.FromTicks(World.World.Queue.Now - began);
+
+            void Alter(sbyte type, string name, string key)
+            {
+                ConfigResource resource = new(type, name, false, [new(key, ConfigOperation.Set, $"{_value++}")]);
+                ConfigAlteration configs = World.World.Seat(_entry).Node!.Services!.ConfigAlteration;
+                var results = World.Run(_entry, () => configs.AlterAsync(RoutedWorld.Caller, [resource], validateOnly));
+                Assert.Equal((ErrorCode.None, null), results[0]);
+            }
+        }
+
+        public IReadOnlyList<BrokerId> ListUnconfirmed() =>
+            World.Finish(World.Start(_entry, HealthOperations.ListUnconfirmedBrokers, new())).Brokers;
+
+        public void Dispose() => World.Dispose();
+    }
+}
