@@ -32,7 +32,7 @@ internal static class StoredBatches
     public static long TimestampOf(in RecordBatchHeader header, long delta) =>
         header.Attributes.IsLogAppendTime ? header.MaxTimestamp : header.BaseTimestamp + delta;
 
-    /// <summary>False for control batches and those of aborted transactions.</summary>
+    /// <summary>False for empty and control batches, and those of aborted transactions.</summary>
     public static bool IsDeliverable(in RecordBatchHeader header, IReadOnlyList<AbortedTransaction> aborted)
     {
         for (int i = 0; header.Attributes.IsTransactional && i < aborted.Count; i++)
@@ -42,7 +42,7 @@ internal static class StoredBatches
                 return false;
         }
 
-        return !header.Attributes.IsControl;
+        return !header.Attributes.IsControl && header.RecordCount > 0;
     }
 
     /// <summary>Where every eighth record of an uncompressed batch starts, from the end of its header.</summary>

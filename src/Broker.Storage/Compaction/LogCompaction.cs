@@ -21,7 +21,9 @@ public sealed class LogCompaction : IDisposable
     private readonly long _segmentBytes;
     private readonly IEnumerator<CompactionStep> _steps;
     private CompactedSegment? _ready;
-    private LogIndex _lastData;
+
+    /// <summary>The offset after <see cref="MappedTo"/>. An earlier pass may have mapped the batch before it.</summary>
+    private Offset _mappedEnd;
 
     /// <param name="segments">All closed segments that may be compacted, from the start of the log.</param>
     /// <param name="from">The first entry that no pass has mapped.</param>
@@ -104,14 +106,9 @@ public sealed class LogCompaction : IDisposable
 
     private bool TryMap(in LogEntry entry)
     {
-        if (entry.Kind is EntryKind.Data)
-        {
-            if (!_policy.TryMap(entry))
-                return false;
-            _lastData = entry.Index;
-        }
-
-        MappedTo = entry.LastIndex;
+        if (entry.Kind is EntryKind.Data && !_policy.TryMap(entry))
+            return false;
+        (MappedTo, _mappedEnd) = (entry.LastIndex, entry.NextOffset);
         return true;
     }
 
@@ -165,7 +162,7 @@ public sealed class LogCompaction : IDisposable
         }
 
         CompactionVerdict verdict = entry.Kind is EntryKind.Data
-            ? _policy.Clean(entry, isLast: entry.Index == _lastData)
+            ? _policy.Clean(entry, isLast: entry.NextOffset == _mappedEnd)
             : CompactionVerdict.Drop;
         if (verdict.Payload is { } payload)
             into.Replace(entry, payload, verdict.MaxTimestamp);

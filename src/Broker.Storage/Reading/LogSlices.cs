@@ -47,6 +47,9 @@ public sealed class LogSlices : IDisposable
     /// <summary>The offset of the first batch.</summary>
     public Offset FirstOffset { get; private set; }
 
+    /// <summary>The offset after the last batch. Below <see cref="NextOffset"/> if a hole follows it.</summary>
+    internal Offset BatchesEnd { get; private set; }
+
     /// <summary>The entries of a read of frames, in order.</summary>
     public IReadOnlyList<LogEntry> Frames => _frames;
 
@@ -68,7 +71,7 @@ public sealed class LogSlices : IDisposable
         Bytes = 0;
         Entries = 0;
         LastIndex = LogIndex.Zero;
-        NextOffset = FirstOffset = Offset.Zero;
+        NextOffset = FirstOffset = BatchesEnd = Offset.Zero;
     }
 
     public void Dispose() => Clear();
@@ -102,7 +105,7 @@ public sealed class LogSlices : IDisposable
     {
         (_pieces, other._pieces) = (other._pieces, _pieces);
         (_held, other._held) = (other._held, _held);
-        (_reserved, Bytes, Entries) = (other._reserved, other.Bytes, other.Entries);
+        (_reserved, Bytes, Entries, BatchesEnd) = (other._reserved, other.Bytes, other.Entries, other.BatchesEnd);
         (FirstOffset, NextOffset, LastIndex) = (other.FirstOffset, other.NextOffset, other.LastIndex);
     }
 
@@ -116,7 +119,7 @@ public sealed class LogSlices : IDisposable
             _reserved += Budget is null ? 0 : owner.Capacity;
         }
 
-        (FirstOffset, NextOffset, _lastEnd) = (Bytes == 0 ? first : FirstOffset, next, -1);
+        (FirstOffset, NextOffset, BatchesEnd, _lastEnd) = (Bytes == 0 ? first : FirstOffset, next, next, -1);
         _pieces.Add(batches);
         Bytes += batches.Length;
     }
@@ -160,6 +163,7 @@ public sealed class LogSlices : IDisposable
         _lastEnd = end;
         if (Entries == 0)
             FirstOffset = entry.Offset;
+        BatchesEnd = entry.NextOffset;
         Entries++;
         Bytes += end - start;
         Skip(entry);

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions;
+using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Broker.Tiering.Backups;
 
@@ -70,7 +71,7 @@ internal static class LogEntries
     public static void AppendGap(this PartitionLog log, Term term, Offset next, long timestamp)
     {
         while (log.NextOffset < next)
-            log.AppendBatch(term, RestoredBatches.Empty(next - log.NextOffset, timestamp));
+            log.AppendBatch(term, EmptyBatch.Create(next - log.NextOffset, timestamp));
     }
 
     public static void WriteAll(this PartitionLog log)

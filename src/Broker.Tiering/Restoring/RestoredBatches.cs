@@ -5,22 +5,9 @@ using static Broker.Protocol.Records.RecordBatchLayout;
 
 namespace Broker.Tiering.Restoring;
 
-/// <summary>The record batches that a restore makes up or changes.</summary>
+/// <summary>The record batches that a restore changes.</summary>
 internal static class RestoredBatches
 {
-    /// <summary>Takes offsets, as many as a batch can, and has no records, like one that compaction leaves.</summary>
-    public static byte[] Empty(long offsets, long timestamp)
-    {
-        byte[] batch = new byte[HeaderSize];
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(BatchLength), HeaderSize - LogOverhead);
-        batch[Magic] = CurrentMagic;
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(LastOffsetDelta), (int)Math.Min(offsets, int.MaxValue) - 1);
-        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(BaseTimestamp), timestamp);
-        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(MaxTimestamp), timestamp);
-        RemoveProducer(batch);
-        return batch;
-    }
-
     /// <summary>Takes committed records out of their transaction, so that a later abort cannot hide them.</summary>
     public static ReadOnlySpan<byte> Committed(ReadOnlySpan<byte> batch)
     {

@@ -1,5 +1,6 @@
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues;
 using Broker.Server.Queues.State;
 using Broker.Storage;
@@ -67,7 +68,7 @@ internal sealed class PartitionRefill(Replica replica, Term term, CancellationTo
     private async Task SkipToAsync(Offset offset, long timestamp)
     {
         while (_next < offset)
-            await ProposeAsync(new RefillProposal(RestoredBatches.Empty(offset - _next, timestamp), _next, term));
+            await ProposeAsync(new RefillProposal(EmptyBatch.Create(offset - _next, timestamp), _next, term));
     }
 
     private async Task ProposeAsync(RefillProposal proposal)

@@ -21,6 +21,7 @@ internal sealed class PartitionBench : IDisposable
     private readonly Deadlines _deadlines;
     private readonly ITransactionVerifier? _verifier;
     private readonly ResourceLimits? _limits;
+    private readonly IRemoteReads? _remote;
 
     public PartitionBench(int minInSync = 1)
         : this(TopicSettings.Default with { MinInSyncReplicas = minInSync })
@@ -28,8 +29,11 @@ internal sealed class PartitionBench : IDisposable
     }
 
     /// <param name="verifier">Answers what a leader asks of transactions; null: there are none.</param>
-    public PartitionBench(TopicSettings settings, ITransactionVerifier? verifier = null, ResourceLimits? limits = null)
+    public PartitionBench(
+        TopicSettings settings, ITransactionVerifier? verifier = null, ResourceLimits? limits = null,
+        IRemoteReads? remote = null)
     {
+        _remote = remote;
         _limits = limits;
         _verifier = verifier;
         _deadlines = new Deadlines(Time);
@@ -134,6 +138,7 @@ internal sealed class PartitionBench : IDisposable
             Decompression = _limits is null ? null : _diskReads,
             Limits = _limits ?? ResourceLimits.Unlimited,
             HasLostMajority = _ => HasLostMajority,
+            RemoteReads = _remote,
             Verifier = _verifier,
             Image = () => Image,
             Time = Time,

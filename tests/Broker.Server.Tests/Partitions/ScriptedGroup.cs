@@ -26,6 +26,7 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
     private readonly VoteJournal _journal;
     private readonly OpenFiles _open;
     private readonly PartitionLog _log;
+    private readonly FlushPlanner _planner;
     private IReplicaStateMachine? _machine;
 
     public ScriptedGroup()
@@ -34,6 +35,7 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
         foreach (string path in (string[])["/votes", "/log"])
             disk.CreateDirectory(path);
         _journal = VoteJournal.Create(disk, "/votes", Life);
+        _planner = new FlushPlanner(disk, "/log");
         _open = new OpenFiles(disk);
         var resources = new LogResources
         {
@@ -76,6 +78,10 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
     public LogIndex LastIndex => _log.LastIndex;
 
     public Offset LogStart => _log.LogStartOffset;
+
+    public Offset EvictedBelow { get; set; }
+
+    public Offset LocalStart => Offset.Max(LogStart, EvictedBelow);
 
     public Offset CompactedBelow { get; set; }
 
@@ -124,6 +130,28 @@ internal sealed class ScriptedGroup : IPartitionReplica, IDisposable
                 Append(step.Entry);
             if (step.Kind != ProposalStepKind.Done)
                 WaitersOf(step.Index).Add(proposal);
+        }
+    }
+
+    /// <summary>Starts a new term, and compacts the entries of the earlier ones.</summary>
+    public void Compact(ICompactionPolicy policy)
+    {
+        _log.Configure(LogOptions.Default with { SegmentBytes = 1 });
+        Lead(Status.Term.Value + 1);
+        while (_log.HasPending)
+        {
+            WriteOutcome written = _log.WritePending();
+            _log.CollectDirty(_planner);
+            _planner.Flush();
+            _log.Flushed(written);
+        }
+
+        _log.WriteCheckpoint(_log.LastIndex, Status.Term, [1]);
+        using LogCompaction pass = _log.BeginCompaction(policy, _log.LastIndex, long.MaxValue)!;
+        while (pass.TryStep(out CompactionStep step))
+        {
+            if (step.Ready is { } ready)
+                _log.Adopt(ready);
         }
     }
 

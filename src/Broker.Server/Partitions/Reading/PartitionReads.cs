@@ -1,4 +1,5 @@
 using Broker.Model;
+using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Partitions.Remote;
 using Broker.Server.Partitions.Transactions;
@@ -149,6 +150,24 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             : null;
     }
 
+    /// <summary>
+    /// A consumer advances only by the batches that it gets. If compaction left none at the limit, this adds an empty
+    /// one, where possible with the last records: kafka-python 2.0.2 fails on a response with only an empty batch.
+    /// </summary>
+    /// <param name="reached">The read has returned all batches below this offset.</param>
+    private static void CloseTrailingGap(IPartitionReplica replica, in ReadRange range, Offset reached, LogSlices read)
+    {
+        if (reached < range.Limit || Offset.Max(range.From, read.BatchesEnd) >= range.Limit)
+            return;
+        if (read.Bytes + RecordBatchLayout.HeaderSize > range.MaxBytes && (read.Bytes > 0 || !range.AtLeastOne))
+            return;
+
+        Offset last = range.Limit - 1;
+        byte[] batch = EmptyBatch.Create(offsets: 1, timestamp: -1);
+        RecordBatchStamp.Stamp(batch, last, replica.EpochOf(last));
+        read.AddBatches(batch, owner: null, last, range.Limit);
+    }
+
     // A follower's records beyond its high watermark may have been acknowledged.
     private bool HasFinalEnd(IPartitionReplica replica, Offset highWatermark) =>
         resources.IsLastSurvivor(partition.Id) && (partition.HasSteppedDown || replica.NextOffset == highWatermark);
@@ -175,6 +194,9 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
             into.Clear();
             return ValueTask.FromResult(found with { Fault = PartitionFault.OffsetOutOfRange });
         }
+
+        if (read.IsDone)
+            CloseTrailingGap(replica, range, read.Next, into);
 
         // Compaction left nothing between the offset and the local part.
         if (read.IsDone && into.Bytes == 0 && read.Next >= replica.LocalStart)
@@ -222,6 +244,8 @@ internal sealed class PartitionReads(Partition partition, PartitionResources res
     private ValueTask<FetchOutcome> ConcludeAsync(
         IPartitionReplica replica, in ReadRange range, in FetchOutcome found, ReadOutcome read, LogSlices into)
     {
+        if (read == ReadOutcome.Ok)
+            CloseTrailingGap(replica, range, into.NextOffset, into);
         FetchOutcome outcome = Conclude(found, read, range, into);
         if (outcome.Fault == PartitionFault.None && MayOmitAborted(range, into))
             return new ValueTask<FetchOutcome>(ScanForAbortedAsync(found, into));

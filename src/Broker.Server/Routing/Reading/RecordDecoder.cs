@@ -63,7 +63,7 @@ internal sealed class RecordDecoder(FetchOptions options, ResourceLimits limits,
             foreach (ReadOnlyMemory<byte> batch in BatchesOf(part))
             {
                 RecordBatchHeader header = RecordBatchHeader.Read(batch.Span);
-                if (header.NextOffset.Value > next && header.RecordCount > 0
+                if (header.NextOffset.Value > next
                     && StoredBatches.IsDeliverable(header, (part as LogReadResult)?.Aborted ?? [])
                     && !TryAddBatch(call, part, batch, ref next, ref range))
                 {
