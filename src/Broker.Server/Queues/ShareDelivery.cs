@@ -22,8 +22,8 @@ internal sealed class ShareDelivery(string member, MemoryBudget budget)
     /// <summary>Set if the last read attempt stopped at records that are being downloaded.</summary>
     public Task? Download { get; set; }
 
-    /// <summary>Why the last attempt could not read from remote storage, or null.</summary>
-    public string? RemoteError { get; set; }
+    /// <summary>Why the last attempt could not reach remote storage or the metadata quorum, or null.</summary>
+    public string? Obstacle { get; set; }
 
     public bool HasSpareMemory => budget.Used < budget.Limit / 4;
 

@@ -19,6 +19,9 @@ namespace Broker.Server.Queues;
 /// </summary>
 internal sealed class ShareReader(SharePartition share, QueueResources resources)
 {
+    private const string NeedsQuorum = "The share group needs its current config to start reading this partition, but "
+        + "the metadata quorum has no reachable leader. Start the stopped voters; see `broker cluster health`.";
+
     private const int MaxReadBytes = 2 << 20;
     private const int MaxBytesPerTurn = 32 << 20;
     private const int MaxReadsPerTurn = 256;
@@ -77,7 +80,10 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         ShareDelivery into, int maxRecords, int maxBytes, bool completesBatch)
     {
         if (!await RefreshConfigAsync())
+        {
+            into.Obstacle = NeedsQuorum;
             return PartitionFault.NotLeader;
+        }
 
         Acquisition fetch = into.Acquisition;
         bool deduplicates = share.Config.Deduplicates;
@@ -89,7 +95,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
         await _turns.EnterAsync(CancellationToken.None);
         try
         {
-            (into.Download, into.RemoteError) = (null, null);
+            (into.Download, into.Obstacle) = (null, null);
             DeliveryMachine? machine;
             using (share.Enter(out machine))
             {
@@ -223,13 +229,19 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
     /// Runs after the log end is noted. Returns whether the partition is newer than the group's use of the topic, so
     /// that all its records are new to the group; or null, and then no state is created.
     /// </param>
-    public async Task<bool> InitializeAsync(bool defaultsToEarliest, Func<Task<bool?>> register)
+    public async Task<bool> InitializeAsync(ShareDelivery into, bool defaultsToEarliest, Func<Task<bool?>> register)
     {
-        // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
         (long stable, long end) = (share.Store.EndOf(readCommitted: true), share.Store.EndOf(readCommitted: false));
-        if (await register() is not { } isNew
-            || !await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None))
+        if (await register() is not { } isNew)
             return false;
+
+        // The choice is permanent, and share.auto.offset.reset has often just been set through another broker.
+        // A queue always starts at its first job, so without the quorum it uses its last known config.
+        if (!await resources.Cluster.BarrierAsync(ConfigTimeout, CancellationToken.None) && !share.IsQueue)
+        {
+            into.Obstacle = NeedsQuorum;
+            return false;
+        }
 
         ShareGroupConfig config = share.Config;
         bool isSet = resources.Cluster.Image.ConfigsOfGroup(share.Group).ContainsKey(ShareConfigTable.AutoOffsetReset);
@@ -320,7 +332,7 @@ internal sealed class ShareReader(SharePartition share, QueueResources resources
                 FetchOutcome outcome = read.Outcome ??= await ReadAsync(ready.First, bytes, read.Slices, committedOnly);
                 if (outcome.Download is not null || outcome.Message is not null)
                 {
-                    (turn.Delivery.Download, turn.Delivery.RemoteError) = (outcome.Download, outcome.Message);
+                    (turn.Delivery.Download, turn.Delivery.Obstacle) = (outcome.Download, outcome.Message);
                     remoteFault = outcome.Fault;
                     turn.AwaitsDownload =
                         acquisition.Expires || (outcome.Download is not null && !IsOverdue(ready.First));

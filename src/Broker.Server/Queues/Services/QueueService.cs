@@ -425,6 +425,7 @@ internal sealed class QueueService(
         var registrations = parts.Select(part => part.Topic!.Name).Distinct()
             .ToDictionary(topic => topic, topic => Groups.RegisterAsync(call, round.Group, topic));
         List<Task<bool>> created = parts.ConvertAll(part => part.Share!.Reader.InitializeAsync(
+            part.Delivery,
             round.DefaultsToEarliest,
             async () => await registrations[part.Topic!.Name] is { Error: ErrorCode.None } registered
                 ? registered.Precedes(part.Share.Store.Id)
@@ -437,7 +438,7 @@ internal sealed class QueueService(
             bool isInvalid = error is ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId;
             parts[i].Error = isInvalid ? ErrorCode.InvalidRequest
                 : error == ErrorCode.PolicyViolation ? error : ErrorCode.NotLeaderOrFollower;
-            parts[i].Message = message;
+            parts[i].Message = message ?? parts[i].Delivery.Obstacle;
         }
     }
 
@@ -469,7 +470,7 @@ internal sealed class QueueService(
 
             isBusy |= fault == PartitionFault.Busy;
             part.Error = fault == PartitionFault.Busy ? ErrorCode.None : FaultCode.OfRead(fault);
-            part.Message = part.Error == ErrorCode.None ? null : part.Delivery.RemoteError ?? part.Message;
+            part.Message = part.Error == ErrorCode.None ? null : part.Delivery.Obstacle ?? part.Message;
             records -= part.Delivery.Acquisition.Count;
             bytes -= part.Delivery.Bytes;
 

@@ -74,7 +74,11 @@ internal sealed class ShareGroupService(
                 new(result.Error, "The groups budget is full. Delete unused groups, or raise budget.groups.bytes."),
             ErrorCode.GroupIdNotFound =>
                 new(result.Error, $"Group '{group}' is not a share group; use another group id."),
-            _ => new(ErrorCode.CoordinatorNotAvailable, result.Message),
+            _ => new(
+                ErrorCode.CoordinatorNotAvailable,
+                $"The first read of share group '{group}' needs its coordinator. "
+                + (result.Message ?? $"Its partition of {InternalTopics.ConsumerOffsets} has no reachable leader.")
+                + " Start the stopped brokers; see `broker cluster health`."),
         };
 
         async Task<ShareRegistration> TryOnceAsync()

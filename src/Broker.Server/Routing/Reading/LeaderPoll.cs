@@ -42,6 +42,9 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
     private bool _isDownloading;
     private RouteError? _storageError;
 
+    /// <summary>Why a leader that responded in the last pass could not serve a partition.</summary>
+    private string? _obstacle;
+
     protected LeaderCalls Leaders => leaders;
 
     protected FetchOptions Options => options;
@@ -71,7 +74,7 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
                 Unavailable.Clear();
                 long until = _isDownloading ? Math.Max(end, leaders.Deadlines.After(DownloadWait)) : end;
                 (HasSkipped, _isThrottled, _needsPause) = (false, false, false);
-                (_isDownloading, _storageError) = (false, null);
+                (_isDownloading, _storageError, _obstacle) = (false, null, null);
                 await PollAsync(until, stop);
                 if (Unavailable.Count > 0 && page.Records.Count == 0 && !HasSkipped && leaders.Cluster.IsInMinority)
                     Error ??= RouteError.CutOff;
@@ -209,6 +212,8 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
                 _isDownloading |= part.IsDownloading;
                 if (part is { Error: ErrorCode.KafkaStorageError, Message: not null })
                     _storageError = part.Failure;
+                if (part.Error == ErrorCode.NotLeaderOrFollower)
+                    _obstacle ??= part.Message;
                 if (call.MayRepeat(part))
                     _needsPause |= Unavailable.Add(part.Index);
                 else
@@ -227,6 +232,7 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
         return new FetchResult([], Error ?? _storageError ?? (_isDownloading ? SlowDownload : null)
             ?? (_isThrottled ? new(ErrorCode.ThrottlingQuotaExceeded, "Other requests are using all memory.")
                 : Unavailable.Count < _polled || _polled == 0 ? null
-                : new(ErrorCode.LeaderNotAvailable, $"Partition {Unavailable.Min} has no reachable leader.")));
+                : new(
+                    ErrorCode.LeaderNotAvailable, _obstacle ?? $"Partition {Unavailable.Min} has no reachable leader.")));
     }
 }
