@@ -176,6 +176,12 @@ public sealed record ExchangeTopology
     internal ExchangeTopology RemoveTransient(Func<QueueDeclaration, bool> isLost) => QueuesById.Values
         .Where(queue => queue.IsTransient && isLost(queue)).Aggregate(this, (all, queue) => all.RemoveTarget(queue.Id));
 
+    /// <summary>Keeps the auto-delete exchanges, which no client could declare again without the quorum.</summary>
+    internal ExchangeTopology WithoutQueuesOf(BrokerId[] owners) => QueuesById.Values
+        .Where(queue => owners.Contains(queue.Owner)).SelectMany(queue => BindingsTo(queue.Id))
+        .Aggregate(this, (all, binding) => all.Set(binding, isBound: false))
+        .RemoveTransient(queue => owners.Contains(queue.Owner));
+
     private static IEnumerable<T> InOrder<T>(IEnumerable<KeyValuePair<Scoped, T>> all) => all
         .OrderBy(each => each.Key.Host, StringComparer.Ordinal).ThenBy(each => each.Key.Name, StringComparer.Ordinal)
         .Select(each => each.Value);

@@ -120,6 +120,8 @@ internal sealed class ClusterView(
 
     public bool IsUnreachable(BrokerId broker) => liveness.Of(broker).IsUnreachable;
 
+    public bool HasExited(BrokerId broker) => liveness.Of(broker).HasExited;
+
     public bool HasStalledDisk(BrokerId broker) => hasStalledDisk?.Invoke(broker) == true;
 
     public bool WasAliveLately(BrokerId broker) => liveness.Of(broker).IsListed;

@@ -66,6 +66,9 @@ public interface IClusterView
     /// </summary>
     bool IsAlive(BrokerId broker);
 
+    /// <inheritdoc cref="Liveness.PeerVerdict.HasExited"/>
+    internal bool HasExited(BrokerId broker) => false;
+
     /// <summary>Whether the broker is known to have a hung or slow disk, or to be demoted.</summary>
     bool HasStalledDisk(BrokerId broker) => false;
 

@@ -80,7 +80,12 @@ internal sealed class CallerAccess(CallContext caller, IClusterView cluster, Aut
     public Routed<Destination> Refresh(Destination destination, AclOperation operation)
     {
         if (destination.Owner is not null)
-            return Authorize(operation, Resource.Topic(destination.Name)) ?? new Routed<Destination>(destination, null);
+        {
+            return Authorize(operation, Resource.Topic(destination.Name)) is { } denial ? denial
+                : !LostQueues.Contains(cluster, destination.Id) ? new Routed<Destination>(destination, null)
+                : new RouteError(ErrorCode.UnknownTopicOrPartition, "The queue ended with its broker.");
+        }
+
         (TopicImage? topic, RouteError? error) = Find(destination, operation);
         int count = topic?.Partitions.Count ?? 0;
         return error ?? new Routed<Destination>(

@@ -22,7 +22,12 @@ internal static class FailureDetector
             : signs.Has(SessionExpired) && contact != PeerContact.Relayed ? PeerState.Silent
             : signs.Has(ProcessImpaired) ? PeerState.Impaired
             : PeerState.Serving;
-        return new PeerVerdict(state, contact, IsListed: isAlive || signs.Has(SessionLost));
+        bool isReplaced = contact >= PeerContact.Relayed && signs.Has(ProcessAbsent);
+        return new PeerVerdict(state, contact, IsListed: isAlive || signs.Has(SessionLost))
+        {
+            HasExited = (hasEnded && (contact <= PeerContact.Exited || isReplaced))
+                || (isCutOff && signs.Has(SuccessorServes)),
+        };
     }
 
     /// <param name="isLeftOut">For a broker session, other brokers have had two-way links and this one none.</param>

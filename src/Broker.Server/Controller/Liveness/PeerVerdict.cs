@@ -48,6 +48,12 @@ internal enum PeerContact
 /// <param name="IsListed">Metadata responses list the peer: it is alive, or was until a moment ago.</param>
 internal readonly record struct PeerVerdict(PeerState State, PeerContact Contact, bool IsListed)
 {
+    /// <summary>
+    /// The process that the metadata lists has certainly ended, though a later one may be serving. Neither silence nor
+    /// refused connections prove that.
+    /// </summary>
+    public bool HasExited { get; init; }
+
     public bool IsAlive => State >= PeerState.Silent;
 
     /// <summary>The peer may be working with other brokers, and cannot work with this one.</summary>

@@ -4,6 +4,7 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
+using Broker.Server.Controller;
 using Broker.Server.Exchanges.Services;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Routing;
@@ -42,7 +43,7 @@ internal sealed class QueueDirectory(
         { Owner: null } => Image.FindTopic(target.Id) is not null,
         { Name: TopologyNames.DirectReplyTo, Owner: { } owner } =>
             owner == leaders.Cluster.Self || leaders.Cluster.IsAlive(owner),
-        _ => Image.Topology.FindQueue(target.Id) is not null,
+        _ => Image.Topology.FindQueue(target.Id) is not null && !LostQueues.Contains(leaders.Cluster, target.Id),
     };
 
     /// <summary>Whether a call has failed because its queue is deleted. Only a topic's leader can lag.</summary>

@@ -78,6 +78,8 @@ internal sealed class QueueDeclarer(
         }
     }
 
+    public bool IsLost(QueueDeclaration queue) => LostQueues.Contains(cluster, queue.Id);
+
     /// <summary>Waits for the outcome if the queue is being deleted, or its broker is about to be fenced.</summary>
     public async ValueTask<bool> StaysAsync(CallContext call, QueueDeclaration queue)
     {
@@ -86,13 +88,15 @@ internal sealed class QueueDeclarer(
             : await watch.UntilAsync(image => !IsEnding(image) || !Exists(image), call.Timeout, call.Cancellation);
         return isDecided
             ? Exists(log.Image)
-            : throw new ReplyException(
-                ReplyCode.InternalError, $"{queue} is being deleted, or its broker is unreachable; try again");
+            : throw new ReplyException(ReplyCode.InternalError, IsLost(queue)
+                ? $"{queue} ended with its broker, and declaring it needs the metadata quorum; start the stopped voters"
+                : $"{queue} is being deleted, or its broker is unreachable; try again");
 
         bool Exists(ClusterImage image) => image.FindQueue(queue.VirtualHost, queue.Name)?.Id == queue.Id;
 
         bool IsEnding(ClusterImage image) => queue.IsTransient
-            ? queue.Owner != cluster.Self && (!cluster.IsAlive(queue.Owner) || cluster.IsUnreachable(queue.Owner))
+            ? IsLost(queue) || (queue.Owner != cluster.Self
+                && (!cluster.IsAlive(queue.Owner) || cluster.IsUnreachable(queue.Owner)))
             : image.QueueDeletions.GetValueOrDefault(queue.Topic)?.Topic == queue.Id;
     }
 

@@ -22,6 +22,7 @@ internal sealed class TopologyLog(
     private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Turns _renewal = new(1);
+    private readonly LostQueues _lost = new(cluster);
 
     /// <summary>An image that all brokers have reached.</summary>
     private volatile Published? _published;
@@ -30,6 +31,9 @@ internal sealed class TopologyLog(
     private long _leaderlessTerm = -1;
 
     public ClusterImage Image => cluster.Image;
+
+    /// <summary>The image for routing. While the lease holds, the controller removes the lost queues.</summary>
+    public ClusterImage Routes => lease.IsHeld ? Image : _lost.ExcludeFromImage();
 
     /// <summary>Without a metadata leader nothing can change, unless an unreachable broker is one.</summary>
     public bool IsCurrent => lease.IsHeld || (watch.Leadership is var known && known.Leader == BrokerId.None

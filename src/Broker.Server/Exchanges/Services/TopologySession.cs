@@ -60,7 +60,7 @@ internal sealed class TopologySession(
     public RouteTarget[] Route(
         string exchange, string routingKey, FieldTable headers, IRoutedProperties? properties = null)
     {
-        ClusterImage image = log.Image;
+        ClusterImage image = log.Routes;
         if (exchange != "")
             access.RequireExchange(caller, AclOperation.Write, host, exchange);
         if (FindExchange(image, exchange) is { IsInternal: true } hidden)
@@ -155,8 +155,12 @@ internal sealed class TopologySession(
     /// <summary>Null if there is no such queue.</summary>
     public async ValueTask<QueueDeclaration?> TryFindQueueAsync(string name, AclOperation operation)
     {
-        if (await LookUpAsync(Strip(name), operation) is not { } queue || !await queues.StaysAsync(caller, queue))
+        if (await LookUpAsync(Strip(name), operation) is not { } queue || queues.IsLost(queue)
+            || !await queues.StaysAsync(caller, queue))
+        {
             return null;
+        }
+
         queues.RequireOwner(queue, Volatile.Read(ref _connection));
         return queue;
     }

@@ -136,7 +136,8 @@ internal sealed class LeaderCalls(
 
     /// <summary>Whether the call's topic or queue may exist. Only its owner knows a direct reply-to queue.</summary>
     public bool Exists(RoutedCall call) => call.Owner is { } owner
-        ? cluster.IsAlive(owner) || cluster.Image.Topology.FindQueue(call.Topic) is not null
+        ? (cluster.IsAlive(owner) || cluster.Image.Topology.FindQueue(call.Topic) is not null)
+            && !LostQueues.Contains(cluster, call.Topic)
         : cluster.Image.FindTopic(call.Topic) is not null;
 
     private BrokerId LeaderOf(RoutedCall call, int partition) =>

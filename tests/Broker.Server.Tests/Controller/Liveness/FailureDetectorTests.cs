@@ -42,6 +42,20 @@ public sealed class FailureDetectorTests
         Assert.Equal($"{situation}: {verdict}", $"{situation}: {state} {contact}{(isListed ? " listed" : "")}");
     }
 
+    [Theory]
+    [InlineData(true, "ProcessEnded, ProcessAbsent, Closed, Exited")]
+    [InlineData(true, "SelfIsCutOff, ProcessAbsent, Closed, ExitReported")]
+    [InlineData(true, "ProcessEnded, ProcessAbsent, Outbound")]
+    [InlineData(true, "SelfIsCutOff, SuccessorServes, Outbound, Inbound")]
+    [InlineData(false, "SelfIsCutOff, SessionExpired")]
+    [InlineData(false, "SelfIsCutOff, ProcessEnded, ProcessAbsent, Closed")]
+    [InlineData(false, "SelfIsCutOff, ProcessEnded, ProcessAbsent, Closed, Relayed, ProcessHeard")]
+    [InlineData(false, "ProcessAbsent, Closed, Exited")]
+    [InlineData(false, "ProcessAbsent, SuccessorServes, Outbound")]
+    public void An_exit_needs_proof(bool hasExited, string signs) => Assert.Equal(
+        hasExited,
+        FailureDetector.OfPeer(Enum.Parse<PeerSigns>(signs) | PeerSigns.Registered | PeerSigns.Dialled).HasExited);
+
     [Fact]
     public void No_observation_makes_an_unregistered_broker_alive() => Assert.DoesNotContain(
         Enumerable.Range(0, 2 * (int)Enum.GetValues<PeerSigns>().Max()).Select(bits => (PeerSigns)bits),
