@@ -52,6 +52,8 @@ internal abstract class ClientCommand : Command
     /// <summary>The client connects on first use: validate all options before calling it.</summary>
     protected abstract Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token);
 
+    protected virtual ClientOptions Adjust(ClientOptions options) => options;
+
     /// <summary>Adds <c>--watch</c> with this description, and <c>--fail-fast</c>.</summary>
     protected Watching AddWatch(string description)
     {
@@ -79,7 +81,7 @@ internal abstract class ClientCommand : Command
     private async Task<int> ConnectAndRunAsync(ParseResult parsed, CancellationToken token)
     {
         ClientOptions options = _connection =
-            ConnectionOf(parsed) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
+            Adjust(ConnectionOf(parsed)) with { WaitThroughOutage = _watching?.FailsFast(parsed) != true };
         await using BrokerClient client = BrokerClient.Create(options);
         try
         {

@@ -74,6 +74,9 @@ internal sealed class ConsumeQueueCommand : ClientCommand
         Latest,
     }
 
+    protected override ClientOptions Adjust(ClientOptions options) =>
+        options with { LoggerFactory = new RetryWarnings() };
+
     protected override async Task RunAsync(BrokerClient client, ParseResult parsed, CancellationToken token)
     {
         string topic = parsed.GetRequiredValue(_topic), group = parsed.GetValue(_group) ?? topic;

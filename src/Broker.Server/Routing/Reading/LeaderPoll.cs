@@ -233,6 +233,7 @@ internal abstract class LeaderPoll<TCall, TResult>(LeaderCalls leaders, FetchOpt
             ?? (_isThrottled ? new(ErrorCode.ThrottlingQuotaExceeded, "Other requests are using all memory.")
                 : Unavailable.Count < _polled || _polled == 0 ? null
                 : new(
-                    ErrorCode.LeaderNotAvailable, _obstacle ?? $"Partition {Unavailable.Min} has no reachable leader.")));
+                    ErrorCode.LeaderNotAvailable,
+                    _obstacle ?? $"Partition {Unavailable.Min} has no reachable leader.")));
     }
 }
