@@ -58,8 +58,12 @@ internal sealed class CompactionPass(Replica replica, LogCompaction work, ICompa
         {
             if (replica.Pin is { } pin && !await pin.WaitAsync())
                 _refused = new StorageException("a slow backup is still reading the log");
+            else if (policy is not null && !await policy.MayReplaceAsync())
+                _refused = new StorageException("the topic's compaction rules have changed, or may be stale");
             else if (!await replica.Owner.Lane.RunAsync(() => !replica.Owner.HasFailed && replica.Log.Adopt(ready)))
                 _refused = new StorageException("the log changed during compaction");
+            else
+                policy?.Replaced();
         }
         catch (Exception failure)
         {

@@ -6,5 +6,12 @@ namespace Broker.Replication;
 /// <param name="LogStart">On success, the new log start offset, at or after the requested offset.</param>
 public readonly record struct DeletionAnswer(DeletionOutcome Outcome, Offset LogStart)
 {
+    /// <summary>The number of offsets by which this request moved the log start. Equality ignores it.</summary>
+    public long Deleted { get; init; }
+
+    public bool Equals(DeletionAnswer other) => Outcome == other.Outcome && LogStart == other.LogStart;
+
+    public override int GetHashCode() => HashCode.Combine(Outcome, LogStart);
+
     internal static DeletionAnswer Failed(DeletionOutcome outcome) => new(outcome, new Offset(-1));
 }

@@ -27,10 +27,10 @@ internal sealed partial class GroupOwner
         _ = EvictAfterAsync(TakeCheckpoint(), Log.Applied, cut, evicting);
     }
 
-    public void DeleteExpired(Offset before, Func<PartitionId, Offset?> keepFrom)
+    public void DeleteExpired(Offset before, Func<PartitionId, Offset?> keepFrom, Action<Offset, Offset>? deleted)
     {
         if (!_stopped)
-            LogStarts.Expire(Offset.Min(before, keepFrom(Id) ?? before));
+            LogStarts.Expire(Offset.Min(before, keepFrom(Id) ?? before), deleted);
     }
 
     // A leader keeps what a follower is copying, or that follower would need one snapshot after another. It keeps

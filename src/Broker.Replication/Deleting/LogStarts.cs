@@ -33,8 +33,11 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
             IsUrgent ? HeldUpTo(out _) : LowestMatch(static progress => progress.HeardAt, out _), owner.Log.Applied)
         : LogIndex.Zero;
 
-    /// <inheritdoc cref="Replica.DeleteExpired"/>
-    public void Expire(Offset before)
+    /// <inheritdoc cref="GroupLog.ReportLogStart"/>
+    public void Report(LogIndex entry, Action<Offset, Offset>? deleted) => owner.Log.ReportLogStart(entry, deleted);
+
+    /// <summary>Deletes the records below an offset, also evicted ones.</summary>
+    public void Expire(Offset before, Action<Offset, Offset>? deleted)
     {
         if (before <= Now || Judge(before, out LogIndex index, out Offset offset) is not null
             || core.BeginProposal() is null)
@@ -43,10 +46,11 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
         }
 
         owner.Log.AppendLogStart(core.CurrentTerm, index, offset);
+        Report(owner.Log.Log.LastIndex, deleted);
         core.Appended(owner.Log.Log.LastIndex);
     }
 
-    public void Retain(long olderThan, long maxBytes, Offset? keepFrom = null)
+    public void Retain(long olderThan, long maxBytes, Offset? keepFrom = null, Action<Offset, Offset>? deleted = null)
     {
         if (core.Role != RaftRole.Leader || core.BeginProposal() is null)
             return;
@@ -65,6 +69,7 @@ internal sealed class LogStarts(GroupOwner owner, RaftCore core, GroupContext co
 
         owner.Log.AppendLogStart(
             core.CurrentTerm, cut.FirstIndex, Offset.Max(cut.FirstOffset, files.LogStartOffset));
+        Report(files.LastIndex, deleted);
         core.Appended(files.LastIndex);
     }
 

@@ -17,6 +17,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
     private long _ownIndex;
     private volatile bool _isDue;
     private bool _hasPending;
+    private List<(LogIndex Entry, Action<Offset, Offset> Deleted)>? _reports;
 
     public PartitionLog Log => log;
 
@@ -103,6 +104,13 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         AppendOwn(EntryKind.LogStart, term, payload);
     }
 
+    /// <summary>Calls back with the old and the new log start, if this log-start entry commits and moves it.</summary>
+    public void ReportLogStart(LogIndex entry, Action<Offset, Offset>? deleted)
+    {
+        if (deleted is not null)
+            (_reports ??= []).Add((entry, deleted));
+    }
+
     /// <summary>Applies the core's decision on a received AppendEntries. Takes ownership of the batch.</summary>
     public void Apply(in LogChange change, in RaftMessage message, EntryBatch? batch)
     {
@@ -175,7 +183,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         {
             Volatile.Write(ref _highWatermark, mark.NextOffset.Value);
             if (mark.LogStart is { } start)
-                MoveLogStart(mark.LogStartIndex, start);
+                CommitLogStart(mark, start);
         }
 
         if (commit >= KnownUpTo)
@@ -199,6 +207,7 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
 
     private void Truncate(LogIndex from)
     {
+        DropReports(from, log.LastIndex);
         // Only uncommitted entries can be truncated, and each of them has a mark with its offset.
         Offset next = _marks.TruncateFrom(from) ?? HighWatermark;
         log.TruncateFrom(from, next);
@@ -220,6 +229,21 @@ internal sealed class GroupLog(PartitionLog log, IReplicaStateMachine machine, G
         log.SetLogStart(index, offset);
         machine.LogStartMoved(offset);
         RequestMaintenance();
+    }
+
+    private void CommitLogStart(CommitMarks.Mark mark, Offset start)
+    {
+        Offset old = log.DeletedBelow;
+        MoveLogStart(mark.LogStartIndex, start);
+        if (start > old)
+            _reports?.FindLast(each => each.Entry == mark.Index).Deleted?.Invoke(old, start);
+        DropReports(LogIndex.Zero, mark.Index);
+    }
+
+    private void DropReports(LogIndex first, LogIndex last)
+    {
+        _reports?.RemoveAll(each => each.Entry >= first && each.Entry <= last);
+        _reports = _reports is [] ? null : _reports;
     }
 
     private static CommitMarks.Mark MarkOf(in LogEntry entry)

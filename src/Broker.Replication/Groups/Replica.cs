@@ -119,12 +119,23 @@ public sealed class Replica
     public void ApplyRetention(long olderThan, long maxBytes, Func<PartitionId, Offset?> keepFrom) =>
         Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes, keepFrom(Id)));
 
+    /// <summary>Applies retention, and reports what it has deleted.</summary>
+    /// <param name="deleted">Called on the group's loop with the old and the new log start, after the commit.</param>
+    public void ApplyRetention(
+        long olderThan, long maxBytes, Func<PartitionId, Offset?> keepFrom, Action<Offset, Offset> deleted) =>
+        Tell(owner => owner.LogStarts.Retain(olderThan, maxBytes, keepFrom(Id), deleted));
+
     /// <summary>
     /// Leader: deletes the records below an offset, also evicted ones, without waiting for the result.
     /// </summary>
     /// <param name="keepFrom">Called on the group's loop. Returns the first offset to keep regardless, or null.</param>
     public void DeleteExpired(Offset before, Func<PartitionId, Offset?> keepFrom) =>
-        Tell(owner => owner.DeleteExpired(before, keepFrom));
+        Tell(owner => owner.DeleteExpired(before, keepFrom, null));
+
+    /// <summary>Deletes the records below an offset, and reports what it has deleted.</summary>
+    /// <param name="deleted">Called on the group's loop with the old and the new log start, after the commit.</param>
+    public void DeleteExpired(Offset before, Func<PartitionId, Offset?> keepFrom, Action<Offset, Offset> deleted) =>
+        Tell(owner => owner.DeleteExpired(before, keepFrom, deleted));
 
     /// <summary>
     /// In any role: removes the segments that <see cref="PartitionLog.EvictionCut"/> finds from this replica's disk,

@@ -13,6 +13,7 @@ internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Propo
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private SharedBuffer? _held;
+    private long _deleted;
 
     public Task<DeletionAnswer> Answer => _answer.Task;
 
@@ -31,6 +32,7 @@ internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Propo
             return ProposalStep.Done;
         }
 
+        starts.Report(point.Index, (first, end) => _deleted = end.Value - first.Value);
         _held = SharedBuffer.Rent(Bytes);
         LogStartPayload.Write(_held.Span[EntryFrame.HeaderSize..], index, offset);
         var header = new EntryHeader
@@ -46,7 +48,7 @@ internal sealed class DeletionProposal(LogStarts starts, Offset? before) : Propo
     }
 
     protected internal override void Completed(LogIndex index) =>
-        End(new DeletionAnswer(DeletionOutcome.Done, starts.Now));
+        End(new DeletionAnswer(DeletionOutcome.Done, starts.Now) { Deleted = _deleted });
 
     protected internal override void Failed(ProposalFailure failure) => End(DeletionAnswer.Failed(failure switch
     {

@@ -20,4 +20,12 @@ public interface ICompactionPolicy : IDisposable
     /// <param name="entry">An entry that this pass or an earlier one has mapped.</param>
     /// <param name="isLast">True for the last mapped data entry, which must not be dropped entirely.</param>
     CompactionVerdict Clean(in LogEntry entry, bool isLast);
+
+    /// <summary>Called before a cleaned segment replaces its originals. False ends the pass, and keeps them.</summary>
+    ValueTask<bool> MayReplaceAsync() => new(true);
+
+    /// <summary>Called once a cleaned segment has replaced its originals.</summary>
+    void Replaced()
+    {
+    }
 }
