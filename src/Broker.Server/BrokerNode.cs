@@ -477,6 +477,7 @@ public sealed class BrokerNode
         Task rejoined = QuorumMembership.RestoreAsync(parts.Log, control.Lifecycle.Registered, work, _environment.Time);
         parts.Extensions.Attach(new NodeHosts(parts, control, replicas, work).ForStorage());
         work.Add(control.Announcer.RunAsync);
+        work.Add(replicas.Discards.RunAsync);
         work.Add(replicas.Reconciler.RunAsync);
         work.Add(replicas.Retention.RunAsync);
         work.Add(replicas.Queues.Cleaner.RunAsync);
@@ -514,6 +515,7 @@ public sealed class BrokerNode
             Links = () => control.Links.Links,
             SchemaRegistryUrl = SchemaRegistryUrl,
             Groups = replicas.Groups,
+            Deletions = replicas.Discards.Gate.Log,
             ShareReplicas = replicas.Queues.Replicas,
             ShareStates = replicas.Queues.States,
             Transactions = replicas.Transactions,

@@ -15,7 +15,7 @@ public sealed class LayeringTests
     private static readonly string[] Order =
     [
         "Health", "Configuration", "Budgets",
-        "Timing", "Security",
+        "Timing", "Security", "Discarding",
         "Partitions", "Compaction", "Controller", "Elections", "Reconciliation", "Coordination", "Queues", "Groups",
         "Transactions",
         "Monitoring", "Services",

@@ -221,4 +221,7 @@ public static class FeatureLevel
 
     /// <summary>The image stores each broker's static settings that can discard data or must agree.</summary>
     internal const int StaticSettings = 13;
+
+    /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
+    internal const int PausedDeletion = 13;
 }

@@ -2,7 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
-using Broker.Server.Configuration.Live;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions;
 using Broker.Server.Timing;
 using Broker.Storage;
@@ -11,7 +11,7 @@ namespace Broker.Server.Compaction;
 
 /// <summary>Derives the compaction parameters of local partitions from their topic configs.</summary>
 internal sealed class CompactedLogs(
-    HostedPartitions partitions, Func<ClusterImage> image, LiveOptions live, TimeProvider time) : ICompactedLogs
+    HostedPartitions partitions, Func<ClusterImage> image, DiscardGate gate, TimeProvider time) : ICompactedLogs
 {
     public bool AllowsTrimming => image().Level >= FeatureLevel.Compaction;
 
@@ -20,31 +20,35 @@ internal sealed class CompactedLogs(
         // An older broker could neither read nor fetch compacted segments.
         if (image().Level < FeatureLevel.Compaction || partitions.Find(id) is not { } partition)
             return null;
-        TopicSettings settings = partition.Settings;
-        if (!settings.Compacts || settings.IsRelaxed)
+        if (gate.RulesOf(id) is not { Settings: { Compacts: true, IsRelaxed: false } settings } rules)
+            return null;
+
+        // Another broker has compaction disabled. The broker's own topics would only grow without it.
+        if (rules.Broker.Options.Compaction.Interval == TimeSpan.Zero && !GeneratedTopics.IsOfBroker(partition.Topic))
             return null;
 
         long now = time.ExpiryNow();
         long olderThan = settings.MinCompactionLagMs == 0 ? long.MaxValue : now - settings.MinCompactionLagMs;
         Offset stable = partition.LastStable;
         return new CompactionTerms(
-            olderThan, stable, settings.MinCleanableDirtyRatio, need => PolicyFor(partition, need, now))
+            olderThan, stable, settings.MinCleanableDirtyRatio,
+            need => new GatedCompaction(PolicyFor(partition, rules, need, now), id, rules, gate))
         {
             OverdueBefore = now - settings.MaxCompactionLagMs,
         };
     }
 
-    private RecordCompaction PolicyFor(Partition partition, CompactionNeed need, long now)
+    private RecordCompaction PolicyFor(Partition partition, PartitionRules rules, CompactionNeed need, long now)
     {
         // The delete horizon is stored, so it counts from the latest that the time can be.
         long uncertainty = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - now);
-        BrokerOptions options = live.At(image());
+        BrokerOptions options = rules.Broker.Options;
         long tableBytes = options.Compaction.TableBytes / Math.Max(1, options.Threads.Compaction);
         return new RecordCompaction(
             KeyTable.For(need.DirtyOffsets, tableBytes, HeapPressure.OfProcess),
             AbortedRecords.Of(partition),
             now,
-            Math.Min(partition.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,
+            Math.Min(rules.Settings.DeleteRetentionMs, long.MaxValue - uncertainty) + uncertainty,
             now - (long)options.Topics.ProducerIdExpiration.TotalMilliseconds,
             options.Compaction.MaxDecompressedBytes);
     }

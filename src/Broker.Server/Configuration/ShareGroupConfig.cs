@@ -20,6 +20,9 @@ internal sealed record ShareGroupConfig
     /// <summary>A record expires this long after its timestamp, or after its delay. Zero: never.</summary>
     public long RecordTtlMs { get; init; }
 
+    /// <summary>Only a declared queue can have a TTL of zero.</summary>
+    public bool HasTtl => RecordTtlMs > 0 || Rules is { TtlMs: 0 };
+
     /// <summary>A record is dropped if an earlier one within this time has its message id. Zero: never.</summary>
     public long DeduplicationWindowMs { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Broker.Metadata;
 
 namespace Broker.Server.Configuration;
@@ -9,6 +10,9 @@ public sealed class TopicConfigDefaults
 {
     private readonly ImmutableSortedDictionary<string, (SettingDefinition Setting, string Value)> _byConfig;
     private readonly ImmutableSortedDictionary<string, string> _values;
+
+    // By the topic's configs, which are replaced when they change.
+    private readonly ConditionalWeakTable<ImmutableSortedDictionary<string, string>, TopicSettings> _parsed = [];
 
     public TopicConfigDefaults(TopicOptions options)
     {
@@ -35,8 +39,9 @@ public sealed class TopicConfigDefaults
     internal ImmutableSortedDictionary<string, string> Values => _values;
 
     /// <summary>The topic's effective settings.</summary>
-    public TopicSettings SettingsOf(TopicImage topic) =>
-        InternalTopics.Writable(topic, TopicSettings.From(_values.SetItems(topic.Configs)));
+    public TopicSettings SettingsOf(TopicImage topic) => InternalTopics.Writable(
+        topic,
+        _parsed.GetOrAdd(topic.Configs, static (own, defaults) => TopicSettings.From(defaults.SetItems(own)), _values));
 
     /// <summary>The broker's setting that this topic config falls back to; null if there is none.</summary>
     public SettingDefinition? Find(string config) =>

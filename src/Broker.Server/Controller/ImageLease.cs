@@ -26,6 +26,9 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     private long _renewedAt = Never;
     private volatile KnownBrokers _membership = new(null, [], time.GetTimestamp());
 
+    /// <summary>Raised with the timestamp from which the lease counts, at any feature level.</summary>
+    public event Action<long>? Renewed;
+
     /// <summary>Never below the feature level, because an older broker's deletions do not wait.</summary>
     public bool IsHeld => watch.Image.Level >= Call.RequiredLevel
         && Volatile.Read(ref _renewedAt) is not Never and long renewedAt && time.GetElapsedTime(renewedAt) < Duration;
@@ -39,8 +42,10 @@ internal sealed class ImageLease(BrokerId self, MetadataWatch watch, IPeerSender
     /// <param name="index">The metadata leader's index in its response.</param>
     public void Renew(long sentAt, long index)
     {
-        if (watch.Image.Index >= index)
-            Volatile.Write(ref _renewedAt, sentAt);
+        if (watch.Image.Index < index)
+            return;
+        Volatile.Write(ref _renewedAt, sentAt);
+        Renewed?.Invoke(sentAt);
     }
 
     /// <summary>Call it after every change of the image, in order.</summary>

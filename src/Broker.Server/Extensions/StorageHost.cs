@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions;
 using Broker.Server.Queues;
 using Broker.Server.Transactions;
@@ -34,6 +35,5 @@ internal sealed class StorageHost : ClusterHost
     /// <summary>The first offset that a partition's queues still need. Call it on the replica's loop.</summary>
     public required Func<PartitionId, Offset?> KeepFrom { get; init; }
 
-    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
-    public required Func<long> RetentionNow { get; init; }
+    public required DiscardGate Discards { get; init; }
 }

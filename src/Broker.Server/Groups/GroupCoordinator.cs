@@ -207,7 +207,9 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
     /// <param name="choose">
     /// Selects the records, given the table and a test for groups with current or pending members.
     /// </param>
-    public void Forget(Func<GroupTable, Func<string, bool>, IReadOnlyList<GroupRecord>> choose)
+    /// <param name="deleted">Gets a group and the number of its offsets, once they are deleted.</param>
+    public void Forget(
+        Func<GroupTable, Func<string, bool>, IReadOnlyList<GroupRecord>> choose, Action<string, int>? deleted = null)
     {
         lock (_gate)
         {
@@ -215,13 +217,21 @@ internal sealed partial class GroupCoordinator : ICoordinator<GroupRecord>
                 return;
 
             // If a write fails, the next expiry check finds the records again.
-            _partition.Guard(table => _ = _partition.GuardAsync(RemoveAsync(choose(table, IsLive))), _table);
+            _partition.Guard(table => _ = _partition.GuardAsync(ForgetAsync(choose(table, IsLive))), _table);
+        }
+
+        async Task ForgetAsync(IReadOnlyList<GroupRecord> tombstones)
+        {
+            if (await RemoveAsync(tombstones) != ErrorCode.None || deleted is null)
+                return;
+            foreach ((string group, int count) in tombstones.OfType<OffsetRecord>().CountBy(each => each.Group))
+                deleted(group, count);
         }
     }
 
     /// <summary>Deletes expired offsets and groups. Does nothing on an inactive coordinator.</summary>
-    public void Expire(OffsetExpiry expiry) =>
-        Forget((table, isLive) => expiry.Select(table, isLive, SubscriptionOf));
+    public void Expire(OffsetExpiry expiry, Action<string, int>? deleted) =>
+        Forget((table, isLive) => expiry.Select(table, isLive, SubscriptionOf), deleted);
 
     /// <summary>Reads the groups for an admin request. <paramref name="look"/> is called under the lock.</summary>
     public (ErrorCode Error, T? Found) Look<T>(Func<GroupViews, T> look)

@@ -50,7 +50,8 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
 
     /// <summary>Deletes the offsets and groups that were not used for the retention period.</summary>
     /// <param name="expiresUnsubscribed">Null leaves it to the cluster's default.</param>
-    public void Expire(TimeSpan retention, bool? expiresUnsubscribed = null)
+    /// <param name="deleted">Gets a group and the number of its expired offsets, once they are deleted.</param>
+    public void Expire(TimeSpan retention, bool? expiresUnsubscribed = null, Action<string, int>? deleted = null)
     {
         long now = resources.Time.ExpiryNow();
         OffsetExpiry expiry = new(
@@ -59,7 +60,7 @@ internal sealed class GroupCoordinators(IClusterView cluster, GroupResources res
             expiresUnsubscribed ?? cluster.Image.CreatedAtLevel >= FeatureLevel.UnsubscribedOffsets);
         foreach (GroupCoordinator coordinator in All())
         {
-            coordinator.Expire(expiry);
+            coordinator.Expire(expiry, deleted);
             coordinator.Forget((table, _) => Lost(table));
             coordinator.Partition.Guard(static each => each.ExpireShareGroups(), coordinator);
         }

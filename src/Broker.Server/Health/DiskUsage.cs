@@ -36,8 +36,10 @@ internal sealed class DiskUsage : IDisposable
 
     public VolumeSpace Fullest => _last.Fullest;
 
-    /// <summary>The size of the volume that limits new records.</summary>
-    public long LogCapacity => _last.LogCapacity;
+    /// <summary>The volume that limits new records.</summary>
+    public VolumeSpace Logs => _last.Logs;
+
+    public long LogCapacity => Logs.TotalBytes;
 
     public void Register(HealthConditions health) => health.Add("disk_usage_high", Severity.Warning, () =>
         Fullest is { Used: > WarningThreshold } volume
@@ -53,7 +55,7 @@ internal sealed class DiskUsage : IDisposable
 
     private Reading Measure() => new(
         Measure(_volumes).MaxBy(volume => volume.Used)!,
-        Measure(_logVolumes).MinBy(volume => volume.FreeBytes)!.TotalBytes);
+        Measure(_logVolumes).MinBy(volume => volume.FreeBytes)!);
 
     private IEnumerable<VolumeSpace> Measure(IReadOnlyList<string> volumes) => volumes
         .Where((volume, index) => index == 0 || _files.DirectoryExists(volume))
@@ -72,7 +74,7 @@ internal sealed class DiskUsage : IDisposable
         }
     }
 
-    private sealed record Reading(VolumeSpace Fullest, long LogCapacity);
+    private sealed record Reading(VolumeSpace Fullest, VolumeSpace Logs);
 }
 
 internal sealed record VolumeSpace(string Directory, long FreeBytes, long TotalBytes)

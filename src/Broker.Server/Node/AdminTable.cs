@@ -38,7 +38,6 @@ internal static class AdminTable
         NodeServices services, NodeControl control, Router router, ConsumerRegistry consumers,
         NodeParts parts, BrokerReports reports, NodeWork work)
     {
-        control.Client.Lease!.IsAlive = services.Cluster.IsAlive;
         QueueDeleter deleter = AddQueues(services, control, router, consumers, parts, work);
         AddJobs(services, router);
         AddRestores(services, control, router, parts.Extensions, deleter, reports, work);
@@ -105,7 +104,7 @@ internal static class AdminTable
         DeletionCheck check = new(cluster, contents, router.Subscriptions, groups, authorizer, services.Time);
         QueueDeleter deleter = new(
             cluster, changes, check, router.Subscriptions, groups, new(router.Requests, router.Leaders), topics,
-            services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
+            () => services.Options.Legacy, services.ProtectionGuard, authorizer, audit);
         QueueCreator creator = new(
             cluster, changes, deleter, groups, router.Subscriptions, topics, services.ConfigAlteration,
             services.LiveOptions, authorizer, audit);
@@ -142,7 +141,7 @@ internal static class AdminTable
         parts.Log.Subscribe(services.QueueUses);
         QueueExpiry expiry = new(
             services.Cluster, control.Watch, services.QueueUses, consumers, services.ShareStates!, deleter,
-            services.Audit, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
+            services.Audit, services.Deletions!, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         expiry.Register(parts.Health);
         work.Add(expiry.RunAsync);
         return expiry;

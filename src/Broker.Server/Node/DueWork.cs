@@ -15,6 +15,7 @@ internal sealed class DueWork(NodeReplicas replicas, IClusterView cluster)
         if (FindUnready() is { } unready)
             return $"it does not serve {unready} yet";
 
+        await replicas.Discards.Gate.WaitAsync(null, cancellation);
         NodeQueues queues = replicas.Queues;
         await queues.Cleaner.ExpireNowAsync();
         Task<string?>[] runs =

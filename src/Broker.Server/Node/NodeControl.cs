@@ -97,6 +97,7 @@ internal sealed class NodeControl
         peers.Mesh.Serve(ImageExchange.Call, (_, _, token) => Images.RespondAsync(token));
         View = new ClusterView(
             identity.Broker, Watch, Liveness, Settling, id => hosted()?.Find(id)?.Leader, disk.IsAvoided);
+        lease.IsAlive = View.IsAlive;
         Links = new LinkMonitor(peers.Mesh.Topology, View, Liveness, options, time, logger);
         Links.Register(parts.Health, parts.Metrics.Meter);
         Announcer = new LeadershipAnnouncer(

@@ -31,7 +31,7 @@ internal sealed class NodeHosts(NodeParts parts, NodeControl control, NodeReplic
         Queues = replicas.Queues.Replicas,
         Reserve = parts.Storage.Resources.Reserve,
         KeepFrom = replicas.Retention.KeepFrom,
-        RetentionNow = replicas.Retention.Now,
+        Discards = replicas.Discards.Gate,
     };
 
     public ExtensionHost ForClients(

@@ -1,7 +1,7 @@
 using Broker.Replication;
-using Broker.Server.Budgets;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Groups;
 using Broker.Server.Monitoring;
 using Broker.Server.Partitions;
@@ -23,8 +23,8 @@ internal sealed class NodeQueues
 
     public NodeQueues(
         NodeParts parts,
-        IClusterView cluster,
-        StateBudgets budgets,
+        NodeControl control,
+        DiscardGate discards,
         ReplicaHost host,
         HostedPartitions partitions,
         GroupCoordinators groups,
@@ -35,6 +35,7 @@ internal sealed class NodeQueues
         ILoggerFactory loggers)
     {
         (PeerMesh mesh, Deadlines deadlines) = (parts.Peers.Mesh, parts.Listeners.Deadlines);
+        ClusterView cluster = control.View;
         var audit = new AuditLog(loggers.CreateLogger(AuditLog.Category));
         var authorizer = new Authorizer(options.Authorization, () => cluster.Image.Access.Acls, audit, deadlines.Time)
         {
@@ -43,11 +44,12 @@ internal sealed class NodeQueues
         _resources = new QueueResources
         {
             Cluster = cluster,
-            Options = options.Groups.Share,
+            Options = control.LiveOptions,
+            Discards = discards,
             Limits = options.Resources,
             Legacy = options.Legacy,
             TypedProperties = properties,
-            Budgets = budgets,
+            Budgets = control.Budgets,
             Deadlines = deadlines,
             Decompression = decompression,
             DeadLetters = new DeadLetterSender(partitions, authorizer, deadlines),

@@ -6,6 +6,7 @@ using Broker.Server.Compaction;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
 using Broker.Server.Controller.Liveness;
+using Broker.Server.Discarding;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Monitoring;
@@ -13,6 +14,7 @@ using Broker.Server.Monitoring.Teams;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Reconciliation;
+using Broker.Server.Security;
 using Broker.Server.Timing;
 using Broker.Server.Transactions;
 using Broker.Server.Transactions.Ending;
@@ -52,6 +54,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         _decompression = new DiskReads(environment.Scheduler, options.Threads.Decompression, "decompress");
         _host = NewHost(parts, options, environment, fatal);
         ILogger logger = environment.Loggers.CreateLogger("Broker.Partitions");
+        Discards = new NodeDiscards(parts, control, _host, environment);
         Partitions = new HostedPartitions(NewPartitionResources(parts, control, options), control.StatusChanged);
         Groups = new GroupCoordinators(control.View, new GroupResources
         {
@@ -65,7 +68,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
         });
         Transactions = NewTransactions(parts, control, options, environment);
         Queues = new NodeQueues(
-            parts, control.View, control.Budgets, _host, Partitions, Groups, _diskReads, _decompression, options,
+            parts, control, Discards.Gate, _host, Partitions, Groups, _diskReads, _decompression, options,
             environment.TypedProperties, environment.Loggers);
         Reconciler = new ReplicaReconciler(
             parts.Identity.Broker,
@@ -95,16 +98,16 @@ internal sealed class NodeReplicas : IAsyncDisposable
             control.BlockedMoves,
             environment.Time,
             logger);
+        DiscardGate gate = Discards.Gate;
         var expiry = new StateExpiry(
-            () => control.Watch.Image, control.LiveOptions, control.Budgets, Expire, Transactions.Evict, _time);
-        Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, expiry, _time, logger)
+            gate, options, control.Budgets, Expire, Queues.Replicas.Expire, Transactions.Evict, _time);
+        Retention = new RetentionKeeper(_host, Partitions, _diskReads, options.Topics, gate, expiry, _time, logger)
         {
             KeepFrom = id => Queues.Replicas.Find(id)?.RetainedFrom(),
-            Extension = () => control.LiveOptions.At(control.Watch.Image).Backup.RetentionExtension,
         };
-        Retention.Register(parts.Health);
-        Queues.Cleaner.RetentionNow = Retention.Now;
-        _host.BeginCompacting(new CompactedLogs(Partitions, () => control.Watch.Image, control.LiveOptions, _time));
+        RetentionKeeper.Register(
+            parts.Health, () => control.LiveOptions.At(control.Watch.Image).Backup.RetentionExtension);
+        _host.BeginCompacting(new CompactedLogs(Partitions, () => control.Watch.Image, gate, _time));
         control.Watch.TopicGone += Groups.TopicGone;
         _budgets = new BudgetMonitor(control.Budgets, control.View, parts.Peers.Mesh, _time, logger);
         _budgets.Register(parts.Metrics.Meter, parts.Health);
@@ -126,6 +129,8 @@ internal sealed class NodeReplicas : IAsyncDisposable
     }
 
     public ReplicaHost Host => _host;
+
+    public NodeDiscards Discards { get; }
 
     public HostedPartitions Partitions { get; }
 
@@ -203,6 +208,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             await _host.DisposeAsync();
         Queues.Transient.Close();
         Queues.Replicas.Clear();
+        Discards.Gate.Log.Flush();
         _diskReads.Dispose();
         _decompression.Dispose();
     }
@@ -246,6 +252,7 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Limits = options.Resources,
             Budgets = control.Budgets,
             Image = () => control.View.Image,
+            Deletions = Discards.Gate.Log,
             TeamBytes = control.Teams.Bytes,
             MayOmitAborts = () => control.View.Image.Level >= FeatureLevel.OmittedAborts,
             HasLostMajority = control.View.HasLostMajority,
@@ -255,12 +262,17 @@ internal sealed class NodeReplicas : IAsyncDisposable
             Time = _time,
         };
 
-    private void Expire(BrokerOptions options)
+    private void Expire(DiscardRules rules)
     {
+        BrokerOptions options = rules.Options;
+        string offsets = rules.WithExtension(rules.Explain(Settings.OffsetsRetention.Key));
+        string ids = rules.Explain(Settings.TransactionalIdExpiration.Key);
         Groups.Expire(
-            options.Offsets.Retention + options.Backup.RetentionExtension, options.Offsets.ExpiresUnsubscribed);
-        Transactions.Expire(options.Transactions.IdExpiration);
-        Queues.Replicas.Expire();
+            options.Offsets.Retention + options.Backup.RetentionExtension, options.Offsets.ExpiresUnsubscribed,
+            (group, count) => rules.Log.Add($"group {AuditLog.Escape(group)}", DiscardReason.Offsets, count, offsets));
+        Transactions.Expire(
+            options.Transactions.IdExpiration,
+            () => rules.Log.Add(InternalTopics.TransactionState, DiscardReason.TransactionalIds, 1, ids));
     }
 
     // The dependency is circular: partitions verify writes with coordinators, which write markers to partitions.

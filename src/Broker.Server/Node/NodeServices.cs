@@ -3,6 +3,7 @@ using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Elections;
 using Broker.Server.Groups;
 using Broker.Server.Groups.Share;
@@ -31,6 +32,8 @@ namespace Broker.Server.Node;
 internal sealed class NodeServices
 {
     public required LiveOptions LiveOptions { get; init; }
+
+    public DiscardLog? Deletions { get; init; }
 
     public required IClusterView Cluster { get; init; }
 

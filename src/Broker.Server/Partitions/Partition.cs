@@ -4,6 +4,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions.Fencing;
 using Broker.Server.Partitions.Producers;
 using Broker.Server.Partitions.Reading;
@@ -233,14 +234,14 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
     }
 
     /// <summary>
-    /// On the group's loop. Expires producers last active before the time, and returns whether there were any.
+    /// On the group's loop. Expires producers last active before the time, and returns their number.
     /// </summary>
-    public bool ExpireProducers(long before)
+    public int ExpireProducers(long before)
     {
-        if (Producers.Expire(before) == 0)
-            return false;
-        ProducersRemoved();
-        return true;
+        int count = Producers.Expire(before);
+        if (count > 0)
+            ProducersRemoved();
+        return count;
     }
 
     /// <summary>On the group's loop. Frees the rest of the state of producers that have left the table.</summary>
@@ -340,7 +341,7 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         if (!_settings.Deletes)
             return DeleteOutcome.Refused(PartitionFault.Policy);
 
-        Task<DeletionAnswer> deletion = replica.DeleteRecordsAsync(before);
+        Task<DeletionAnswer> deletion = DeleteAndReportAsync();
         if (!await deletion.WithinAsync(patience, _resources.Time, cancellation))
             return DeleteOutcome.Refused(PartitionFault.TimedOut);
 
@@ -348,6 +349,16 @@ internal sealed class Partition : IReplicaStateMachine, IPartition
         return answer.Outcome == DeletionOutcome.Done
             ? new DeleteOutcome(PartitionFault.None, Offset.Max(answer.LogStart, replica.LogStart))
             : DeleteOutcome.Refused(FaultOf(answer.Outcome));
+
+        // The deletion may commit after the request's timeout.
+        async Task<DeletionAnswer> DeleteAndReportAsync()
+        {
+            DeletionAnswer result = await replica.DeleteRecordsAsync(before);
+            _resources.Deletions?.Add(
+                $"{Topic}-{Id.Index}", DiscardReason.DeleteRecords, result.Deleted, "a client's request",
+                result.LogStart);
+            return result;
+        }
     }
 
     public ValueTask<EpochEndOutcome> EndOfEpochAsync(Term epoch, Term currentEpoch) => ValueTask.FromResult(

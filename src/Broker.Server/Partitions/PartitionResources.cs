@@ -2,6 +2,7 @@ using Broker.Metadata;
 using Broker.Model;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Partitions.Teams;
 using Broker.Server.Partitions.Transactions;
@@ -32,6 +33,8 @@ internal sealed record PartitionResources
 
     /// <summary>Completes when the broker serves clients: with null if it was composed without the registry.</summary>
     public Task<ISchemaValidator?> Schemas { get; init; } = Task.FromResult<ISchemaValidator?>(null);
+
+    public DiscardLog? Deletions { get; init; }
 
     public StateBudgets Budgets { get; init; } = new();
 

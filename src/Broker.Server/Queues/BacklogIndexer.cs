@@ -254,23 +254,21 @@ internal sealed class BacklogIndexer(SharePartition share, ShareBudget budget, Q
     {
         BacklogIndex? index;
         long expiry;
+        bool mayExpire;
         using (share.Enter(out DeliveryMachine? machine))
+        {
             (index, expiry) = (machine?.Index, machine?.Index?.NextExpiry ?? long.MaxValue);
+            mayExpire = machine is { MayExpire: true };
+        }
 
-        // A stale config may lack the dead-letter topic.
-        if (index is null || (share.MayHaveStaleConfig && !share.Config.HasDeadLetters))
+        if (index is null)
             return;
 
         long wait = Math.Max(expiry - resources.Now, (long)resources.Deadlines.Until(_nextSweep).TotalMilliseconds);
+        if (!mayExpire)
+            wait = Math.Max(wait, DeliveryMachine.PauseRetryMs);
         if (wait <= 0)
         {
-            // A stale TTL may be shorter than the current one. A newer config replaces the index.
-            if (share is { Config.RecordTtlMs: > 0, MayHaveStaleConfig: true }
-                && !await resources.Cluster.BarrierAsync(MaxCatchUp, CancellationToken.None))
-            {
-                return;
-            }
-
             long bytes = 0, started = resources.Now;
             for (long from = 0; FindExpired(index, from) is { } block; from = block.End)
                 bytes += await ExpireAsync(index, block);

@@ -52,8 +52,7 @@ internal static class BacklogTrimmer
     /// <summary>Applies <c>broker.backlog.overflow=drop-oldest</c> to the indexed records.</summary>
     public static void DropOverflow(SharePartition share)
     {
-        // A stale config may lack the dead-letter topic.
-        if (!share.DropsOldest || (share.MayHaveStaleConfig && !share.Config.HasDeadLetters))
+        if (!share.DropsOldest)
             return;
 
         // A declared queue first serves the consumers that have credit. Their fetches schedule another check.
@@ -67,8 +66,14 @@ internal static class BacklogTrimmer
             if (credit > 0 && share.Limit - machine?.Cuts.NotWaiting <= credit)
                 return;
 
+            if (machine is { IsPaused: true } || share.ConfirmedSettings is not { } settings)
+            {
+                share.Indexer.Schedule(DeliveryMachine.PauseRetryMs);
+                return;
+            }
+
             // The timer replicates the change, and wakes the fetches that wait for a dropped record's group.
-            if (share.Store.Settings is { DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
+            if (settings is { IsQueue: true, DropsOldest: true, MaxBacklogRecords: >= 0 and long maxRecords }
                 && machine?.Cuts.DropOldest(maxRecords + credit, share.Limit) == true)
             {
                 share.RefreshSoon();

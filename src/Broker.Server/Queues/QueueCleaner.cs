@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Discarding;
 using Broker.Server.Timing;
 
 namespace Broker.Server.Queues;
@@ -19,9 +20,6 @@ internal sealed class QueueCleaner(
 
     // Deletion lags by one pass, which gives a consumer group that has just started the time to commit.
     private Dictionary<ShareReplica, long> _finished = [];
-
-    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
-    public Func<long> RetentionNow { get; set; } = () => 0;
 
     public async Task RunAsync(CancellationToken token)
     {
@@ -77,8 +75,13 @@ internal sealed class QueueCleaner(
         try
         {
             deletable = Math.Min(deletable, replica.Led().Min(share => share.RememberedFrom) ?? deletable);
-            if (replica.Partition.Settings.IsQueue && deletable > replica.Partition.Replica.LogStart.Value)
-                await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
+            if (deletable > replica.Partition.Replica.LogStart.Value
+                && resources.Discards.RulesOf(replica.Partition.Id) is { Settings.IsQueue: true } rules)
+            {
+                DeletionAnswer done = await replica.Partition.Replica.DeleteRecordsAsync(new Offset(deletable));
+                rules.Report(DiscardReason.Finished, done.Deleted, rules.Explain(QueueConfigs.IsQueue), done.LogStart);
+            }
+
             foreach (SharePartition share in replica.Led())
             {
                 share.Maintain();
@@ -100,14 +103,15 @@ internal sealed class QueueCleaner(
     /// <summary>The offset up to which retention would delete, if only a queue's own group could hold it.</summary>
     private long? RetentionEnd(ShareReplica replica)
     {
-        TopicSettings settings = replica.Partition.Settings;
-        long olderThan = settings.RetentionMs < 0 ? -1 : RetentionNow() - settings.RetentionMs;
-        if (!settings.Deletes || host.Find(replica.Partition.Id) is not { } stored)
+        if (resources.Discards.RulesOf(replica.Partition.Id) is not { Settings: { Deletes: true } settings } rules
+            || host.Find(replica.Partition.Id) is not { } stored)
+        {
             return null;
+        }
 
         Offset? expired = replica.Partition.HasEvicted
-            ? replica.Partition.Remote.ExpiredBelow
-            : stored.Log.RetentionCut(olderThan, settings.RetentionBytes, stored.CommitIndex)?.FirstOffset;
+            ? (replica.Partition.Remote.Expired is { } found && found.Terms == rules.Terms ? found.Below : null)
+            : stored.Log.RetentionCut(rules.OlderThan, settings.RetentionBytes, stored.CommitIndex)?.FirstOffset;
         return expired is { Value: > 0 } end
             ? Math.Min(end.Value, settings.IsQueue ? replica.StartOf(replica.Topic) : long.MaxValue)
             : null;

@@ -1,7 +1,9 @@
 using Broker.Replication;
 using Broker.Server.Budgets;
 using Broker.Server.Configuration;
+using Broker.Server.Configuration.Live;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Queues.Selectors;
@@ -16,7 +18,9 @@ internal sealed record QueueResources
 {
     public required IClusterView Cluster { get; init; }
 
-    public required ShareGroupOptions Options { get; init; }
+    public required LiveOptions Options { get; init; }
+
+    public required DiscardGate Discards { get; init; }
 
     public required ResourceLimits Limits { get; init; }
 

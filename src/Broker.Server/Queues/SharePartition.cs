@@ -34,6 +34,7 @@ internal sealed class SharePartition : Deadline
     private readonly Dictionary<string, List<string>> _fetching = [];
     private DeliveryMachine? _machine;
     private ClusterImage? _configImage;
+    private BrokerOptions? _configOptions;
     private long _timerDue = long.MaxValue;
     private TimeSpan _skipped;
     private long _lastFetch;
@@ -157,12 +158,21 @@ internal sealed class SharePartition : Deadline
             lock (_gate)
             {
                 ClusterImage image = _resources.Cluster.Image;
-                if (field is null || !ReferenceEquals(image, _configImage) || !IsReplicated)
-                    (field, _configImage) = (Store.ConfigOf(Group, image), image);
+                BrokerOptions options = _resources.Options.At(image);
+                if (field is null || !ReferenceEquals(image, _configImage) || !ReferenceEquals(options, _configOptions)
+                    || !IsReplicated)
+                {
+                    (field, _configImage, _configOptions) = (Store.ConfigOf(Group, image), image, options);
+                }
+
                 return field;
             }
         }
     }
+
+    /// <summary>The topic's settings by which jobs may be dropped now. Null while deletions are paused.</summary>
+    public TopicSettings? ConfirmedSettings =>
+        IsReplicated ? _resources.Discards.RulesOf(Store.Id)?.Settings : Store.Settings;
 
     /// <summary>The end of the log at the group's isolation level.</summary>
     public long Limit => Store.EndOf(Config.ReadCommitted);
@@ -247,6 +257,8 @@ internal sealed class SharePartition : Deadline
                 return Task.FromResult(false);
             if (!IsReplicated)
                 Apply(_machine!);
+            if (_machine?.TakeDiscarded() is { } discarded)
+                new JobDiscards(this, _machine, _resources).Report(discarded);
             bool hasChanged = _machine is { Changes.Count: > 0 } or { Repeats.NeedsWrite: true };
             if (_nextWrite is null && (_isReplaced || _isSoleChanged || hasChanged))
                 _lastWrite = (_nextWrite = new ShareWrite(Term, TakeChanges)).Committed;
@@ -626,6 +638,9 @@ internal sealed class SharePartition : Deadline
 
     private void Advance(DeliveryMachine machine)
     {
+        // A transient queue ends when its broker is cut off, so a pause would save nothing.
+        if (machine.PauseDiscards(IsReplicated && !_resources.Discards.Allows(Store.Id)))
+            Arm(0);
         ShareGroupConfig config = Config;
         if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);

@@ -81,7 +81,8 @@ internal sealed class ShareReplica(Partition partition, string topic, QueueResou
 
     public long EndOf(bool readCommitted) => (readCommitted ? partition.LastStable : partition.HighWatermark).Value;
 
-    public ShareGroupConfig ConfigOf(string group, ClusterImage image) => resources.Options.For(group, image);
+    public ShareGroupConfig ConfigOf(string group, ClusterImage image) =>
+        resources.Options.At(image).Groups.Share.For(group, image);
 
     public ValueTask<FetchOutcome> ReadAsync(long offset, int maxBytes, bool readCommitted, LogSlices into) =>
         partition.ReadAsync(new(new(offset), AnyEpoch, AnyEpoch, readCommitted), maxBytes, atLeastOne: true, into);

@@ -1,7 +1,7 @@
-using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Discarding;
 using Broker.Server.Health;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Reading;
@@ -22,6 +22,7 @@ internal sealed class RetentionKeeper(
     HostedPartitions partitions,
     DiskReads diskReads,
     TopicOptions options,
+    DiscardGate gate,
     StateExpiry expiry,
     TimeProvider time,
     ILogger logger)
@@ -31,19 +32,17 @@ internal sealed class RetentionKeeper(
     private readonly SortedDictionary<PartitionId, BrokerId> _told = [];
     private readonly Turns _steps = new(1);
 
+    /// <summary>A check found deletions paused, so the next step repeats it.</summary>
+    private bool _isCheckPostponed;
+
     /// <summary>The first offset of a partition that must outlive retention, if there is one.</summary>
     public Func<PartitionId, Offset?> KeepFrom { get; init; } = _ => null;
 
-    /// <summary>The effective <c>log.retention.extension.ms</c>.</summary>
-    public required Func<TimeSpan> Extension { get; init; }
-
-    /// <summary>The time from which retention counts back, in Unix milliseconds. Any thread.</summary>
-    public long Now() => time.ExpiryNow() - (long)Extension().TotalMilliseconds;
-
-    public void Register(HealthConditions health) => health.Add(
+    /// <param name="effectiveExtension">Returns <c>log.retention.extension.ms</c>.</param>
+    public static void Register(HealthConditions health, Func<TimeSpan> effectiveExtension) => health.Add(
         "retention_extended",
         Severity.Warning,
-        () => Extension() is { Ticks: > 0 } extension
+        () => effectiveExtension() is { Ticks: > 0 } extension
             ? $"Records and group offsets stay {extension.TotalHours:F1} hours longer than their retention, as after a "
                 + "restore. Raise the retention of what you need, and then remove log.retention.extension.ms."
             : null);
@@ -75,9 +74,11 @@ internal sealed class RetentionKeeper(
     }
 
     private bool HasExpiredRecords(Replica replica) =>
-        partitions.Find(replica.Id) is { Settings: { Deletes: true, RetentionMs: >= 0 } settings }
-        && replica.Log.RetentionCut(Now() - settings.RetentionMs, -1, replica.CommitIndex)?.FirstOffset
-            > replica.Log.LogStartOffset;
+        gate.RulesOf(replica.Id) is { OlderThan: >= 0 and long olderThan }
+        && ExpiredBelow(replica, olderThan) > replica.Log.LogStartOffset;
+
+    private static Offset ExpiredBelow(Replica replica, long olderThan) =>
+        replica.Log.RetentionCut(olderThan, -1, replica.CommitIndex)?.FirstOffset ?? Offset.Zero;
 
     private async Task StepAsync(bool isCheck, CancellationToken cancellation)
     {
@@ -85,7 +86,7 @@ internal sealed class RetentionKeeper(
         try
         {
             expiry.Begin(isCheck);
-            List<Replica> due = Look(isCheck);
+            List<Replica> due = Look(Interlocked.Exchange(ref _isCheckPostponed, false) || isCheck);
             expiry.End();
             await VerifyTimestampsAsync(due, cancellation);
         }
@@ -97,25 +98,23 @@ internal sealed class RetentionKeeper(
 
     private async Task VerifyTimestampsAsync(List<Replica> leaders, CancellationToken cancellation)
     {
-        long now = Now();
         foreach (Replica replica in leaders)
         {
             try
             {
-                Partition? partition = partitions.Find(replica.Id);
-                if (partition is not { Settings: { Deletes: true, RetentionMs: >= 0 } settings }
-                    || !replica.Log.HasUnverifiedTimestamps(now - settings.RetentionMs))
+                if (RulesOf(replica.Id) is not { OlderThan: >= 0 and long olderThan }
+                    || !replica.Log.HasUnverifiedTimestamps(olderThan))
                 {
                     continue;
                 }
 
                 bool stillLeads = await diskReads.RunAsync(() =>
                 {
-                    replica.Log.VerifyTimestamps(now - settings.RetentionMs, cancellation);
+                    replica.Log.VerifyTimestamps(olderThan, cancellation);
                     return replica.Status.IsLeaderReady;
                 });
                 if (stillLeads)
-                    Trim(replica, partition.Settings, now);
+                    Trim(replica, olderThan);
             }
             catch (Exception failure) when (!cancellation.IsCancellationRequested && replica.CanIsolate(failure))
             {
@@ -127,7 +126,6 @@ internal sealed class RetentionKeeper(
     /// <summary>Returns the leaders to which it applied retention.</summary>
     private List<Replica> Look(bool isCheck)
     {
-        long now = Now();
         List<Replica> due = [];
         foreach (Replica replica in host.Replicas)
         {
@@ -138,7 +136,7 @@ internal sealed class RetentionKeeper(
                 expiry.Visit(replica, partition);
                 if (replica.Status.IsLeaderReady && (isCheck || replica.HasFullMember || WasLowered(partition)))
                 {
-                    Trim(replica, partition.Settings, now);
+                    Trim(replica);
                     due.Add(replica);
                 }
 
@@ -156,12 +154,28 @@ internal sealed class RetentionKeeper(
     private bool WasLowered(Partition partition) => partitions.RetentionLoweredAt(partition.Id) is { } lowered
         && time.GetElapsedTime(lowered) < options.RetentionCheckInterval;
 
-    private void Trim(Replica replica, TopicSettings settings, long now)
+    private PartitionRules? RulesOf(PartitionId id)
+    {
+        PartitionRules? rules = gate.RulesOf(id);
+        if (rules is null && !gate.IsOpen)
+            Volatile.Write(ref _isCheckPostponed, true);
+        return rules;
+    }
+
+    /// <param name="verifiedUpTo">The time for which the log's timestamps have just been verified.</param>
+    private void Trim(Replica replica, long verifiedUpTo = long.MaxValue)
     {
         Warn(replica);
-        long olderThan = settings.RetentionMs < 0 ? -1 : now - settings.RetentionMs;
-        if (settings.Deletes)
-            replica.ApplyRetention(olderThan, settings.RetentionBytes, KeepLocalFrom);
+        if (RulesOf(replica.Id) is not { Settings.Deletes: true } rules)
+            return;
+
+        long olderThan = Math.Min(rules.OlderThan, verifiedUpTo);
+        Offset expiredBelow = rules.Settings.RetentionBytes < 0 ? Offset.Zero : ExpiredBelow(replica, olderThan);
+        replica.ApplyRetention(
+            olderThan,
+            rules.Settings.RetentionBytes,
+            id => rules.StillApply(RulesOf(id)) ? KeepLocalFrom(id) : Offset.Zero,
+            (first, end) => rules.ReportRetention(first, end, expiredBelow));
     }
 
     // Deleting a local segment deletes the evicted records before it, so those must expire first.

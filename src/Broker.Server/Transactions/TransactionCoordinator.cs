@@ -129,11 +129,12 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
     }
 
     /// <summary>Deletes the ids that are unused since that time. Does nothing on an inactive coordinator.</summary>
-    public void Expire(long before) => _partition.Guard(ExpireUnused, before);
+    public void Expire(long before, Action? deleted = null) =>
+        _partition.Guard(time => ExpireUnused(time, deleted), before);
 
     private void OnTimeout(OpenTransaction open) => _partition.Guard(TimeOut, open);
 
-    private void ExpireUnused(long before)
+    private void ExpireUnused(long before, Action? deleted)
     {
         lock (_gate)
         {
@@ -142,8 +143,14 @@ internal sealed partial class TransactionCoordinator : ICoordinator<TransactionR
             foreach (TransactionState state in _table.All.Where(state => TransactionRules.IsUnused(state, before)))
             {
                 if (!_underway.Contains(state.Id))
-                    Write(new TransactionRecord(state.Id, null), _ => { });
+                    Write(new TransactionRecord(state.Id, null), Written);
             }
+        }
+
+        void Written(ErrorCode error)
+        {
+            if (error == ErrorCode.None)
+                deleted?.Invoke();
         }
     }
 

@@ -50,11 +50,12 @@ internal sealed class TransactionCoordinators(IClusterView cluster, TransactionR
     }
 
     /// <summary>Deletes the transactional ids that have been unused for the expiration period.</summary>
-    public void Expire(TimeSpan expiration)
+    /// <param name="deleted">Called once for each deleted id.</param>
+    public void Expire(TimeSpan expiration, Action deleted)
     {
         long now = resources.Time.ExpiryNow();
         foreach (TransactionCoordinator coordinator in All())
-            coordinator.Expire(now - (long)expiration.TotalMilliseconds);
+            coordinator.Expire(now - (long)expiration.TotalMilliseconds, deleted);
     }
 
     /// <summary>Deletes the ids of old checkpoints if their budget needs the space. One caller at a time.</summary>

@@ -3,6 +3,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Extensions;
 using Broker.Server.Partitions.Reading;
 using Broker.Server.Security;
@@ -281,9 +282,17 @@ internal sealed class BackupService : IBackupCluster
 
     private async Task SweepAsync(BackupPoint latest, CancellationToken stopping)
     {
+        if (_host.Discards.Rules() is not { } rules)
+            return;
+
+        var retention = PointRetention.Of(rules);
+        string rule = rules.Explain("backup.retained.points", "backup.retained.hours", "backup.retained.days");
         try
         {
-            await BackupSweep.RunAsync(_archive, latest, Retention, stopping);
+            await BackupSweep.RunAsync(
+                _archive, latest, retention, stopping,
+                () => _host.Discards.Rules() is { } current && retention.KeepsAllOf(PointRetention.Of(current)),
+                count => rules.Log.Add("backups", DiscardReason.BackupPoints, count, rule));
             _monitor.Swept(null);
         }
         catch (IOException failure)

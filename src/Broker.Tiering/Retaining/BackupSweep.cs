@@ -13,21 +13,25 @@ internal static class BackupSweep
 {
     private const int Width = 8;
 
+    /// <param name="isCurrent">Confirms the retention after the listing, which can be slow.</param>
+    /// <param name="deleted">Gets the number of deleted points.</param>
     public static async Task RunAsync(
-        BackupArchive archive, BackupPoint latest, PointRetention retention, CancellationToken cancellation)
+        BackupArchive archive, BackupPoint latest, PointRetention retention, CancellationToken cancellation,
+        Func<bool>? isCurrent = null, Action<int>? deleted = null)
     {
         var points = await archive.ListPointsAsync(cancellation);
         long[] numbers = [.. points.Select(each => each.Number)];
         long first = numbers.Where(number => number > latest.Number - retention.Newest).Append(latest.Number).Min();
 
         // A partial point keeps the last complete one. If it is corrupt, a later sweep asks its successor.
-        if (await archive.FindPointAsync(first, cancellation) is not { } oldest)
+        if (await archive.FindPointAsync(first, cancellation) is not { } oldest || isCurrent?.Invoke() == false)
             return;
         if (latest.DecodeImage().Level >= FeatureLevel.VerifiedBackups)
             await new ExpectedPoints(archive).RecordSweepAsync(points, retention, latest.Number, cancellation);
         IEnumerable<long> expired =
             numbers.Except(retention.Select(points, latest.Number)).Where(number => number != oldest.LastComplete);
         long[] left = await new PointPins(archive).DeleteUnpinnedAsync(expired, latest, cancellation);
+        deleted?.Invoke(numbers.Except(left).Count());
         await DeleteObjectsAsync(archive, left, first, latest, cancellation);
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Broker.Metadata;
 using Broker.Server.Configuration;
+using Broker.Server.Discarding;
 
 namespace Broker.Tiering.Retaining;
 
@@ -12,6 +13,16 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
 
     /// <summary>The points from which topics are being restored.</summary>
     public ImmutableArray<long> InUse { get; init; } = [];
+
+    /// <summary>Keeps every point that the settings of any broker would keep.</summary>
+    public static PointRetention Of(DiscardRules rules) => rules.OptionsOfEachBroker
+        .Select(options => Of(options.Backup, rules.Image))
+        .Aggregate((one, other) => one with
+        {
+            Newest = Math.Max(one.Newest, other.Newest),
+            Hours = Math.Max(one.Hours, other.Hours),
+            Days = Math.Max(one.Days, other.Days),
+        });
 
     // An operator who has chosen the number of points relies on that bound.
     public static PointRetention Of(BackupOptions options, ClusterImage image)
@@ -30,6 +41,9 @@ internal sealed record PointRetention(int Newest, int Hours = 0, int Days = 0)
             InUse = [.. image.TopicRestores.Values.Select(restore => restore.Point)],
         };
     }
+
+    public bool KeepsAllOf(PointRetention other) =>
+        Newest >= other.Newest && Hours >= other.Hours && Days >= other.Days && other.InUse.All(InUse.Contains);
 
     /// <param name="points">Ascending, with the store's times. Ages count from the last.</param>
     public HashSet<long> Select(IReadOnlyList<(long Number, DateTimeOffset Written)> points, long latest)

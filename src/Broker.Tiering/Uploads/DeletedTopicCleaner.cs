@@ -35,7 +35,7 @@ internal sealed class DeletedTopicCleaner(UploadResources shared)
         if (!deleted.IsEmpty && deleted != _seen)
             _cleanup.Request();
         _seen = deleted;
-        if (_cleanup.IsDue)
+        if (_cleanup.IsDue && shared.MayCollectGarbage)
             _task.Start(CleanAsync, cancellation);
         else if (!_hasLoggedForgotten && RecoveryPlan.RecoveriesOf(shared.Cluster.Image) > 0)
             _task.Start(LogForgottenAsync, cancellation);

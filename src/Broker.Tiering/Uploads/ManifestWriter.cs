@@ -1,6 +1,7 @@
 using Broker.Metadata;
 using Broker.Model;
 using Broker.Replication;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions;
 using Broker.Server.Partitions.Remote;
 using Broker.Tiering.Manifests;
@@ -15,8 +16,6 @@ namespace Broker.Tiering.Uploads;
 internal sealed class ManifestWriter(
     Replica replica, Partition partition, Term term, UploadResources shared, Random random)
 {
-    private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(10);
-
     private readonly LogObjects _objects = new(replica.Log, partition, shared.Options.ObjectBytes);
 
     // An earlier leader may have uploaded for the next version too.
@@ -165,9 +164,8 @@ internal sealed class ManifestWriter(
     /// <summary>Deletes the evicted records, but no unfinished jobs. Without any, gives up all objects.</summary>
     public async Task RetireAsync(CancellationToken cancellation)
     {
-        // This broker's metadata may be old, and the topic tiered again.
-        if (!await shared.Cluster.BarrierAsync(BarrierTimeout, cancellation)
-            || shared.Cluster.Image.FindTopic(Id.Topic)?.Settings is not { IsTiered: false, DeletesOnDisable: true })
+        if (shared.Discards.RulesOf(Id) is not
+            { Settings: { IsTiered: false, DeletesOnDisable: true }, IsLastKnown: false } rules)
         {
             return;
         }
@@ -175,7 +173,10 @@ internal sealed class ManifestWriter(
         Offset start = partition.Replica.LocalStart;
         if (partition.HasEvicted)
         {
-            replica.DeleteExpired(start, shared.KeepFrom);
+            string rule = rules.Explain("remote.storage.enable", "remote.log.delete.on.disable");
+            replica.DeleteExpired(
+                start, shared.KeepUnless(rules),
+                (first, end) => rules.Report(DiscardReason.TieringDisabled, end.Value - first.Value, rule, end));
             return;
         }
 

@@ -246,27 +246,38 @@ internal sealed class TieredLeader : IDisposable
 
     private async Task ExpireAsync(CancellationToken cancellation)
     {
-        TopicSettings settings = _partition.Settings;
-        if (Manifest is not { } manifest || !settings.Deletes || settings is { RetentionMs: < 0, RetentionBytes: < 0 })
+        if (Manifest is not { } manifest
+            || _shared.Discards.RulesOf(_replica.Id) is not { Settings: { Deletes: true } settings } rules
+            || settings is { RetentionMs: < 0, RetentionBytes: < 0 })
         {
-            _partition.Remote.ExpiredBelow = Offset.Zero;
+            _partition.Remote.Expired = null;
             return;
         }
 
-        long olderThan = settings.RetentionMs < 0 ? -1 : _shared.RetentionNow() - settings.RetentionMs;
+        long olderThan = rules.OlderThan;
         long? maxBytes =
             settings.RetentionBytes < 0 ? null : settings.RetentionBytes - _replica.Log.KnownBytesFrom(manifest.End);
-        (Offset start, Offset cut) = (_partition.Replica.LogStart, Offset.Zero);
+        (Offset start, Offset cut, Offset tooOld) = (_partition.Replica.LogStart, Offset.Zero, Offset.Zero);
         try
         {
             await RemoteRetention.FindAsync(
-                _shared.Pages, _replica.Id, manifest, start, olderThan, maxBytes, next => cut = next, cancellation);
+                _shared.Pages, _replica.Id, manifest, start, olderThan, null, next => cut = tooOld = next,
+                cancellation);
+            if (maxBytes is not null)
+            {
+                await RemoteRetention.FindAsync(
+                    _shared.Pages, _replica.Id, manifest, start, olderThan, maxBytes,
+                    next => cut = Offset.Max(cut, next), cancellation);
+            }
         }
         finally
         {
-            _partition.Remote.ExpiredBelow = cut;
-            if (cut > start && !cancellation.IsCancellationRequested && _partition.Settings == settings)
-                _replica.DeleteExpired(cut, _shared.KeepFrom);
+            _partition.Remote.Expired = new(cut, rules.Terms);
+            if (cut > start && !cancellation.IsCancellationRequested)
+            {
+                _replica.DeleteExpired(
+                    cut, _shared.KeepUnless(rules), (first, end) => rules.ReportRetention(first, end, tooOld));
+            }
         }
     }
 
@@ -274,7 +285,7 @@ internal sealed class TieredLeader : IDisposable
     {
         if (_writer.TakeGarbage())
             _cleanup.Request();
-        if (_cleanup.IsDue && Manifest is { } manifest)
+        if (_cleanup.IsDue && _shared.MayCollectGarbage && Manifest is { } manifest)
             _sweeps.Start(cancellation => SweepAsync(manifest, cancellation), _ended.Token);
     }
 

@@ -2,6 +2,7 @@ using Broker.Model;
 using Broker.Replication;
 using Broker.Server.Configuration;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Partitions.Reading;
 using Broker.Storage;
 using Broker.Tiering.Manifests;
@@ -47,8 +48,7 @@ internal sealed class UploadResources
     /// <summary>The first offset that a share group needs. Call it on the group's loop.</summary>
     public required Func<PartitionId, Offset?> KeepFrom { get; init; }
 
-    /// <summary>The time from which retention counts back, in Unix milliseconds.</summary>
-    public required Func<long> RetentionNow { get; init; }
+    public required DiscardGate Discards { get; init; }
 
     public required QuietPartitions Quiet { get; init; }
 
@@ -75,7 +75,15 @@ internal sealed class UploadResources
     /// <summary>The largest object that a merge may build now.</summary>
     public int MergeBytes => HeapPressure.OfProcess.ScaleObject(Options.ObjectBytes);
 
+    /// <summary>A broker that has backups off does not know which objects the other brokers' backups need.</summary>
+    public bool MayCollectGarbage =>
+        Grace.BackupHorizon is not null || Discards.Rules() is { Options.Backup.IsEnabled: false };
+
     public long Failures => Volatile.Read(ref _failures);
+
+    /// <summary>Like <see cref="KeepFrom"/>, but keeps everything if these rules no longer apply.</summary>
+    public Func<PartitionId, Offset?> KeepUnless(PartitionRules rules) =>
+        id => rules.StillApply(Discards.RulesOf(id)) ? KeepFrom(id) : Offset.Zero;
 
     /// <param name="work">What the task does, for the log.</param>
     public RetriedTask NewTask(PartitionId id, string work) => new(Time, (failure, isFirst) =>

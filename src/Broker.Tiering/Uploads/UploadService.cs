@@ -83,7 +83,7 @@ internal sealed class UploadService
             Grace = new GracePeriod(options.DeleteDelay, time) { BackupHorizon = horizon },
             Disk = new DiskReads(host.Context.Scheduler, DiskLoops, "upload"),
             KeepFrom = host.KeepFrom,
-            RetentionNow = host.RetentionNow,
+            Discards = host.Discards,
             Repairs = repairs,
             Quiet = new QuietPartitions(options, horizon is not null, time),
             Time = time,

@@ -8,6 +8,7 @@ using Broker.Server.Queues;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Services.Fetching;
+using Broker.Server.Tests.Discarding;
 using Broker.Server.Tests.Handlers;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -86,7 +87,8 @@ public sealed class QueueRaceTests
         var replica = new ShareReplica(bench.Partition, "jobs", new QueueResources
         {
             Cluster = new FakeCluster(),
-            Options = LeaderBench.Options.Groups.Share,
+            Options = new(LeaderBench.Options),
+            Discards = OpenGate.Of(LeaderBench.Options, bench.Deadlines.Time),
             Limits = ResourceLimits.Unlimited,
             Deadlines = bench.Deadlines,
             Decompression = bench.Reads,

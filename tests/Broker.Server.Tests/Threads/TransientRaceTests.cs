@@ -5,6 +5,7 @@ using Broker.Server.Configuration;
 using Broker.Server.Queues;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Transient;
+using Broker.Server.Tests.Discarding;
 using Broker.Server.Tests.Handlers;
 using Broker.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -68,7 +69,8 @@ public sealed class TransientRaceTests
         var resources = new QueueResources
         {
             Cluster = new FakeCluster(),
-            Options = LeaderBench.Options.Groups.Share,
+            Options = new(LeaderBench.Options),
+            Discards = OpenGate.Of(LeaderBench.Options, bench.Deadlines.Time),
             Limits = ResourceLimits.Unlimited,
             Deadlines = bench.Deadlines,
             Decompression = bench.Reads,

@@ -170,7 +170,7 @@ public sealed class TieredTopicTests
     {
         await using TieredTopic topic = await StartAsync(1, $"{Tiered} broker.queue=true retention.ms=1");
         await topic.WriteAsync(10);
-        await UntilAsync("the jobs to expire", () => topic.Leader?.Remote.ExpiredBelow.Value == 10);
+        await UntilAsync("the jobs to expire", () => topic.Leader?.Remote.Expired?.Below.Value == 10);
 
         await topic.WriteAsync(10);
         await topic.UntilOffsetsAsync(start: 0, localStart: 20);

@@ -14,9 +14,6 @@ namespace Broker.Server.Admin.Checks;
 /// </summary>
 internal sealed class ConfirmationCheck(IClusterView cluster, ImageLease lease)
 {
-    /// <summary>A broker that supports this level pauses deletion without a lease, at any cluster level.</summary>
-    private const int PausingLevel = 13;
-
     private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(5);
 
     public async Task<UnconfirmedBrokers> RunAsync(CallContext call, HealthRequest request)
@@ -29,7 +26,8 @@ internal sealed class ConfirmationCheck(IClusterView cluster, ImageLease lease)
 
         BrokerId[] brokers =
             Array.FindAll(await lease.AwaitPeersAsync(image.Index, call.Cancellation), image.Brokers.ContainsKey);
-        BrokerId[] older = Array.FindAll(brokers, each => image.Brokers[each].Details.NewestLevel < PausingLevel);
+        BrokerId[] older =
+            Array.FindAll(brokers, each => image.Brokers[each].Details.NewestLevel < FeatureLevel.PausedDeletion);
         return new(brokers, brokers is [] ? null : Describe(brokers, older));
     }
 

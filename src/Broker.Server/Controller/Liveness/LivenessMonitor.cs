@@ -55,6 +55,10 @@ internal sealed class LivenessMonitor(
     /// <summary>Whether this broker cannot serve as a replica, and so asks to be fenced.</summary>
     public bool IsImpaired => _withLeader.Isolation != Isolation.None || hasHungDisk();
 
+    /// <summary>Whether this broker saw so many metadata voters exit that the rest can commit nothing.</summary>
+    public bool HasQuorumExited => voters().ToArray() is [_, ..] all
+        && 2 * all.Count(voter => Of(voter).Contact == PeerContact.SeenToExit) >= all.Length;
+
     private bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
 
     public void MetadataLeaderResponded() => Volatile.Write(ref _samplesWithoutLeader, 0);

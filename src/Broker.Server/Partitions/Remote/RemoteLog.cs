@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Broker.Metadata;
 using Broker.Model;
 using Broker.Storage;
 
@@ -20,7 +21,6 @@ internal sealed class RemoteLog
     private List<(LogIndex Index, RemoteManifest Manifest)>? _uncommitted;
     private volatile RemoteManifest? _manifest;
     private long _evictedBelow;
-    private long _expiredBelow;
 
     /// <summary>The committed manifest; null if the partition has never been tiered, or has lost it.</summary>
     public RemoteManifest? Manifest => _manifest;
@@ -36,10 +36,10 @@ internal sealed class RemoteLog
     }
 
     /// <summary>On the leader: how far retention would delete if no share group held it. Any thread sets it.</summary>
-    public Offset ExpiredBelow
+    public ExpiredRecords? Expired
     {
-        get => new(Volatile.Read(ref _expiredBelow));
-        set => Volatile.Write(ref _expiredBelow, value.Value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
 
     /// <summary>On the group's loop: the last manifest in the log, committed or not.</summary>
@@ -100,3 +100,6 @@ internal sealed class RemoteLog
     private static RemoteManifest Parse(ReadOnlySpan<byte> bytes) => RemoteManifest.Read(bytes)
         ?? throw new StorageException("A remote manifest has an unsupported format: upgrade this broker.");
 }
+
+/// <param name="Terms">The <see cref="Discarding.PartitionRules.Terms"/> by which they have expired.</param>
+internal sealed record ExpiredRecords(Offset Below, (TopicSettings, TimeSpan) Terms);

@@ -106,6 +106,7 @@ internal sealed class QueueChanges(
         string.Join(", ", changes.Select(change => $"{change.Operation} {change.Name}")));
 
     private AlterGroupConfigs Alter(string group, bool replacesAll, ImmutableArray<ConfigChange> changes) => new(
-        new GroupConfigSpec(group, replacesAll, changes, GroupConfigEntries.Defaults(options.Own, cluster.Image)),
+        new GroupConfigSpec(
+            group, replacesAll, changes, GroupConfigEntries.Defaults(options.StaticAt(cluster.Image), cluster.Image)),
         ValidateOnly: false);
 }

@@ -34,7 +34,7 @@ internal sealed class QueueDeleter(
     QueueRequests groups,
     GroupRequests offsets,
     TopicService topics,
-    LegacyOptions legacy,
+    Func<LegacyOptions> legacy,
     ProtectionGuard protection,
     Authorizer authorizer,
     AuditLog audit)
@@ -45,7 +45,7 @@ internal sealed class QueueDeleter(
         AdminException.ThrowIfFailed(authorizer.Denial(call, AclOperation.Delete, Resource.Group(name)));
         await changes.CatchUpAsync(call);
         if (cluster.Image.FindTopic(name) is not { Settings.IsQueue: true } queue
-            || (legacy.DeletesGroupOnly
+            || (legacy().DeletesGroupOnly
                 && !authorizer.Allows(call, AclOperation.DescribeConfigs, Resource.Topic(name))))
         {
             return await DeleteGroupAsync(call, request);

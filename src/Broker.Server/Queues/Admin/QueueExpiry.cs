@@ -5,6 +5,7 @@ using Broker.Protocol;
 using Broker.Protocol.Admin;
 using Broker.Replication;
 using Broker.Server.Controller;
+using Broker.Server.Discarding;
 using Broker.Server.Health;
 using Broker.Server.Queues.Messaging;
 using Broker.Server.Queues.Services;
@@ -22,7 +23,7 @@ namespace Broker.Server.Queues.Admin;
 /// <summary>On the metadata leader, deletes the queues that have been unused for their configured time.</summary>
 internal sealed partial class QueueExpiry(
     IClusterView cluster, MetadataWatch watch, QueueUses uses, ConsumerRegistry consumers, ShareStates states,
-    QueueDeleter deleter, AuditLog audit, TimeProvider time, ILogger logger)
+    QueueDeleter deleter, AuditLog audit, DiscardLog deletions, TimeProvider time, ILogger logger)
 {
     private const int MaxQueried = 500;
     private const int MaxDeletions = 16;
@@ -138,6 +139,8 @@ internal sealed partial class QueueExpiry(
             await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, confirm: ConfirmAgainAsync);
             audit.Changed(self, "ExpireQueue", $"{Resource.Topic(queue.Name)}", $"jobs={jobs}");
             LogExpired(logger, queue.Name, jobs, queue.ExpiryMs);
+            string rule = $"{QueueConfigs.UnusedExpiryMs}={queue.ExpiryMs} (topic config)";
+            deletions.Add(queue.Name, DiscardReason.UnusedQueue, jobs, rule);
         }
         catch (AdminException failure)
         {

@@ -67,7 +67,7 @@ internal sealed class QueueInspector(
             return null;
         }
 
-        ShareGroupConfig config = options.Own.Groups.Share.For(group, image);
+        ShareGroupConfig config = options.At(image).Groups.Share.For(group, image);
         return new()
         {
             TtlMs = config.RecordTtlMs > 0 ? config.RecordTtlMs : null,

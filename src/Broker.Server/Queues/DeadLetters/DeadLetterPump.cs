@@ -22,7 +22,6 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     /// <summary>Nothing has failed, but the batch must be built and sent again.</summary>
     private const string Repeat = "";
 
-    private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SkipPeriod = TimeSpan.FromSeconds(2);
 
     // Records below the offset could not be downloaded. They stay pending, and the later ones go first for a while.
@@ -130,7 +129,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         ClusterImage image = resources.Cluster.Image;
         ShareGroupConfig config = share.Store.ConfigOf(share.Group, image);
         if (config is { DeadLetterTopic: null, Rules: { HasDeadLetterExchange: true } rules })
-            return await SendAsync(machine, pending, config, null, bytes => RepublishAsync(rules.Id, bytes));
+            return await SendAsync(machine, pending, image, config, null, bytes => RepublishAsync(rules.Id, bytes));
         if (config.DeadLetterTopic is not { } name || name == share.Topic)
             return await DiscardAsync(pending, config.DeadLetterTopic);
 
@@ -141,7 +140,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         if (resources.DeadLetters.Denial(share.Group, share.Topic, name, image) is { } denial)
             return denial;
 
-        return await SendAsync(machine, pending, config, selection, async bytes =>
+        return await SendAsync(machine, pending, image, config, selection, async bytes =>
         {
             if (topic is null)
                 return await resources.DeadLetters.ProvideTopicAsync(share.Group, name) ?? Repeat;
@@ -169,6 +168,7 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
     private async Task<string?> SendAsync(
         DeliveryMachine machine,
         RangeMap<RecordState> pending,
+        ClusterImage image,
         ShareGroupConfig config,
         RecordClassifier? selection,
         Func<byte[], Task<string?>> send)
@@ -203,6 +203,15 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
                 () => batch.Build(read, config.CopiesDeadLetters, resources.Limits));
         }
 
+        // The config decides which records finish without a copy of their content.
+        if (batch.Lost.Count > 0 || batch.Looping > 0 || selection is not null)
+        {
+            if (await AwaitRulesAsync() is { } pause)
+                return pause;
+            if (share.Config != config || SelectorOf(resources.Cluster.Image) != SelectorOf(image))
+                return null;
+        }
+
         if (bytes is not null && await send(bytes) is { } error)
             return error == Repeat ? null : error;
 
@@ -220,16 +229,18 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
 
     /// <summary>A durable subscription's selector. Null if it has none, or this broker's may be outdated.</summary>
     private RecordClassifier? SelectionOf(ClusterImage image, ShareGroupConfig config) =>
-        image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector) is { Length: > 0 } text
+        SelectorOf(image) is { Length: > 0 } text
         && !share.MayHaveStaleConfig && resources.TypedProperties is { } typed
             ? new(config, new(Selector.Parse(text), typed))
             : null;
 
+    private string? SelectorOf(ClusterImage image) =>
+        image.ConfigsOfGroup(share.Group).GetValueOrDefault(SubscriptionConfigs.Selector);
+
     private async Task<string?> DiscardAsync(RangeMap<RecordState> pending, string? topic)
     {
-        // A broker that has just started may not have seen the group's config yet.
-        if (!await resources.Cluster.BarrierAsync(MetadataTimeout, CancellationToken.None))
-            return "The metadata quorum has no reachable leader.";
+        if (await AwaitRulesAsync() is { } pause)
+            return pause;
         if (share.Config.DeadLetterTopic != topic || (topic is null && share.Config.HasDeadLetters))
             return null;
 
@@ -238,6 +249,17 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
             all.Set(run.First, run.End, true);
         Finish(pending, long.MaxValue, topic is null || share.ReceivesDeadLetters ? 0 : pending.Length, all);
         return null;
+    }
+
+    /// <summary>Returns null once the config is known to be current, or else the reason.</summary>
+    private async ValueTask<string?> AwaitRulesAsync()
+    {
+        if (!share.IsReplicated)
+            return null;
+        await resources.Discards.WaitAsync(share.Store.Id, CancellationToken.None);
+        return resources.Discards.Allows(share.Store.Id) || resources.Discards.Obstacle is not { } obstacle
+            ? null
+            : $"Discarding is paused, because {obstacle}.";
     }
 
     /// <param name="lost">The records whose content no dead letter has.</param>
@@ -252,13 +274,13 @@ internal sealed class DeadLetterPump(SharePartition share, QueueResources resour
         {
             foreach (OffsetRun<bool> run in lost)
             {
-                foreach ((long first, long after, _) in machine.DeadLetters.Within(run.First, run.End))
+                foreach ((long first, long after, RecordState state) in machine.DeadLetters.Within(run.First, run.End))
                 {
                     // A dead letter that fails again stays where it is, and waits for a redrive.
                     if (machine.KeepsLetters)
                         machine.Park(first, after, LetterLedger.GivenUp);
                     else
-                        machine.CountLoss(DeliveryEvent.Discarded, after - first);
+                        machine.CountDiscarded(state.Status, after - first);
                 }
             }
 

@@ -14,7 +14,7 @@ namespace Broker.Server.Queues.Routing;
 
 /// <summary>Creates, finds and deletes share groups for callers that are already authorized. Thread-safe.</summary>
 internal sealed partial class ShareSubscriptions(
-    LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs, LegacyOptions legacy, ILogger logger)
+    LeaderCalls leaders, InternalTopic groupLog, ConfigAlteration configs, Func<LegacyOptions> legacy, ILogger logger)
 {
     private const string ReadCommitted = "read_committed";
 
@@ -105,7 +105,7 @@ internal sealed partial class ShareSubscriptions(
 
         changes.Add(new(SubscriptionConfigs.Filter, ConfigOperation.Set, wanted));
         changes.Add(new(SubscriptionConfigs.Selector, ConfigOperation.Set, filter.Selector ?? ""));
-        if (isUnchanged || legacy.KeepsBacklog)
+        if (isUnchanged || legacy().KeepsBacklog)
             return null;
 
         RouteError? error = await DeleteAsync(caller, group);

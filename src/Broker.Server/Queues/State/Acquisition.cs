@@ -1,4 +1,5 @@
 using Broker.Protocol.Records;
+using Broker.Server.Configuration;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.Selectors;
 
@@ -35,6 +36,9 @@ internal sealed class Acquisition(string member)
 
     /// <summary>Its locks end only when the member acknowledges them or leaves.</summary>
     public bool NeverExpires => Kind == LockKind.Session;
+
+    /// <summary>The group's config when the fetch began. The expiry times of its records may come from that.</summary>
+    public ShareGroupConfig? Config { get; set; }
 
     /// <summary>The member handles its records one after another, so it may hold several of an ordered group.</summary>
     public bool IsSequential

@@ -1,7 +1,7 @@
 namespace Broker.Server.Queues.State;
 
 /// <summary>Selects the waiting records that a purge or a length limit removes. Not thread-safe.</summary>
-internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, DeliveryCounts counts)
+internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, FailedRecords failures)
 {
     // Every offset below it is finished or a pending dead letter.
     private long _givenUpEnd;
@@ -26,7 +26,7 @@ internal sealed class BacklogCuts(DeliveryMachine machine, ReadySet ready, Deliv
             machine.Withdraw(run.First, run.End, RecordState.Finished);
         machine.ForgetDelays();
         long purged = Math.Max(0, NotWaiting - before);
-        counts.Add(DeliveryEvent.Purged, purged);
+        failures.CountWithdrawn(DeliveryEvent.Purged, purged);
         return purged;
     }
 

@@ -10,6 +10,9 @@ namespace Broker.Server.Queues.State;
 /// </summary>
 internal sealed class DeliveryMachine
 {
+    /// <summary>How often work that waits for the end of a pause is tried again.</summary>
+    public const int PauseRetryMs = 500;
+
     private const int MaxErrors = 4_096;
 
     /// <summary>The budget for share-partitions covers this much of the derived sets.</summary>
@@ -30,6 +33,9 @@ internal sealed class DeliveryMachine
     private bool _isQueue;
     private bool _isExtended;
 
+    // Fetches have taken records out of the ready set that a possibly stale config would have given up.
+    private bool _hasWithheld;
+
     // No fetch has examined this offset or any later one.
     private long _frontier;
 
@@ -41,10 +47,10 @@ internal sealed class DeliveryMachine
     {
         (Ledger, _counts, _maxEntries, _frontier) = (ledger, counts, maxEntries, ledger.FinishedEnd);
         _ready = new ReadySet(ledger, _locks) { Added = (first, end) => Index?.OnReady(first, end) };
-        Cuts = new BacklogCuts(this, _ready, counts);
+        _failures = new FailedRecords(ledger, counts);
+        Cuts = new BacklogCuts(this, _ready, _failures);
         Allowance = new LockAllowance(_locks, _ready);
         _returns = new ReturnWatch(ledger);
-        _failures = new FailedRecords(ledger, counts);
         _holds = new TransactionHolds(ledger, _locks, _ready, _retries, _failures, counts, NoteFinished);
         Searches = new SelectorSearches(maxEntries / 16);
         Repeats = new RepeatMarks(ledger);
@@ -79,6 +85,12 @@ internal sealed class DeliveryMachine
         get => _retries.KeepsLetters;
         set => _retries.KeepsLetters = value;
     }
+
+    /// <inheritdoc cref="RetryPolicy.IsPaused"/>
+    public bool IsPaused => _retries.IsPaused;
+
+    /// <summary>A record's own expiry cannot be stale, unlike the group's TTL.</summary>
+    public bool MayExpire => !IsPaused || !Config.HasTtl;
 
     public RepeatMarks Repeats { get; }
 
@@ -128,7 +140,9 @@ internal sealed class DeliveryMachine
 
     public long UntilLockExpiry => InFlight == 0 ? long.MaxValue : _locks.NextExpiry - _uptime;
 
-    public long UntilDue => _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now;
+    public long UntilDue => Math.Min(
+        _ready.NextDue == long.MaxValue ? long.MaxValue : _ready.NextDue - _now,
+        _hasWithheld ? PauseRetryMs : long.MaxValue);
 
     // Delayed records add runs when they finish out of order, so an exhausted budget allows only the oldest records.
     private long SaturatedEnd => IsExhausted && Entries >= ShareBudget.GuaranteedEntries
@@ -153,6 +167,21 @@ internal sealed class DeliveryMachine
             Index = null;
         else if (Index is null || !keepsIndex)
             Index = new BacklogIndex(Ledger, _locks, _ready);
+    }
+
+    /// <summary>
+    /// During a pause, the records that the config would discard are neither delivered nor finished. Afterwards the
+    /// current config decides.
+    /// </summary>
+    /// <returns>Whether such records have become ready again.</returns>
+    public bool PauseDiscards(bool isPaused)
+    {
+        _retries.IsPaused = isPaused;
+        if (isPaused || !_hasWithheld)
+            return false;
+        _hasWithheld = false;
+        ForgetDelays();
+        return true;
     }
 
     /// <summary>Kafka consumers of a plain, unordered share group keep Kafka's delivery counts.</summary>
@@ -197,7 +226,7 @@ internal sealed class DeliveryMachine
         _passed.Remove(0, logStart);
         Store(Ledger.Start, logStart, RecordState.Finished);
         ForgetDelays();
-        CountLoss(DeliveryEvent.Removed, removed);
+        _failures.CountLoss(DeliveryEvent.Removed, removed, _uptime);
         return removed;
     }
 
@@ -208,7 +237,12 @@ internal sealed class DeliveryMachine
         _ready.EndBackoffs(_now);
     }
 
-    public void CountLoss(DeliveryEvent kind, long records) => _failures.CountLoss(kind, records, _uptime);
+    /// <summary>Counts pending dead letters that finish without a copy of their content.</summary>
+    public void CountDiscarded(RecordStatus reason, long records) =>
+        _failures.CountDiscarded(reason, records, _uptime, Config.HasDeadLetters);
+
+    /// <inheritdoc cref="FailedRecords.TakeDiscarded"/>
+    public DeliveryCounts? TakeDiscarded() => _failures.TakeDiscarded();
 
     /// <summary>Finds the next offsets to read, if a lock is free.</summary>
     public bool TryFindReady(long from, long limit, out OffsetRun<bool> run)
@@ -250,6 +284,7 @@ internal sealed class DeliveryMachine
     {
         _ready.IsSelective = Index is { Reorders: true } || Searches.Entries > 0;
         _ready.EndDelays(_now);
+        into.Config = Config;
         (int ceiling, int members, bool hasRivals) =
             Allowance.For(into, maxRecords, completesBatch ? 2L * maxRecords : maxRecords, fetching, limit);
         into.Picker = !Config.Reorders && into.Selector is null ? null : new(into, Ledger, _locks, _ready, Index)
@@ -305,7 +340,7 @@ internal sealed class DeliveryMachine
             }
 
             Withdraw(offset, offset + 1, RecordState.Finished);
-            _counts.Add(DeliveryEvent.Deduplicated, 1);
+            _failures.CountWithdrawn(DeliveryEvent.Deduplicated, 1);
         }
 
         ids.End = Math.Max(ids.End, end);
@@ -350,7 +385,7 @@ internal sealed class DeliveryMachine
         bool remains = false;
         foreach ((long first, long end, RecordState state) in Ledger.Unfinished(records.First, records.End))
         {
-            bool isDue = records.Window.ExpiresAt <= _now && state.Status == RecordStatus.Available
+            bool isDue = MayExpire && records.Window.ExpiresAt <= _now && state.Status == RecordStatus.Available
                 && !(_ready.BackingOff.TryFind(first, out var backoff) && backoff.First < end)
                 && !(IsSaturated && first - Ledger.Start >= Config.MaxRecordLocks);
             remains |= !isDue && !state.IsDeadLetter && state.Status != RecordStatus.Parked;
@@ -556,7 +591,11 @@ internal sealed class DeliveryMachine
     {
         OffsetRun<RecordState> known = Ledger.At(run.First);
         (long first, long end, int deliveries) = (run.First, Math.Min(run.End, known.End), known.Value.Deliveries);
-        if (run.Window.ExpiresAt <= _now || into.Expires)
+        if (!into.Expires && (run.Window.ExpiresAt <= _now
+            ? !MayExpire || (into.Config ?? Config) != Config
+            : deliveries >= _retries.DeliveryLimit && !_retries.MayExhaust))
+            _hasWithheld = true;
+        else if (run.Window.ExpiresAt <= _now || into.Expires)
             Abandon(first, end, RecordStatus.Expired, deliveries);
         else if (deliveries >= _retries.DeliveryLimit)
             Abandon(first, end, RecordStatus.Exhausted, deliveries);

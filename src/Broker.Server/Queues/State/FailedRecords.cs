@@ -5,6 +5,8 @@ namespace Broker.Server.Queues.State;
 /// <summary>Accounts for the records that a group has given up: dead letters and losses. Not thread-safe.</summary>
 internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
 {
+    private DeliveryCounts? _unreported;
+
     /// <summary>The records that must be copied to the dead-letter topic before they finish.</summary>
     public RangeMap<RecordState> DeadLetters { get; } = new();
 
@@ -16,18 +18,33 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
     /// <param name="stored">Their state in the ledger, which is finished if they are discarded.</param>
     public void Add(long first, long end, RecordStatus reason, RecordState stored, long uptime)
     {
-        DeliveryEvent kind = reason switch
-        {
-            RecordStatus.Rejected => DeliveryEvent.Rejected,
-            RecordStatus.Exhausted => DeliveryEvent.Exhausted,
-            RecordStatus.Dropped => DeliveryEvent.Dropped,
-            _ => DeliveryEvent.Expired,
-        };
-        counts.Add(kind, end - first);
+        counts.Add(KindOf(reason), end - first);
         if (stored.IsDeadLetter)
             DeadLetters.Set(first, end, stored);
-        else if (!IsIntended(reason))
-            CountLoss(DeliveryEvent.Discarded, end - first, uptime);
+        else
+            CountDiscarded(reason, end - first, uptime, hasDeadLetters: false);
+    }
+
+    /// <summary>Counts failed records that finish without a copy of their content.</summary>
+    public void CountDiscarded(RecordStatus reason, long records, long uptime, bool hasDeadLetters)
+    {
+        (_unreported ??= new()).Add(KindOf(reason), records);
+        if (hasDeadLetters || !IsIntended(reason))
+            CountLoss(DeliveryEvent.Discarded, records, uptime);
+    }
+
+    /// <summary>Counts purged or deduplicated records.</summary>
+    public void CountWithdrawn(DeliveryEvent kind, long records)
+    {
+        counts.Add(kind, records);
+        (_unreported ??= new()).Add(kind, records);
+    }
+
+    /// <summary>The records that were discarded since the last call, by cause; null if there are none.</summary>
+    public DeliveryCounts? TakeDiscarded()
+    {
+        (DeliveryCounts? taken, _unreported) = (_unreported, null);
+        return taken;
     }
 
     public void CountLoss(DeliveryEvent kind, long records, long uptime)
@@ -39,6 +56,14 @@ internal sealed class FailedRecords(ShareLedger ledger, DeliveryCounts counts)
         if (kind == DeliveryEvent.Discarded && records > 0)
             ledger.TakesDeadLetters = false;
     }
+
+    private static DeliveryEvent KindOf(RecordStatus reason) => reason switch
+    {
+        RecordStatus.Rejected => DeliveryEvent.Rejected,
+        RecordStatus.Exhausted => DeliveryEvent.Exhausted,
+        RecordStatus.Dropped => DeliveryEvent.Dropped,
+        _ => DeliveryEvent.Expired,
+    };
 
     /// <summary>Whether the queue's own arguments or length limit ask for such records to be discarded.</summary>
     private bool IsIntended(RecordStatus reason) => reason == RecordStatus.Dropped

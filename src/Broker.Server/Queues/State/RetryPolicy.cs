@@ -21,7 +21,13 @@ internal sealed class RetryPolicy
     public bool KeepsLetters { get; set; }
 
     /// <summary>Whether a record that is given up finishes, instead of becoming a pending dead letter.</summary>
-    public bool Discards => !Config.HasDeadLetters && !KeepsLetters;
+    public bool Discards => !Config.HasDeadLetters && !KeepsLetters && !IsPaused;
+
+    /// <summary>The config may be stale, so it must discard nothing.</summary>
+    public bool IsPaused { get; set; }
+
+    /// <summary>During a pause, the delivery limit applies only if a dead letter keeps the record.</summary>
+    public bool MayExhaust => !IsPaused || KeepsLetters || Config is { HasDeadLetters: true, CopiesDeadLetters: true };
 
     public int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
 
@@ -34,7 +40,7 @@ internal sealed class RetryPolicy
         // A session's first retry is immediate: JMS applications expect that of a rollback.
         int deliveries = IsUnlimited ? Math.Min(held.Deliveries, MaxUnlimitedCount) : held.Deliveries;
         backsOff &= deliveries > 1 || !held.IsOfSession || Config.Ordering == ShareOrdering.None;
-        if (deliveries >= DeliveryLimit)
+        if (deliveries >= DeliveryLimit && MayExhaust)
             return new RecordState(RecordStatus.Exhausted, deliveries);
 
         long backoff = (long)Math.Min(

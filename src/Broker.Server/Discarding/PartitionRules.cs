@@ -1,0 +1,54 @@
+using Broker.Metadata;
+using Broker.Model;
+using Broker.Server.Timing;
+
+namespace Broker.Server.Discarding;
+
+/// <summary>A partition's rules that the <see cref="DiscardGate"/> has just confirmed. Do not keep them.</summary>
+internal sealed class PartitionRules(DiscardRules broker, TopicImage topic, int index, TimeProvider time)
+{
+    /// <summary>Follows a rule that was applied during a pause.</summary>
+    public const string LastKnownNote = "; last known rule, applied because a disk is nearly full";
+
+    public DiscardRules Broker => broker;
+
+    /// <summary>From the image. A running partition's own copy lags until the reconciler has updated it.</summary>
+    public TopicSettings Settings { get; } = broker.Options.Topics.Configs.SettingsOf(topic);
+
+    /// <summary>The rules may be stale, and apply only because a disk is about to fill.</summary>
+    public bool IsLastKnown { get; init; }
+
+    /// <summary>Retention deletes the records before this time, in Unix milliseconds; -1 for no limit.</summary>
+    public long OlderThan => Settings is { Deletes: true, RetentionMs: >= 0 }
+        ? time.ExpiryNow() - (long)Extension.TotalMilliseconds - Settings.RetentionMs
+        : -1;
+
+    /// <summary>Equal for as long as retention would decide in the same way.</summary>
+    public (TopicSettings, TimeSpan) Terms => (Settings, Extension);
+
+    private TimeSpan Extension => broker.Options.Backup.RetentionExtension;
+
+    /// <summary>Whether a deletion that was computed from these rules may still be carried out.</summary>
+    /// <param name="current">What the gate returns now.</param>
+    public bool StillApply(PartitionRules? current) => current?.Terms == Terms;
+
+    /// <summary>The effective value and the source of topic configs.</summary>
+    public string Explain(params string[] configs) => string.Join(", ", configs.Select(config =>
+        topic.Configs.TryGetValue(config, out string? value) ? $"{config}={value} (topic config)"
+        : broker.Options.Topics.Configs.Find(config) is { } setting ? broker.Explain(setting.Key)
+        : $"{config}={TopicConfigTable.Find(config)!.Default} (default)"));
+
+    /// <inheritdoc cref="DiscardLog.Add"/>
+    public void Report(DiscardReason reason, long count, string rule, Offset? before = null) =>
+        broker.Log.Add($"{topic.Name}-{index}", reason, count, IsLastKnown ? rule + LastKnownNote : rule, before);
+
+    /// <summary>Reports that retention has moved the log start.</summary>
+    /// <param name="expiredBelow">The records below it were too old. The size limit deleted the others.</param>
+    public void ReportRetention(Offset first, Offset end, Offset expiredBelow)
+    {
+        Offset split = Settings.RetentionBytes < 0 ? end : Offset.Max(first, Offset.Min(expiredBelow, end));
+        string age = broker.WithExtension(Explain(TopicConfigTable.RetentionMs));
+        Report(DiscardReason.RetentionTime, split.Value - first.Value, age, split);
+        Report(DiscardReason.RetentionSize, end.Value - split.Value, Explain(TopicConfigTable.RetentionBytes), end);
+    }
+}

@@ -1,0 +1,53 @@
+using Broker.Server.Discarding;
+using Broker.Server.Health;
+using Microsoft.Extensions.Logging;
+
+namespace Broker.Server.Monitoring;
+
+/// <summary>Shows a pause of deletions in health and the log, and what was deleted in a metric.</summary>
+internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time, ILogger logger)
+{
+    public const string Condition = "deletion_paused";
+
+    /// <summary>An election of the metadata leader causes a shorter pause, which is not reported.</summary>
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(4);
+
+    private long _openAt = time.GetTimestamp();
+    private bool _wasForced;
+    private volatile string? _warning;
+
+    public void Register(HealthConditions health, BrokerMeter meter)
+    {
+        health.Add(Condition, Severity.Warning, () => gate.IsOpen ? null : _warning);
+        meter.Counters(
+            "broker.deleted", null, "Records, jobs and other state that this broker has [deleted](deletion.md).",
+            () => meter.By("reason", DiscardReason.All.Select(each => (each.Name, gate.Log.TotalOf(each)))));
+    }
+
+    /// <summary>Call it periodically. One caller at a time.</summary>
+    public void Review()
+    {
+        _wasForced |= gate.TakeWasForced();
+        if (gate.Obstacle is not { } obstacle)
+        {
+            if (_warning is not null)
+                LogResumed(logger);
+            (_openAt, _wasForced, _warning) = (time.GetTimestamp(), false, null);
+        }
+        else if (time.GetElapsedTime(_openAt) >= MinPause)
+        {
+            string warning = $"retention, compaction and expiry are paused, because {obstacle}" + (_wasForced
+                ? ". A disk became nearly full, so unprotected topics on it have resumed by their last known rules"
+                : "");
+            if (warning != _warning)
+                LogPaused(logger, warning);
+            _warning = warning;
+        }
+    }
+
+    [LoggerMessage(2952, LogLevel.Warning, "On this broker, {Warning}.")]
+    private static partial void LogPaused(ILogger logger, string warning);
+
+    [LoggerMessage(2953, LogLevel.Information, "Retention, compaction and expiry have resumed by the current rules.")]
+    private static partial void LogResumed(ILogger logger);
+}
