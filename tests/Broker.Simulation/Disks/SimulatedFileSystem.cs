@@ -58,7 +58,10 @@ public sealed class SimulatedFileSystem(Random random) : IFileSystem
 
     public long BytesRead { get; internal set; }
 
-    public long UsedBytes => _names.Now.Files.Values.Sum(file => (long)file.Length);
+    public long UsedBytes => OthersBytes + _names.Now.Files.Values.Sum(file => (long)file.Length);
+
+    /// <summary>The space that other programs use on this disk.</summary>
+    public long OthersBytes { get; set; }
 
     /// <summary>Loses the power now. Every further operation throws until <see cref="Restart"/>.</summary>
     public void Crash() => IsCrashed = true;
