@@ -11,7 +11,7 @@ public readonly record struct DeletionAnswer(DeletionOutcome Outcome, Offset Log
 
     public bool Equals(DeletionAnswer other) => Outcome == other.Outcome && LogStart == other.LogStart;
 
-    public override int GetHashCode() => HashCode.Combine(Outcome, LogStart);
+    public override int GetHashCode() => LogStart.GetHashCode();
 
     internal static DeletionAnswer Failed(DeletionOutcome outcome) => new(outcome, new Offset(-1));
 }
