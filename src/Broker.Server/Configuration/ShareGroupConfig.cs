@@ -64,6 +64,9 @@ internal sealed record ShareGroupConfig
 
     public bool HasDeadLetters => DeadLetterTopic is not null || Rules is { HasDeadLetterExchange: true };
 
+    /// <summary>Whether a dead letter keeps the content of a record that is given up.</summary>
+    public bool KeepsFailedRecords => HasDeadLetters && CopiesDeadLetters;
+
     public ShareOrdering Ordering { get; init; }
 
     public bool HasPriorities { get; init; }

@@ -6,9 +6,7 @@ namespace Broker.Server.Controller;
 /// metadata leader that was paused responds to heartbeats before it learns of its successor. Thread-safe.
 /// </summary>
 /// <param name="barrier">See <see cref="IClusterView.BarrierAsync"/>.</param>
-/// <param name="hasQuorumExited">Whether this broker saw so many voters exit that nothing can be committed.</param>
-internal sealed class ConfirmedImage(
-    Func<TimeSpan, CancellationToken, ValueTask<bool>> barrier, Func<bool> hasQuorumExited, TimeProvider time)
+internal sealed class ConfirmedImage(Func<TimeSpan, CancellationToken, ValueTask<bool>> barrier, TimeProvider time)
 {
     /// <summary>The pause between two calls of <see cref="RenewAsync"/>.</summary>
     public static readonly TimeSpan Interval = ImageLease.Duration / 3;
@@ -17,9 +15,6 @@ internal sealed class ConfirmedImage(
 
     private readonly Lock _gate = new();
     private long _confirmedAt = Never;
-
-    /// <summary>The image was current when the quorum exited, and the quorum has not returned.</summary>
-    private bool _isFinal;
 
     public bool IsCurrent => Age < ImageLease.Duration;
 
@@ -37,8 +32,7 @@ internal sealed class ConfirmedImage(
     public async ValueTask RenewAsync(CancellationToken cancellation)
     {
         long began = time.GetTimestamp();
-        _isFinal = hasQuorumExited() && (_isFinal || IsCurrent);
-        if (_isFinal || (Age > ImageLease.Duration / 2 && await barrier(ImageLease.Duration, cancellation)))
+        if (Age > ImageLease.Duration / 2 && await barrier(ImageLease.Duration, cancellation))
             Confirm(began);
     }
 

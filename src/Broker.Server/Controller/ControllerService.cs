@@ -336,7 +336,9 @@ internal sealed class ControllerService
     private Decision Unregister(ClusterImage image, UnregisterBroker request) => Decision.Of(
         request.MayBeDone && !image.Brokers.ContainsKey(request.Broker)
             ? Plan.Nothing
-            : BrokerPlanner.Unregister(image, request.Broker, IsRunningImpaired(image, request.Broker)),
+            : Protect(
+                image, image,
+                BrokerPlanner.Unregister(image, request.Broker, IsRunningImpaired(image, request.Broker))),
         new ControllerReply(ControllerStatus.Done));
 
     private static Decision Raise(ClusterImage image, RaiseFeatureLevel request)

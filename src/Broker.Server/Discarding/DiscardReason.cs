@@ -17,6 +17,7 @@ internal sealed record DiscardReason(string Name, string Items = "record(s)", bo
         Overflow = new("queue_overflow", "job(s)", IsPerJob: true),
         Exhausted = new("queue_delivery_limit", "job(s)", IsPerJob: true),
         Rejected = new("queue_rejected", "job(s)", IsPerJob: true),
+        Unroutable = new("queue_unroutable", "message(s)", IsPerJob: true),
         Duplicate = new("queue_duplicate", "job(s)", IsPerJob: true),
         Purged = new("queue_purge", "job(s)"),
         UnusedQueue = new("queue_unused", "job(s)"),
@@ -28,6 +29,7 @@ internal sealed record DiscardReason(string Name, string Items = "record(s)", bo
     public static readonly IReadOnlyList<DiscardReason> All =
     [
         RetentionTime, RetentionSize, Compaction, TieringDisabled, DeleteRecords, Finished, Expired, Overflow,
-        Exhausted, Rejected, Duplicate, Purged, UnusedQueue, Offsets, Producers, TransactionalIds, BackupPoints,
+        Exhausted, Rejected, Unroutable, Duplicate, Purged, UnusedQueue, Offsets, Producers, TransactionalIds,
+        BackupPoints,
     ];
 }

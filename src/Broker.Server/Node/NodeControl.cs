@@ -70,8 +70,7 @@ internal sealed class NodeControl
             Balancer = _balancer,
             IsLeftOut = () => Liveness!.SeemsLeftOut,
             FindFrozen = peers.FindFrozenAsync,
-            CheckProtections = (origin, image, records) =>
-                ConfigImpact.Check(LiveOptions.StaticAt(image), origin, image, records),
+            CheckProtections = (origin, image, records) => ConfigImpact.Check(LiveOptions, origin, image, records),
         };
         _rebuilder = new ReplicaRebuilder(
             decisions, log, sight, () => LiveOptions.At(log.Image).Rebuilds, time, logger);

@@ -22,7 +22,7 @@ internal sealed class NodeDiscards
     {
         _time = environment.Time;
         ILogger logger = environment.Loggers.CreateLogger(DiscardLog.Category);
-        _image = new ConfirmedImage(control.Watch.BarrierAsync, () => control.Liveness.HasQuorumExited, _time);
+        _image = new ConfirmedImage(control.Watch.BarrierAsync, _time);
         control.Client.Lease!.Renewed += _image.Extend;
         Gate = new DiscardGate(
             () => control.Watch.Image, control.LiveOptions, () => _image.IsCurrent, IsDiskFilling,

@@ -22,7 +22,8 @@ internal static class NodeFlow
             new(services.ExchangeTraffic, services.Time, services.Loggers.CreateLogger("Broker.Groups"));
         MemoryBudget unwritten = HeapShare.AmqpUnwritten.NewBudget(services.Options.Resources);
         monitor.Register(parts.Health, parts.Metrics.Meter, shares.Transient, unwritten);
-        Lazy<DeadLetterRouter> deadLetters = new(() => new(router, topology, NewDirectory(), NewFullTeams(), monitor));
+        Lazy<DeadLetterRouter> deadLetters =
+            new(() => new(router, topology, NewDirectory(), NewFullTeams(), monitor, shares.Discards));
         shares.DeadLetters.Republish = letters => deadLetters.Value.SendAsync(letters);
         return new(Start);
 

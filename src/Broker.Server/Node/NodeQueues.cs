@@ -46,6 +46,7 @@ internal sealed class NodeQueues
             Cluster = cluster,
             Options = control.LiveOptions,
             Discards = discards,
+            HasQuorumExited = () => control.Liveness.HasQuorumExited,
             Limits = options.Resources,
             Legacy = options.Legacy,
             TypedProperties = properties,
@@ -82,6 +83,8 @@ internal sealed class NodeQueues
     public DeadLetterSender DeadLetters => _resources.DeadLetters;
 
     public DiskReads Decompression => _resources.Decompression;
+
+    public DiscardGate Discards => _resources.Discards;
 
     public QueueTraffic Traffic => _resources.Traffic;
 

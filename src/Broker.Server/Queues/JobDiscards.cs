@@ -25,6 +25,12 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
         : share.Group == share.Topic ? $"{share.Topic}-{share.Store.Id.Index}"
         : $"{share.Topic}-{share.Store.Id.Index} for share group {AuditLog.Escape(share.Group)}";
 
+    /// <summary>An argument's effective value with its source.</summary>
+    public static string ExplainArgument(QueueDeclaration? queue, string argument, string value) =>
+        queue?.Settings.PolicyOf(argument) is { } policy
+            ? $"{argument}={value} (policy {AuditLog.Escape(policy.Name)})"
+            : $"{argument}={value} (queue argument)";
+
     /// <summary>Call it under the share-partition's lock.</summary>
     public void Report(DeliveryCounts counts)
     {
@@ -82,7 +88,5 @@ internal sealed class JobDiscards(SharePartition share, DeliveryMachine machine,
             ? ExplainArgument(argument, value)
             : $"{config}={value} ({(TopicConfigTable.Find(config) is null ? "group" : "topic")} config)";
 
-    private string ExplainArgument(string argument, long value) => Declared?.Settings.PolicyOf(argument) is { } policy
-        ? $"{argument}={value} (policy {AuditLog.Escape(policy.Name)})"
-        : $"{argument}={value} (queue argument)";
+    private string ExplainArgument(string argument, long value) => ExplainArgument(Declared, argument, $"{value}");
 }

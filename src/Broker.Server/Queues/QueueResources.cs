@@ -36,6 +36,12 @@ internal sealed record QueueResources
 
     public required StateBudgets Budgets { get; init; }
 
+    /// <summary>
+    /// Whether the rules probably cannot change. A proxy that stops looks like an exit too, so that is enough to move a
+    /// job to its dead-letter target, but not to discard it.
+    /// </summary>
+    public Func<bool> HasQuorumExited { get; init; } = () => false;
+
     public LegacyOptions Legacy { get; init; } = new();
 
     public TypedProperties? TypedProperties { get; init; }

@@ -400,7 +400,7 @@ internal sealed class SharePartition : Deadline
             {
                 Install(LedgerRestart.Of(this, _machine, start, IsExtended, _resources.Legacy.WatchesDeadLetters));
 
-                // Only a fetch has confirmed that this broker's metadata is current.
+                // Unlike a fetch, a reset has not waited for this broker's metadata to catch up.
                 _machine?.Ledger.ConfigIndex =
                     onlyIfMissing || start is null ? _resources.Cluster.Image.Index : long.MaxValue;
             }
@@ -639,9 +639,10 @@ internal sealed class SharePartition : Deadline
     private void Advance(DeliveryMachine machine)
     {
         // A transient queue ends when its broker is cut off, so a pause would save nothing.
-        if (machine.PauseDiscards(IsReplicated && !_resources.Discards.Allows(Store.Id)))
-            Arm(0);
+        bool mayBeStale = IsReplicated && !_resources.Discards.Allows(Store.Id);
         ShareGroupConfig config = Config;
+        if (machine.PauseDiscards(mayBeStale && !(config.KeepsFailedRecords && _resources.HasQuorumExited())))
+            Arm(0);
         if (config != machine.Config && IsReplicated)
             machine.Ledger.ConfigIndex = Math.Max(machine.Ledger.ConfigIndex, _configImage!.Index);
         machine.Configure(config, IsQueue, IsExtended);

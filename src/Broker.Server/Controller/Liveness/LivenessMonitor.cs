@@ -55,9 +55,9 @@ internal sealed class LivenessMonitor(
     /// <summary>Whether this broker cannot serve as a replica, and so asks to be fenced.</summary>
     public bool IsImpaired => _withLeader.Isolation != Isolation.None || hasHungDisk();
 
-    /// <summary>Whether this broker saw so many metadata voters exit that the rest can commit nothing.</summary>
+    /// <summary>Whether so many metadata voters were seen to exit that the rest can commit nothing.</summary>
     public bool HasQuorumExited => voters().ToArray() is [_, ..] all
-        && 2 * all.Count(voter => Of(voter).Contact == PeerContact.SeenToExit) >= all.Length;
+        && 2 * all.Count(voter => Of(voter).Contact <= PeerContact.Exited) >= all.Length;
 
     private bool IsCutOff => Volatile.Read(ref _samplesWithoutLeader) >= _sessionSamples;
 

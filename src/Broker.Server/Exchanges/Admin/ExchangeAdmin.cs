@@ -79,6 +79,15 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
     private static FieldTable OwnPolicyOf(QueueDefinition queue, ExchangeTopology topology)
     {
         QueueDeclaration? own = topology.FindDeclared(queue.VirtualHost, queue.Name);
+        FieldTable given = FieldJson.ToTable(queue.Policy);
+
+        // Its policies may have changed since it was listed.
+        if (own is not null && queue.DeclaredPolicy is not null && FieldJson.ToTable(queue.DeclaredPolicy) == own.Policy
+            && own.Policy.Fields.All(each => !given[each.Name].IsMissing))
+        {
+            return own.Policy;
+        }
+
         if (own is null && queue.DeclaredPolicy is not null)
         {
             own = new(queue.VirtualHost, queue.Name, Arguments: FieldJson.ToTable(queue.Arguments))
@@ -88,7 +97,6 @@ internal sealed class ExchangeAdmin(TopologyService topology, TopologyLog log, T
             own = own with { Applied = PolicyRules.Select(topology.PoliciesOf(queue.VirtualHost), own) };
         }
 
-        FieldTable given = FieldJson.ToTable(queue.Policy);
         return own is not null && PolicyArguments.Of(own) == given ? own.Policy : given;
     }
 

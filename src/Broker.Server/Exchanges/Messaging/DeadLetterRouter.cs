@@ -7,8 +7,10 @@ using Broker.Model;
 using Broker.Protocol;
 using Broker.Protocol.Records;
 using Broker.Replication;
+using Broker.Server.Discarding;
 using Broker.Server.Exchanges.Messaging.Messages;
 using Broker.Server.Exchanges.Services;
+using Broker.Server.Queues;
 using Broker.Server.Queues.DeadLetters;
 using Broker.Server.Routing;
 using Broker.Server.Security;
@@ -18,7 +20,8 @@ namespace Broker.Server.Exchanges.Messaging;
 
 /// <summary>Publishes dead letters through their queue's dead-letter exchange, at least once. Thread-safe.</summary>
 internal sealed class DeadLetterRouter(
-    Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor)
+    Router router, TopologyService topology, QueueDirectory queues, FullTeams fullTeams, FlowMonitor monitor,
+    DiscardGate discards)
 {
     private const int MaxPauseMs = 1000;
     private const int MaxBytesInFlight = 2 << 20;
@@ -43,9 +46,14 @@ internal sealed class DeadLetterRouter(
                     return "A policy has removed the dead-letter exchange.";
                 await topology.RefreshAsync(self);
                 pending ??= await router.Decompression.RunAsync(() => Decode(queue, letters));
+
+                // A message that its queue has refused was never stored.
+                bool mayDiscard = queue.IsTransient || letters.Reason is not null
+                    || (discards.Allows(new(queue.Id, 0)) && Topology.FindQueue(queue.Id) == queue);
                 var copies = pending.SelectMany(each => Route(queue, each), (letter, target) => (letter, target));
                 foreach (var targets in copies.GroupBy(each => each.target, each => each.letter).Chunk(width))
                     await Waiting.AllAsync(targets.Select(same => WriteAsync(session, same.Key, [.. same])));
+                Discard(queue, pending.FindAll(each => each is { Error: null, Written.Count: 0 }), mayDiscard);
                 foreach (Letter done in pending.Where(each => each.Error is null))
                 {
                     int written = done.Written.Count;
@@ -82,6 +90,27 @@ internal sealed class DeadLetterRouter(
         foreach (RecordHeaderView header in record.Headers)
             found = Ascii.Equals(header.Key, name) ? Encoding.UTF8.GetString(header.Value) : found;
         return found;
+    }
+
+    private void Discard(QueueDeclaration queue, List<Letter> unrouted, bool isAllowed)
+    {
+        if (unrouted is [])
+            return;
+
+        string exchange = $"'{AuditLog.Escape(queue.Settings.DeadLetterExchange!)}'";
+        if (!isAllowed)
+        {
+            string error = $"Exchange {exchange} routes them to no queue, and deletion is paused: see cluster health.";
+            unrouted.ForEach(letter => letter.Error = error);
+            return;
+        }
+
+        string rule = queue.HoldsDelays
+            ? $"delayed exchange {exchange}"
+            : JobDiscards.ExplainArgument(queue, "x-dead-letter-exchange", exchange);
+        discards.Log.Add(
+            AuditLog.Escape(queue.Topic), DiscardReason.Unroutable, unrouted.Count,
+            $"{rule} routes them to no queue, or only in a cycle");
     }
 
     private List<Letter> Decode(QueueDeclaration queue, ExchangeLetters letters)

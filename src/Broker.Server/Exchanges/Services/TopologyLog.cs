@@ -49,10 +49,12 @@ internal sealed class TopologyLog(
         await _renewal.EnterAsync(call.Cancellation);
         try
         {
-            for (bool hasFailed = false; !IsCurrent; hasFailed = true)
+            // A split must outlast a barrier, because the reports of exits arrive just after it is first suspected.
+            for (bool wasSplit = false; !IsCurrent;)
             {
-                if ((hasFailed && cluster.BeyondSplit.Count > 0) || time.GetElapsedTime(began) >= call.Timeout)
+                if ((wasSplit && cluster.BeyondSplit.Count > 0) || time.GetElapsedTime(began) >= call.Timeout)
                     throw new ReplyException(ReplyCode.InternalError, RefusalCode.CutOff);
+                wasSplit = cluster.BeyondSplit.Count > 0;
                 if (await CatchUpAsync(call))
                     return;
             }

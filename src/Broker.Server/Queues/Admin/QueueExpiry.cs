@@ -134,12 +134,15 @@ internal sealed partial class QueueExpiry(
     private async Task ExpireAsync(CallContext self, ExpiringQueue queue)
     {
         long jobs = 0;
+        QueueDeclaration? declared = cluster.Image.Topology.FindQueue(queue.Id);
+        string rule = declared?.Settings.ExpiresMs == queue.ExpiryMs
+            ? JobDiscards.ExplainArgument(declared, "x-expires", $"{queue.ExpiryMs}")
+            : $"{QueueConfigs.UnusedExpiryMs}={queue.ExpiryMs} (topic config)";
         try
         {
             await deleter.DeleteQueueAsync(self, await ConfirmAsync(), force: true, confirm: ConfirmAgainAsync);
             audit.Changed(self, "ExpireQueue", $"{Resource.Topic(queue.Name)}", $"jobs={jobs}");
             LogExpired(logger, queue.Name, jobs, queue.ExpiryMs);
-            string rule = $"{QueueConfigs.UnusedExpiryMs}={queue.ExpiryMs} (topic config)";
             deletions.Add(queue.Name, DiscardReason.UnusedQueue, jobs, rule);
         }
         catch (AdminException failure)

@@ -27,7 +27,7 @@ internal sealed class RetryPolicy
     public bool IsPaused { get; set; }
 
     /// <summary>During a pause, the delivery limit applies only if a dead letter keeps the record.</summary>
-    public bool MayExhaust => !IsPaused || KeepsLetters || Config is { HasDeadLetters: true, CopiesDeadLetters: true };
+    public bool MayExhaust => !IsPaused || KeepsLetters || Config.KeepsFailedRecords;
 
     public int DeliveryLimit => Math.Min(Config.DeliveryCountLimit, short.MaxValue);
 

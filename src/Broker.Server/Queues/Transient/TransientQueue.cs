@@ -2,6 +2,7 @@ using Broker.Metadata.Exchanges.Policies;
 using Broker.Protocol.Records;
 using Broker.Replication;
 using Broker.Server.Configuration;
+using Broker.Server.Discarding;
 using Broker.Server.Queues.Consumers;
 using Broker.Server.Queues.State;
 using Broker.Server.Security;
@@ -133,6 +134,12 @@ internal sealed class TransientQueue : Deadline
             _isUnused = true;
         }
 
+        string rule = Rules.AutoDeletes && _wasConsumed ? "auto-delete (queue declaration)"
+            : JobDiscards.ExplainArgument(
+                _resources.Cluster.Image.Topology.FindQueue(new(Rules.Id)), "x-expires", $"{Rules.ExpiresMs}");
+        _resources.Discards.Log.Add(
+            $"transient queue {AuditLog.Escape(Share.Topic)}", DiscardReason.UnusedQueue, Share.Describe().Backlog,
+            rule);
         _unused(this);
     }
 

@@ -10,27 +10,33 @@ namespace Broker.Server.Services.Protecting;
 /// What a change of configs discards, on any broker, and whether a protection forbids that. The metadata leader and
 /// the dry run both use it. Not thread-safe.
 /// </summary>
-internal sealed class ConfigImpact(BrokerOptions own, ClusterImage before, ClusterImage after)
+/// <param name="ownAfter">The agreed static settings afterwards, if they change.</param>
+internal sealed class ConfigImpact(
+    BrokerOptions own, ClusterImage before, ClusterImage after, BrokerOptions? ownAfter = null)
 {
     private readonly Dictionary<BrokerId, (EffectiveConfigs Before, EffectiveConfigs After)> _brokers =
         before.BrokerConfigs.Keys.Union(after.BrokerConfigs.Keys).Prepend(BrokerId.None).Distinct().ToDictionary(
-            id => id, id => (new EffectiveConfigs(own, before, id), new EffectiveConfigs(own, after, id)));
+            id => id, id => (new EffectiveConfigs(own, before, id), new EffectiveConfigs(ownAfter ?? own, after, id)));
 
     /// <summary>Further changes of topics and groups by name, which need not be valid.</summary>
     public Dictionary<string, Dictionary<string, string?>> Proposed { get; } = [];
 
     /// <inheritdoc cref="Controller.ProtectionCheck"/>
     public static Refusal? Check(
-        BrokerOptions own, ClusterImage origin, ClusterImage image, IReadOnlyList<MetadataRecord> records)
+        LiveOptions options, ClusterImage origin, ClusterImage image, IReadOnlyList<MetadataRecord> records)
     {
         if (origin.Protections.IsEmpty || records.Count == 0)
             return null;
-        var impact = new ConfigImpact(own, image, image.Apply(records, image.Index + 1));
+        (BrokerOptions own, ClusterImage next) = (options.StaticAt(image), image.Apply(records, image.Index + 1));
+        var impact = new ConfigImpact(own, image, next);
         return records.Select(record => record switch
         {
             TopicConfigsChanged changed => Refuse(image.FindTopic(changed.Topic)!.Name, TopicConfigTable.All),
             GroupConfigsChanged changed => Refuse(changed.Group, ShareConfigTable.All),
             BrokerConfigsChanged => impact.RefuseDefaults(),
+
+            // Its file may have been the last one that kept more.
+            BrokerUnregistered => new ConfigImpact(own, next, next, options.StaticAt(next)).RefuseDefaults(),
             _ => null,
         }).FirstOrDefault(refusal => refusal is not null);
 

@@ -63,6 +63,7 @@ public sealed class ListedPolicyTests
             () => DeclareAsync(queue with { Policy = ArgumentTable.Parse("""{"x-max-length":4}""") }));
 
         await client.ApplyAsync("policies: []", Pruning);
+        Assert.False(await DeclareAsync(queue));
         Assert.Equal(OwnValues, ArgumentTable.Format((await ListAsync(client, "mail2")).Policy));
         Assert.Equal(Values, ArgumentTable.Format((await ListAsync(client, "other")).Policy));
 

@@ -187,7 +187,7 @@ public sealed class AgreedSettingsTests
         _cluster.Apply(new ProtectionChanged("t", IsPrefix: false));
         ClusterImage image = _cluster.Image;
 
-        Assert.NotNull(ConfigImpact.Check(live.StaticAt(image), image, image, [Dynamic(BrokerId.None, Retention)]));
+        Assert.NotNull(ConfigImpact.Check(live, image, image, [Dynamic(BrokerId.None, Retention)]));
     }
 
     private static BrokerOptions Load(string arguments) =>

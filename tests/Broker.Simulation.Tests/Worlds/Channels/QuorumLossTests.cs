@@ -79,6 +79,24 @@ public sealed class QuorumLossTests : IDisposable
     }
 
     [Fact]
+    public void A_subscribers_broker_can_be_one_of_the_lost_voters()
+    {
+        ChannelClient onVoter = new(_world, 1);
+        onVoter.Run(() => onVoter.Connection.DeclareQueueAsync(new("lost", false, IsExclusive: true)));
+        onVoter.BindFanout("lost");
+        foreach (BrokerSeat voter in _world.World.Seats.Take(2))
+        {
+            voter.Kill();
+            _world.World.RunFor(TimeSpan.FromSeconds(5));
+        }
+
+        _client.Send("", "event", exchange: "amq.fanout");
+        _world.Until(() => _client.Confirmed.Count == 1);
+        Assert.Equal([true], _client.Confirmed.Values);
+        Assert.Equal("event", _client.Drain("live"));
+    }
+
+    [Fact]
     public void A_message_in_flight_to_the_broker_is_confirmed()
     {
         LoseQuorum();

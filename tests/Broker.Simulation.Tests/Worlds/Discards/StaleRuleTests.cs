@@ -94,11 +94,14 @@ public sealed class StaleRuleTests
         Assert.Equal(!isProtected, run.Lines.Any(line => line.Contains(PartitionRules.LastKnownNote)));
     }
 
-    [Fact]
-    public void Rules_keep_applying_after_the_voters_were_seen_to_exit()
+    [Theory]
+    [InlineData("time", false)]
+    [InlineData("ttl", false)]
+    [InlineData("ttl", true)]
+    public void After_the_voters_exit_rules_only_move_jobs_to_dead_letter_topics(string name, bool hasDeadLetters)
     {
-        var rule = RuleCase.Named("time");
-        using var run = new RuleScenario(rule, 4, [4, 5]);
+        var rule = RuleCase.Named(name);
+        using var run = new RuleScenario(hasDeadLetters ? rule with { GroupConfigs = [] } : rule, 4, [4, 5]);
         run.World.Network.ResetChance = 0;
         run.World.Seat(new(1)).Kill();
         run.World.Seat(new(2)).Kill();
@@ -106,8 +109,29 @@ public sealed class StaleRuleTests
         run.Write();
         run.Wait(rule.Seconds);
 
-        Assert.Null(run.Pause);
-        Assert.Equal(0, run.Count());
+        // Without a dead-letter topic, expired jobs are withheld.
+        Assert.Equal(rule.IsQueue && !hasDeadLetters ? 0 : run.Written, run.Count());
+        Assert.NotNull(run.Pause);
+        Assert.Empty(run.Lines);
+    }
+
+    [Fact]
+    public void The_last_broker_whose_file_keeps_a_protected_topic_is_not_unregistered()
+    {
+        var rule = RuleCase.Named("time");
+        using var run = new RuleScenario(rule, 4, [4, 2], keeper: 5);
+        BrokerId first = new(1), keeper = new(5);
+        run.Routed.Finish(run.Routed.Start(first, ProtectionOperations.Add, new(new(RuleScenario.Name))));
+        run.World.Seat(keeper).Kill();
+        run.Wait(rule.Seconds);
+        Assert.Contains("is protected, so its retention.ms", Unregister());
+
+        run.Set(rule.Keeps);
+        Assert.Null(Unregister());
+        Assert.DoesNotContain(keeper, run.World.Metadata.Image.Brokers.Keys);
+
+        string? Unregister() => run.Routed.Run(first, () => run.World.Seat(first).Node!.Services!.Controller
+            .UnregisterBrokerAsync(keeper, TimeSpan.FromSeconds(10), default)).Refusal?.Message;
     }
 
     [Fact]

@@ -2,14 +2,13 @@ using Broker.Server.Controller;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace Broker.Server.Tests.Discarding;
+namespace Broker.Server.Tests.Controller;
 
 public sealed class ConfirmedImageTests
 {
     private readonly FakeTimeProvider _time = new();
     private readonly ConfirmedImage _image;
     private bool _hasLeader = true;
-    private bool _hasQuorumExited;
     private TimeSpan _barrierTime;
     private int _barriers;
 
@@ -20,7 +19,6 @@ public sealed class ConfirmedImageTests
             _time.Advance(_barrierTime);
             return new(_hasLeader);
         },
-        () => _hasQuorumExited,
         _time);
 
     [Fact]
@@ -54,22 +52,10 @@ public sealed class ConfirmedImageTests
     }
 
     [Fact]
-    public async Task An_image_stays_current_until_an_exited_quorum_may_be_back()
+    public async Task A_failed_barrier_confirms_nothing()
     {
         await RenewAfterAsync(TimeSpan.Zero);
-        (_hasLeader, _hasQuorumExited) = (false, true);
-        Assert.True(await RenewAfterAsync(ConfirmedImage.Interval));
-        Assert.True(await RenewAfterAsync(ImageLease.Duration));
-
-        _hasQuorumExited = false;
-        Assert.False(await RenewAfterAsync(ImageLease.Duration));
-    }
-
-    [Fact]
-    public async Task The_exit_of_the_quorum_does_not_make_a_stale_image_current()
-    {
-        await RenewAfterAsync(TimeSpan.Zero);
-        (_hasLeader, _hasQuorumExited) = (false, true);
+        _hasLeader = false;
         Assert.False(await RenewAfterAsync(ImageLease.Duration));
     }
 
