@@ -45,14 +45,14 @@ public sealed class ApiVersionsHandlerTests : IDisposable
         ApiVersionsResponse response = await _bench.AskAsync(request, version);
         string[] expected = !told ? [] :
         [
-            "broker.version 1-12", "transaction.version 1-2", "group.version 1-1", "share.version 1-1",
+            "broker.version 1-13", "transaction.version 1-2", "group.version 1-1", "share.version 1-1",
             "streams.version 1-1",
         ];
         Assert.Equal(
             expected,
             response.SupportedFeatures.Select(feature => $"{feature.Name} {feature.MinVersion}-{feature.MaxVersion}"));
         Assert.Equal(
-            told ? [12, 2, 1, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
+            told ? [13, 2, 1, 1, 1] : [], response.FinalizedFeatures.Select(feature => (int)feature.MaxVersionLevel));
         Assert.Equal(told ? _bench.Cluster.Image.Index : -1, response.FinalizedFeaturesEpoch);
     }
 

@@ -67,6 +67,8 @@ public sealed class QueueRaceTests
         PartitionConsumers consumers = share.Consumers;
         ConcurrentQueue<string> acquiring = [];
 
+        // The first read of the config takes so many steps that the ordinary consumer would always come last.
+        Assert.False(share.Config.HasSingleActiveConsumer);
         await bench.CommitUntil(run.Together(() => Fetch("a", true), () => Fetch("b", true), () => Fetch("c", false)));
 
         Assert.Single(acquiring);
