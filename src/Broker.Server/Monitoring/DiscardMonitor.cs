@@ -20,7 +20,7 @@ internal sealed partial class DiscardMonitor(DiscardGate gate, TimeProvider time
     {
         health.Add(Condition, Severity.Warning, () => gate.IsOpen ? null : _warning);
         meter.Counters(
-            "broker.deleted", null, "Records, jobs and other state that this broker has [deleted](deletion.md).",
+            "broker.deleted", null, "Records, jobs and other state that this broker has deleted.",
             () => meter.By("reason", DiscardReason.All.Select(each => (each.Name, gate.Log.TotalOf(each)))));
     }
 
