@@ -1,14 +1,19 @@
+using System.Text.Json.Serialization;
 using Broker.Model.Acls;
+using Broker.Protocol.Admin.Exchanges;
 
 namespace Broker.Protocol.Admin.Protecting;
 
 /// <summary>A change for a dry run.</summary>
 /// <param name="Action">
 /// <see cref="Delete"/> or <see cref="Purge"/> for a topic or queue; <see cref="Configure"/> for those, a group or a
-/// broker; <see cref="Create"/> for a virtual host, team or ACL.
+/// broker; <see cref="Create"/> for a virtual host, team or ACL; <see cref="Create"/> or <see cref="Delete"/> for an
+/// exchange, declared queue, binding or policy. Creating a policy replaces the one with its name.
 /// </param>
-/// <param name="Kind">One of the constants from <see cref="Topic"/> to <see cref="AclEntry"/>.</param>
-/// <param name="Name">For a broker its id, or empty for the configs of all brokers. Ignored for an ACL.</param>
+/// <param name="Kind">One of the constants from <see cref="Topic"/> to <see cref="OperatorPolicy"/>.</param>
+/// <param name="Name">
+/// For a broker its id, or empty for the configs of all brokers. Ignored if the change has an ACL or a definition.
+/// </param>
 /// <param name="Configs">The configs to set. A null value resets one to its default.</param>
 /// <param name="Acl">The ACL to create.</param>
 public sealed record ProposedChange(
@@ -27,4 +32,29 @@ public sealed record ProposedChange(
     public const string VirtualHost = "vhost";
     public const string Team = "team";
     public const string AclEntry = "acl";
+    public const string Exchange = "exchange";
+    public const string DeclaredQueue = "declared-queue";
+    public const string Binding = "binding";
+    public const string Policy = "policy";
+    public const string OperatorPolicy = "operator-policy";
+
+    /// <summary>The virtual host of the exchange, declared queue or policy to delete; null for the default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Host { get; init; }
+
+    /// <summary>The exchange to create.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExchangeDefinition? ExchangeDefinition { get; init; }
+
+    /// <summary>The declared queue to create.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public QueueDefinition? QueueDefinition { get; init; }
+
+    /// <summary>The binding to create or delete.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BindingDefinition? BindingDefinition { get; init; }
+
+    /// <summary>The policy to create or replace. It states itself whether it is an operator policy.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PolicyDefinition? PolicyDefinition { get; init; }
 }
