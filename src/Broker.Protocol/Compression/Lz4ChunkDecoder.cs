@@ -13,6 +13,7 @@ internal sealed class Lz4ChunkDecoder(ReadOnlyMemory<byte> source, int maxBytes)
     private const int BlockChecksums = 0x10;
     private const int ContentSize = 0x08;
     private const int ContentChecksum = 0x04;
+    private const int ExtendedLength = 0x0F;
     private const long MaxRatio = 255;
 
     private ReadOnlyMemory<byte> _input = source;
@@ -68,11 +69,38 @@ internal sealed class Lz4ChunkDecoder(ReadOnlyMemory<byte> source, int maxBytes)
 
         Span<byte> chunk = Buffer((int)Math.Min(_maxBlockBytes, size * MaxRatio));
         int length = LZ4Codec.Decode(block, chunk);
-        Require(length >= 0, "has a corrupt block");
+        Require(length >= 0 && !HasZeroOffset(block), "has a corrupt block");
         return chunk[..length];
     }
 
     private uint ReadUInt32() => BinaryPrimitives.ReadUInt32LittleEndian(Take(ref _input, sizeof(uint)));
+
+    /// <summary>
+    /// The library accepts a match at offset 0, and then returns whatever its buffer held before. It has checked the
+    /// lengths in the block.
+    /// </summary>
+    private static bool HasZeroOffset(ReadOnlySpan<byte> block)
+    {
+        for (int at = 0; at < block.Length;)
+        {
+            int token = block[at++];
+            int literals = ReadLength(block, ref at, token >> 4);
+            if ((at += literals) + 1 >= block.Length)
+                break;
+            if ((block[at++] | block[at++]) == 0)
+                return true;
+            ReadLength(block, ref at, token & ExtendedLength);
+        }
+
+        return false;
+    }
+
+    private static int ReadLength(ReadOnlySpan<byte> block, ref int at, int length)
+    {
+        for (bool hasMore = length == ExtendedLength; hasMore && at < block.Length; length += block[at++])
+            hasMore = block[at] == byte.MaxValue;
+        return length;
+    }
 
     private static void Require(bool condition, string problem)
     {

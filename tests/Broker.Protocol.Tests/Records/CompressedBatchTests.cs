@@ -71,6 +71,19 @@ public sealed class CompressedBatchTests
         Assert.True(limited.ExceedsDecompressionLimit);
     }
 
+    [Theory]
+    [InlineData(1, BatchFault.None)]
+    [InlineData(0, BatchFault.InvalidRecord)]
+    public void An_lz4_match_must_refer_to_earlier_bytes(byte offset, BatchFault expected)
+    {
+        // One record of 47 bytes: 16 literals, a match of 19 within its value, and 12 literals.
+        byte[] record = Batch(CompressionType.None, 1, 40)[RecordBatchLayout.HeaderSize..];
+        byte[] block = [0xFF, 1, .. record[..16], offset, 0, 0, 0xC0, .. record[^12..]];
+        byte[] headers = Batch(CompressionType.Lz4, 1, 40)[..(RecordBatchLayout.HeaderSize + 7)];
+
+        Assert.Equal(expected, Validate([.. headers, (byte)block.Length, 0, 0, 0, .. block, 0, 0, 0, 0]).Fault);
+    }
+
     /// <summary>Validates the bytes with a matching length and checksum, and the max timestamp unset.</summary>
     private static BatchVerdict Validate(byte[] batch)
     {
